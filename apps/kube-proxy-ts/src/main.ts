@@ -68,7 +68,8 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   if (flags.initOnly) {
     await writeSysctls(configuration, log)
-    // The node's addresses are not needed to determine whether NodePorts are served on localhost.
+    // Set `route_localnet` if NodePorts are served on IPv4 localhost. That does not depend on the node's addresses, so
+    // none are passed.
     if (needsRouteLocalnet(configuration, detectNodeIps([], ''), [4])) await writeSysctl(routeLocalnet, 1)
     return 0
   }

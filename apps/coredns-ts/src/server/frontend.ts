@@ -43,14 +43,16 @@ export function createFrontend(
     server: first.server,
     isListening: false,
     isShuttingDown: false,
-    // With `-workers`, `/metrics` and `/ready` cover all workers, whichever of them receives the request.
+    // With `-workers`, `group` connects the worker processes. `/metrics` and `/ready` gather the state of all workers,
+    // whichever of them receives the request.
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
     ...(group === undefined ? {} : { notReadyInWorkers: async () => (await group.gather('waiting')).flat() }),
   }
   // With `-workers`, only the first worker checks that a UDP port is unused, because the others share its ports.
   const socketOptions = { backend: services.udpBackend(), checksPortIsUnused: group === undefined || group.isFirst }
   // Zone transfers in progress have their own memory budget, which is as large as that of the caches (`cacheBytes`). A
-  // transfer that does not fit is rejected. The metric has no label for transfers, so it counts as a dropped `query`.
+  // transfer that does not fit is rejected. `kubewire_dns_shed_total` has no label value for transfers, so it counts
+  // the rejection under `query`.
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,

@@ -63,8 +63,9 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
-    // The addresses written to each Ingress in this interval. The same addresses are written only once per interval, to
-    // avoid a write loop with another controller of the same IngressClass.
+    // Maps the UID of each Ingress to the addresses (as JSON) that were written to it in this interval. The same
+    // addresses are written only once per interval, to avoid a write loop with another controller of the same
+    // IngressClass.
     const written = new Map<string, string>()
     const queue = createWriteQueue('Ingress status', parts.log)
     let intervalEndMs = 0
@@ -199,8 +200,8 @@ async function controllerPods({ cluster, pod }: StatusWriterParts): Promise<read
 }
 
 /**
- * Returns a write for each Ingress whose status differs from `addresses`, unless `written` shows that it was already
- * sent.
+ * Returns a write for each served Ingress whose status differs from `addresses`. It skips an Ingress if `written` shows
+ * that it was already given these addresses. A write that succeeds records itself in `written`.
  */
 function dueWrites(
   parts: StatusWriterParts,

@@ -68,6 +68,8 @@ export function createProxyMetrics(
     metrics.nftSyncFailures.inc({ ip_family }, 0)
     metrics.nftCleanupFailures.inc({ ip_family }, 0)
     metrics.conntrackDeleted.inc({ ip_family }, 0)
+    // `found_by` says what detected another process's change: a canary chain that vanished in a flush, or the periodic
+    // audit of the rules.
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
   // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.

@@ -28,7 +28,8 @@ export function createFlowCleaner(
   const loop = createSyncLoop({
     clock,
     retriesOnChange: true,
-    // The snapshot is a function that makes the tracker forget the destinations that have been removed so far.
+    // The sync loop passes the result of `snapshot` to `plan`. Here it is a function to call after a complete cleanup,
+    // which makes the tracker forget the destinations that were removed before the cleanup began.
     snapshot: () => tracker.beginCleanUp(),
     async plan(forgetRemovedDestinations) {
       await applySettled()

@@ -53,6 +53,9 @@ const flags = {
   'dry-run': { kind: 'bool', default: false, help: 'print the files instead of writing them' },
 } as const
 
+/**
+ * Renders the charts, kustomizations and manifests of an environment (one deployment in kubewire.yaml) into objects.
+ */
 type Render = (environment: Environment) => Input
 
 export const command: CliCommand = defineCommand({
@@ -128,6 +131,10 @@ function cachedRenderer(output: Output): Render {
   }
 }
 
+/**
+ * Proposes a configuration for the directory. An environment whose Ingresses use snippet annotations also gets the
+ * controller settings that allow them.
+ */
 function proposeConfig(directory: string, render: Render): Config {
   const configOf = (environments: ProjectSettings['environments']): Config => ({
     directory,
@@ -170,8 +177,9 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
 }
 
 /**
- * Writes one file, or prints it with `--dry-run`. With `--ci`, an existing file is kept, and `gaps` says what it lacks.
- * Content that is not text is the set of files of the kubewire copy.
+ * Writes one file, or prints it with `--dry-run`. With `--ci`, an existing file is kept, and `gaps` says how it is out
+ * of date. If `content` is not a string, it maps file names to bytes, and `path` is the directory for the copy of
+ * kubewire that the workflow runs.
  */
 function writeOrPrint(
   { path, content, gaps }: StarterFile,
@@ -201,6 +209,10 @@ function writeNewFile(file: string, content: string | Buffer): void {
   })
 }
 
+/**
+ * Renders an environment, and returns it with `lines` to show to the user. If rendering fails with an `InputError`, the
+ * result has no `input`, and `lines` gives the error.
+ */
 function tryRendering(environment: Environment, render: Render): Rendered & { readonly lines: readonly string[] } {
   try {
     const input = checkedWhole(environment, render(environment))

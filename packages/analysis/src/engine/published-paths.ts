@@ -37,6 +37,8 @@ export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
  * traffic to it.
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
+ * @param send - Simulates a rule's sample request. Returns its hops (steps), and in `arrivals` the backends that may
+ * receive it.
  */
 export function publishedPaths(
   context: ExplainContext,
@@ -67,8 +69,9 @@ function conclusivePath({ owner, service, question }: Publication, { hops, arriv
   // A failure before routing, or at the Service and its Pods, applies to every request.
   const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
   const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
-  // So does a failure caused by a specific field of the Ingress or route, a Gateway or the ConfigMap. An unmatched path
-  // (`spec.rules`) or a cause without a field, such as a snippet, may depend on the request.
+  // A failure also applies to every request if a specific field causes it, in the rule's own Ingress or route, a
+  // Gateway or the ConfigMap. An unmatched path (`spec.rules`) or a cause without a field, such as a snippet, may
+  // depend on the request.
   const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
   const isOwnerOrSettings = (ref: ObjectRef): boolean =>
     printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)

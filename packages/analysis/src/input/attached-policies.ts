@@ -22,6 +22,10 @@ interface Target {
 
 const restrictsAccess = /auth|jwt|oidc|oauth|rbac|apikey|security|\biap\b|waf/i
 
+/**
+ * Returns the vendor policies among the objects: those that have a target and are of a kind that kubewire does not
+ * analyse (`isReadKind`).
+ */
 const policiesIn = oncePer((objects: readonly KubeObject[]) =>
   objects.filter((object) => !isReadKind(object) && targetsOf(object).length > 0).map(withDefaultNamespace),
 )

@@ -22,8 +22,8 @@ export function diagnoseCertificate(
   const host = hostNameOf(check.host)
   const stage = route ? 'route' : 'service'
   const what = `the client does not accept the certificate of ${check.serverName ?? host}: ${reply.certificate}`
-  // An application may trust its own CA, so an unknown issuer is inconclusive. A wrong name or an expired certificate
-  // fails for every client.
+  // An application may trust its own CA, so an unknown issuer gives the verdict `unknown`. A wrong name or an expired
+  // certificate fails for every client. `reply.certificate` is the reason why the client rejected the certificate.
   const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
   // `serverName` (SNI) is set only if it differs from the Host header. That name then probably selected the wrong
   // certificate.

@@ -17,8 +17,8 @@ export function traceNftOnNode(
   const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
   const parts = [explanation.what]
   const { text } = packet.destination
-  // With saved rules and no node addresses, the destination may be the node itself, so trace that case too. A cluster
-  // IP is never a node's address.
+  // If the user supplied a saved ruleset (`details.rules`) but no Node or node addresses, the destination may be the
+  // node itself, so trace that case too. A cluster IP is never a node's address.
   const mayBeLocal = details.rules !== undefined && node === undefined && !details.nodeAddresses?.length
   if (mayBeLocal && !table.sets.get('cluster-ips')?.elements.includes(text)) {
     const { what } = traceNftPacket(table, packet, {

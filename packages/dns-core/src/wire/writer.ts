@@ -107,6 +107,7 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
   const opt = negotiateOpt(query, reply)
   const length = encoded.end + optLength(opt)
   if (length > limit) return undefined
+  // Encoded records are a CNAME chain that ends either in addresses or, in a negative response, in one SOA record.
   const answers = encoded.aliases.length + encoded.addressCount
   const authorities = encoded.addressCount === 0 ? 1 : 0
   writeEncodedRecords(scratch, encoded)
@@ -115,6 +116,10 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
   return { length, answers, authorities, additionals: 0, truncated: false }
 }
 
+/**
+ * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. Names are
+ * compressed only if `offsets` is given.
+ */
 function writeSections(query: Query, reply: Reply, limit: number, offsets: NameOffsets | undefined): Written {
   const opt = negotiateOpt(query, reply)
   const budget = limit - optLength(opt)

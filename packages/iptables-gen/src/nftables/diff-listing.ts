@@ -88,7 +88,10 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   ]
 }
 
-/** Returns the changes that create a table from scratch. The chains of each Service port are generated lazily. */
+/**
+ * Returns the changes that create a table from scratch. The chains and sets of each Service port go into `fresh` as
+ * functions, so that they are generated only when their transaction is printed.
+ */
 export function diffFromNothing({ frame: sharedPart, lots: partsOfPorts }: BuiltNftTable): NftChanges {
   return { ...diffNftTables(undefined, sharedPart), fresh: partsOfPorts }
 }

@@ -94,6 +94,10 @@ function dispatchRules(port: PortView, endpoints: readonly EndpointInfo[]): read
   return [...sticky, { when: [], action: { kind: 'pick', chains: names.map((name) => `endpoint-${name}`) } }]
 }
 
+/**
+ * Returns the `external-…` chain, which applies `externalTrafficPolicy` to traffic for the NodePort, external IPs and
+ * load balancer IPs. Returns nothing if the port has no endpoints or none of those addresses.
+ */
 function externalChain({ facts: portInfo, endpoints }: PortView, options: NftOptions): readonly NftChain[] {
   if (!endpoints.hasEndpoints || !isExternallyAccessible(portInfo)) return []
   const name = nftServiceName(portInfo)
@@ -115,8 +119,10 @@ export function clusterPolicyRules(clusterChain: string, { masqueradeBit }: NftO
 }
 
 /**
- * Returns the rules for external traffic under `externalTrafficPolicy: Local`. Traffic from the node and, with a
- * `detector`, from Pods goes to `clusterChain` (all endpoints). The rest goes to `localChain` (this node's), if any.
+ * Returns the rules for external traffic under `externalTrafficPolicy: Local`. Traffic from the node itself goes to
+ * `clusterChain`, which picks among all endpoints. So does traffic from Pods, if a `detector` (`--detect-local-mode`)
+ * can recognize it. The rest goes to `localChain`, which picks among this node's endpoints and is `undefined` if there
+ * are none.
  */
 export function localPolicyRules(
   clusterChain: string,
@@ -140,8 +146,8 @@ export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRu
 }
 
 /**
- * Returns the source ranges that may use the load balancer IPs, or an empty list if there is no restriction. If the
- * node's IP is allowed, the load balancer IPs are allowed as sources too.
+ * Returns the source ranges that may use the load balancer IPs (`vips`), or an empty list if there is no restriction.
+ * If the node's IP is allowed, the load balancer IPs are allowed as sources too.
  */
 export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
   if (portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
@@ -203,7 +209,7 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
   const add = (map: string, key: string, chain: string): void => {
     entries.push({ map, element: { key, verdict: goto(chain) } })
   }
-  // `hasInternal` means that an endpoint is usable for traffic to the cluster IP. `vips` are the load balancer IPs.
+  // `hasInternal` means that an endpoint is usable for traffic to the cluster IP.
   if (endpoints.hasInternal) {
     const chain = portInfo.isInternalLocal ? `local-${name}` : `service-${name}`
     add('service-ips', ipKey(port, portInfo.clusterIp), chain)

@@ -119,6 +119,10 @@ function lookUp(fields: readonly PacketField[], map: string, ...when: readonly N
 
 const loopback = { 4: parseCidr('127.0.0.0/8') as Cidr, 6: parseCidr('::1/128') as Cidr } as const
 
+/**
+ * Returns the condition that the destination is an address on which NodePorts are served. If they are served on all
+ * addresses, it only excludes loopback.
+ */
 function servesNodePorts({ nodePortAddresses, family }: NftOptions): NftCondition {
   return nodePortAddresses.kind === 'all'
     ? { kind: 'address', field: 'daddr', isNegated: true, cidr: loopback[family] }

@@ -74,6 +74,7 @@ export function runChain(
   ]
 }
 
+/** The table that is being evaluated, and the names of the chains on the stack, including the current one. */
 interface Walk {
   readonly table: TraceableTable
   readonly callers: readonly string[]
@@ -135,6 +136,7 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
       if (element === undefined) return [fallThrough(before)]
       return follow(element.verdict, withStep(before, { ...step, why: printNftElement(element) }), walk)
     }
+    // `pick` goes to a random chain, and `translate` DNATs to a random address. Each choice becomes its own path.
     case 'pick': {
       const probability = branch.probability / action.chains.length
       return action.chains.flatMap((chain) => follow({ kind: 'goto', chain }, { ...branch, probability }, walk))
@@ -152,6 +154,7 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
     // `unread` stands for a part of the rule that the parser does not support.
     case 'unread':
       return [fallThrough(assuming(before, `the unsupported ${step.where} (${step.what}) has no effect`))]
+    // `remember` adds the client to a session affinity set, which does not affect this packet.
     case 'remember':
     case 'continue':
       return [fallThrough(before)]

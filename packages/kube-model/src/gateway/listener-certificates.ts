@@ -11,7 +11,10 @@ import { checkLatestVersion, type ReferenceContext, resolveCertificate } from '.
 export interface ListenerCertificates {
   readonly usable: readonly Secret[]
   readonly canServe: boolean
-  /** The error of the first reference that is unusable, or whose Secret's latest version is invalid. */
+  /**
+   * The first error among the references. A Secret whose latest version is invalid counts as an error, even while an
+   * earlier version of it is still served.
+   */
   readonly fault: Fault | undefined
   /**
    * The error of the first missing Secret, if the option `assumesCertificates` is set. That option is for manifests,

@@ -53,6 +53,7 @@ interface StoredConditions {
   }[]
 }
 
+/** An entry of a route's `status.parents` or a policy's `status.ancestors`, as stored in the API server. */
 interface StoredEntry extends StoredConditions {
   readonly controllerName?: string
   readonly parentRef?: GatewayReference
@@ -135,7 +136,10 @@ interface UpdateContext {
   readonly options: StatusOptions
 }
 
-/** Returns one update, or none if the fields that `build` returns are already stored or the object has changed. */
+/**
+ * Returns an update that sets the status fields that `build` returns. Returns nothing if they are already stored, or if
+ * the object has been deleted, recreated or given a new generation since the resolution.
+ */
 function updateIfChanged(
   { current, options }: UpdateContext,
   { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
@@ -152,8 +156,8 @@ function updateIfChanged(
   return deepEqual(stored, status) ? [] : [{ kind, object: { ...latest, status } }]
 }
 
-// Gateway conditions have no `controllerName`, so the message includes it. That identifies this controller's Gateways
-// after their class has been deleted.
+// Gateway conditions have no `controllerName` field, so the name goes into the message. `orphanUpdates` uses the
+// message to recognize this controller's Gateways after their GatewayClass has been deleted.
 function programmedCondition({ controllerName }: StatusOptions): Condition {
   return { ...condition('Programmed'), message: `programmed by ${controllerName}` }
 }

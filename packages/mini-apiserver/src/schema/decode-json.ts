@@ -23,8 +23,8 @@ export class DecodeError extends Error {
 export interface DecodedObject {
   readonly object: JsonObject
   /**
-   * The paths of the fields that the type does not have, such as `spec.ports[0].bar`. Nested fields come before their
-   * parent's.
+   * The paths of the fields that the type does not have, such as `spec.ports[0].bar`. The unknown fields of a nested
+   * object come before those of the object that contains it.
    */
   readonly unknownFields: readonly string[]
 }
@@ -49,6 +49,7 @@ interface DecodeContext {
   readonly unknownFields: string[]
 }
 
+/** Decodes a Go struct. The field tables call it a message, as protobuf does. */
 function decodeMessage(value: JsonObject, message: MessageSchema, context: DecodeContext): JsonObject {
   const isTop = context.path === ''
   const result: JsonObject = {}

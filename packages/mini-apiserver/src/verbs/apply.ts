@@ -77,7 +77,8 @@ export function applyObject(
   const difference = compareFields(fieldPaths(live, type, true), fieldPaths(decoded.object, type, true))
   const conflicts = conflictsOf(others, difference.changed, fields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
-  // The other managers lose the fields that this apply changes, which requires force, and the fields that were removed.
+  // The other managers lose ownership of two kinds of fields: those that this apply changes (possible only if it is
+  // forced), and those that it removes.
   const lost = [...[...difference.changed].filter((path) => fields.has(path)), ...difference.removed]
   const managedFields = printOwners([...others.map((owner) => without(owner, lost)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }

@@ -48,6 +48,7 @@ export function runIngressCase(
   let objects = completeObjects(data)
   const rendered = renderObjects(objects, data)
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
+  // `safety` marks a security scenario, whose Ingresses contain malicious values.
   if (data.safety !== undefined) results.push(...roundTripEachIngress(objects, data))
   if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
   const checkRequests = (requests: readonly RequestSpec[], current: Rendered, prefix: string): ProbeResult[] => {
@@ -68,8 +69,8 @@ export function runIngressCase(
   const modelOf = createStepModels()
   const translateCurrent = (): Model =>
     modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
-  // Translate the initial objects first. If a step makes an Ingress invalid, its last good version is then still
-  // served.
+  // `modelOf` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
+  // last good version to serve if a step makes an Ingress invalid.
   if (data.steps !== undefined) translateCurrent()
   for (const [index, step] of (data.steps ?? []).entries()) {
     objects = changeObjects(objects, step)

@@ -35,8 +35,8 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
     const hadEndpoints = old.endpoints.length > 0
     const hasEndpoints = updated.endpoints.length > 0
     if (defaultBackendServices.size > 0 && hadEndpoints !== hasEndpoints) return undefined
-    // `withEndpoints` leaves a backend unchanged if its endpoint is the cluster IP, assuming `service-upstream`. If a
-    // slice listed that address, the assumption may be wrong.
+    // If a backend's first endpoint is its Service's cluster IP, `withEndpoints` assumes the `service-upstream`
+    // annotation and leaves the backend unchanged. That is wrong if the address came from an EndpointSlice instead.
     if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
     backends[at] = updated
   }

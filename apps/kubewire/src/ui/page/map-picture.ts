@@ -14,7 +14,10 @@ export interface MapPicture {
   show(services: readonly MapService[], surveys: PageState['surveys']): void
 }
 
-/** If the boxes have more text lines than this in total, and there are several namespaces, these start collapsed. */
+/**
+ * If there are several namespaces and their boxes have more lines of text than this in total, the namespaces start
+ * folded.
+ */
 const maxUnfoldedLines = 60
 /** A diagram with more boxes and arrows than this is not drawn, because it would be slow to lay out and unreadable. */
 const maxShapes = 700
@@ -70,6 +73,7 @@ export function createMapPicture(): MapPicture {
 }
 
 function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namespace: string) => void): SVGElement {
+  // `s` creates an SVG element, as `h` creates an HTML element.
   const arrowhead = s(
     'marker',
     {

@@ -1,6 +1,7 @@
-// Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. The columns run from
-// left to right. For a list (`isList`), or if there is no room, the cards are stacked, with the wires in a gutter on
-// the left. Sizes are in CSS pixels. "Lit" cards and wires are those that the request passes.
+// Computes the positions of the cards (boxes) and wires (lines) of the web UI's trace diagram. Cards are arranged in
+// columns (`layer`) from left to right. If they form a single sequence (`isList`), or if there is no room, they are
+// stacked instead, with the wires in a gutter on the left. Sizes are in CSS pixels. "Lit" cards and wires are those
+// that the request passes through.
 
 import type { Card, Path } from '../path/path.ts'
 
@@ -181,7 +182,8 @@ const lineBelow: Line = (from, to) => {
   return `M${x} ${from.y + from.height}L${x} ${to.y}`
 }
 
-// For the stacked layout. Wires between two lit cards share one vertical line in the gutter, and the rest another.
+// For the stacked layout. The gutter has two vertical lines: one for the wires between two lit cards, and one for all
+// other wires.
 const lineDown: Line = (from, to) => {
   const y1 = from.y + from.height / 2
   const y2 = to.y + to.height / 2

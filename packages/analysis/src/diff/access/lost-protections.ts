@@ -27,7 +27,7 @@ export function lostOnRequest(requestFinding: RequestFinding, witness: Witness):
 
 /**
  * Returns entries in the format `PATH: PROTECTION`. If an annotation or filter that provided the protection was
- * removed, the entry names that annotation or filter.
+ * removed, its name takes the place of `PROTECTION`.
  */
 export function lostOnRule(
   [before, after]: readonly [Input, Input],
@@ -55,7 +55,10 @@ export function lostOnRule(
     : [entryNamed(protection), ...removedGuardEntries]
 }
 
-/** Reports whether the request is simulated on both sides and matches a Gateway API route on at least one. */
+/**
+ * Reports whether the request matches a Gateway API route on at least one side, and is simulated on both. A rule with
+ * `isBySpecification` is not simulated, but evaluated from the API specification alone.
+ */
 export function isOfSimulatedRoute({ oldAnswer, newAnswer }: RequestFinding): boolean {
   const rules = [oldAnswer.rule, newAnswer.rule]
   return rules.some((rule) => rule?.isRoute) && !rules.some((rule) => rule?.isBySpecification)

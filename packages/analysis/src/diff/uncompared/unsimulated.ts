@@ -23,19 +23,21 @@ const annotationAccess = new Map(
 )
 const settingAccess = new Map(Object.entries(settings).map(([key, { access }]) => [key, access] as const))
 
-/** Describes which objects the sample requests did and did not exercise. */
+/**
+ * Describes which objects the sample requests did and did not exercise. The two sides are the old and the new input.
+ */
 interface Coverage {
   /**
-   * Reports whether both sides have the object. An added or removed object is already reported as exposed or cut, so
-   * its class need not be compared.
+   * Reports whether both sides have the object. `diff` already reports the access that an added or removed object opens
+   * or cuts, so its Ingress or Gateway class need not be compared.
    */
   isOnBothSides(object: KubeObject): boolean
   /** Reports whether, on either side, the object is not simulated or has a rule that no request matched. */
   isUntested(object: KubeObject): boolean
   hasUnreachedRule(object: KubeObject): boolean
   /**
-   * Reports whether both sides have this Gateway and neither has a route for it, so that no request reaches its
-   * listeners.
+   * Reports whether both sides have this Gateway and neither has a route for it. Its routes are then presumably defined
+   * outside the input, and no sample request reaches its listeners.
    */
   hasRoutesElsewhere(gateway: Gateway): boolean
 }
@@ -82,7 +84,7 @@ export function unsimulatedChanges(
   return {
     differing: listed('settings that can affect access, and whose effect is not simulated', differing),
     harmless: listed('settings that are declared harmless', harmless),
-    // No path is suggested as harmless, because each can affect access.
+    // `paths` would suggest entries for `diff.harmlessValues`. It is empty, because every value here can affect access.
     paths: [],
   }
 }
@@ -103,7 +105,7 @@ function unreachedObjects(
   changed: ReadonlyMap<string, unknown>,
 ): readonly string[] {
   const ofIngresses = rulesIn([...snapshot.ingresses].filter((ingress) => changed.has(nameOf(ingress))))
-    // Skips default backends and canaries, which no request matches under their own name.
+    // Skip default backends and canaries, because `reached` never lists them as the rule that matched.
     .filter(
       ({ pathType, ingress }) =>
         pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',

@@ -4,7 +4,10 @@
 import type { Explanation } from '@kubewire/kube-model'
 import type { Hop } from '../../engine/hop.ts'
 
-/** Converts the first hop of the given stages that does not pass into an explanation step. Empty if all pass. */
+/**
+ * Finds the first hop in one of `stages` whose verdict is not `reaches`, and returns it as one explanation step.
+ * Returns an empty list if there is no such hop.
+ */
 export function failureStep(hops: readonly Hop[], ...stages: readonly Hop['stage'][]): readonly Explanation[] {
   const hop = hops.find(({ verdict, stage }) => verdict !== 'reaches' && stages.includes(stage))
   if (hop === undefined) return []

@@ -14,8 +14,8 @@ import type { NamedExtension } from '../quarantine/state-options.ts'
 import type { Outputs } from './outputs.ts'
 
 /**
- * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the extension. When it changes,
- * every cell is recomputed.
+ * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the user's extension module. When
+ * it changes, every cell is recomputed.
  */
 export interface PipelineSettings extends TranslationBase, Inputs {
   /** The main ConfigMap's data as it is applied, with rejected values removed or replaced. */
@@ -28,7 +28,10 @@ export interface PipelineSettings extends TranslationBase, Inputs {
   readonly routingOf: (model: Model) => Routing
 }
 
-/** The dependencies of the functions that add stages to the graph. */
+/**
+ * The dependencies of the functions that add stages to the graph. `view` is the live state of the cluster, `outputs`
+ * has the tables that the stages share, and `quarantine` lists the objects and settings that nginx has rejected.
+ */
 export interface StageParts {
   readonly graph: Graph
   readonly view: ClusterView

@@ -5,6 +5,8 @@
  * One step. The less obvious ones are:
  *
  * - `check-owner`: verify that no other controller process has taken nginx over;
+ * - `push-data`: send this controller's dynamic data, except the routes, to the shared dictionaries of the running
+ *   nginx;
  * - `seed`: write the data to a file, from which nginx fills the shared dictionaries that the reload recreates;
  * - `take-over`: make this process the controller of nginx.
  */
@@ -35,8 +37,8 @@ export function handoverSteps(
   const steps: HandoverStep[] = [running.isForeign ? 'push-data' : 'check-owner', 'write-files']
   if (resizesDictionaries) steps.push('seed')
   steps.push('reload')
-  // Wait for the old workers. They would store newly pushed data in their old dictionaries, or handle it with another
-  // release's code.
+  // Wait until the old workers stop accepting connections. Data that is pushed to one of them would end up in the old
+  // dictionaries, or be handled by the Lua code of another release.
   if (resizesDictionaries || running.isForeign) steps.push('await-old-workers', 'take-over')
   return steps
 }

@@ -71,6 +71,8 @@ function renderFirstHop(
   const usesProxyProtocol = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
+  // The first hop hides the client's address from the HTTPS server. If that server reads the address from a forwarding
+  // header, `source` makes the hop connect from a loopback address that shows whether its peer is a trusted proxy.
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
   const source = renderHopSource(clients, ownPorts.localPort, { variable, terminating: httpsServer.text })
   const recorded = renderRecordedTarget(variable, httpsServer.text, recordsSessions)
@@ -94,8 +96,8 @@ function renderFirstHop(
 
 function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: ConfigPaths): readonly ConfigNode[] {
   const { settings, options, gateway } = model
-  // A hostname without targets closes its connections, so `*` rejects unknown names. While `gateway.denied` is set (an
-  // access restriction in the ConfigMap cannot be applied), all names are rejected.
+  // Connections for a hostname without targets are closed, so the `*` entry rejects unknown names. While
+  // `gateway.denied` is set (an access restriction in the ConfigMap cannot be applied), all names are rejected.
   const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? gatewayPort.hosts : [])]
   const choices = hosts.map(({ hostname, targets }) => ({
     hostname,

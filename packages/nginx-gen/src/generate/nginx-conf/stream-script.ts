@@ -77,7 +77,8 @@ export function renderScriptedPass(
 export function renderHeadlessPass(backend: StreamBackend, options: ControllerOptions): readonly ConfigNode[] {
   return [
     directive('set', '$stream_backend', tableName(backend)),
-    // This runs in the HTTP nginx, whose DNS server reuses the default server's port number, over UDP.
+    // These directives go into the HTTP nginx. There, the script's DNS server listens on the UDP port that has the same
+    // number as the default server's TCP port.
     ...renderScriptedPass(options, options.defaultServerPort),
   ]
 }

@@ -6,8 +6,8 @@ import { isSetExplicitly, passCertificateKey } from '../../read/model/gateway.ts
 import type { FeatureValues } from '../../read/model/location.ts'
 
 /**
- * Maps each header name to the nginx variable that has its value. The header is removed if the variable's name or value
- * is empty.
+ * Maps each header name to the nginx variable that holds its value, such as `ssl_client_verify`. The header is removed
+ * from the request if it maps to an empty string, or if the variable is empty.
  */
 export type IdentityHeaders = Readonly<Record<string, string>>
 

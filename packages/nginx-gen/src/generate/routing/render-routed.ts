@@ -35,9 +35,9 @@ export interface RoutedRenderer {
   /**
    * Renders a model as nginx.conf and a routing table.
    *
-   * @param keep - the settings classes of the running nginx; a limited number of them are kept even if no route uses
-   * them
-   * @param entered - the classes among `keep` that the running routes use; these are always kept
+   * @param keep - the names of the settings classes in the running nginx.conf; a limited number of them stay in the
+   * result even if no route uses them
+   * @param entered - the names in `keep` that the running routing table still refers to; these always stay
    */
   render(
     model: Model,

@@ -40,13 +40,17 @@ export interface CarriedText {
 export interface SplitSettings {
   readonly settingsClass: SettingsClass
   readonly carried: readonly CarriedText[]
-  /** The location's `RouteData`, as an entry for the routing table. */
+  /**
+   * The settings that Lua applies to the route, such as source ranges and timeouts (`RouteData`). `text` is their JSON,
+   * and `key` identifies it in the routing table.
+   */
   readonly data: { readonly key: string; readonly text: string } | undefined
 }
 
 /**
- * The variables by which the router tells a class to respond at once with a trailing-slash redirect or 413. In a server
- * block, nginx would send these responses while it selects the location.
+ * The names of the variables that the router sets to make a settings class respond immediately: `slash` holds the
+ * target of a 301 redirect that adds a trailing slash, and `tooLarge` causes a 413. With one server block per host,
+ * nginx itself sends these responses while it selects the location.
  */
 export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
@@ -57,8 +61,8 @@ export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large
  */
 export function splitSettings(settings: RenderedSettings, outer: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
-  // A snippet with `set` or `if` may change any variable after the router has run, so texts with variables must then
-  // stay in the class.
+  // A snippet with `set` or `if` may change any variable after the router has run. With such a snippet, arguments that
+  // contain variables must stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || mustKeepPattern(settings)

@@ -3,12 +3,14 @@
 // modsecurity.
 
 /**
- * Each row has up to three fields:
+ * Each row has up to three fields, separated by spaces:
  *
- * - The allowed contexts: `M` main, `E` events, `H` http, `S` server, `L` location, `J` if in a server, `I` if in a
- *   location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream upstream.
+ * - The allowed contexts: `M` main, `E` events, `H` http, `S` server, `L` location, `J` an `if` block in a server, `I`
+ *   an `if` block in a location, `X` limit_except, `U` upstream, `T` stream, `V` stream server, `W` stream upstream.
  * - The number of arguments. `1-` means one or more, and `flag` means `on` or `off`.
  * - `{` if the directive is a block.
+ *
+ * For example, `SL 1-2 {` is a block with one or two arguments that is allowed in a server or a location.
  */
 export const directiveTable: { readonly [name: string]: string } = {
   // core
