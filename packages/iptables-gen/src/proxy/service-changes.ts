@@ -17,8 +17,8 @@ export interface ServiceChanges {
   /** Returns all current Service ports, including pending ones, as `namespace/name:port/PROTOCOL`. */
   ports(): readonly string[]
   /**
-   * Marks the pending changes as applied, and returns the `namespace/name` of their Services. Call it after the kernel
-   * has accepted the rules.
+   * Marks the pending changes as applied, and returns the `namespace/name` of their Services. If the caller then fails
+   * to install the rules, its next sync must be a full one.
    */
   accept(): readonly string[]
 }

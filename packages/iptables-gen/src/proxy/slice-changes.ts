@@ -22,7 +22,7 @@ export interface SliceChanges {
   readonly pending: number
   /** Returns the slices of a Service (`namespace/name`) as of the last `accept`. */
   slicesOf(service: string): readonly EndpointSlice[]
-  /** Marks the pending changes as applied. Call it after the kernel has accepted the rules. */
+  /** Marks the pending changes as applied. If the caller then fails to install them, it needs a full sync. */
   accept(): AcceptedSlices
 }
 

@@ -58,14 +58,14 @@ local function post(url, body)
 end
 
 local function fetch(_, id, pem)
-  local chain, err = ssl.cert_pem_to_der(pem)
+  local chain = ssl.cert_pem_to_der(pem)
   local url = chain and ocsp.get_ocsp_responder_from_der_chain(chain, 1024)
   if not url then
     -- Many certificates, such as self-signed ones, name no responder.
     return
   end
-  local request, response
-  request, err = ocsp.create_ocsp_request(chain, 4096)
+  local response
+  local request, err = ocsp.create_ocsp_request(chain, 4096)
   if request then
     response, err = post(url, request)
   end
