@@ -1,7 +1,7 @@
 // A DNS server on loopback, through which nginx resolves the host names that tenants supply, such as those of auth URLs
-// and mirrors. Each query name also encodes the port, purpose and namespace. The server returns only addresses that the
-// destination policy allows (by default, no loopback or link-local ones), so the policy is enforced after variable
-// expansion and DNS resolution.
+// and mirrors. A query name has the form `HOST_.PORT.USE.NAMESPACE.destination.invalid`, where USE is `endpoint`,
+// `mirror` or `auth`. The server returns only addresses that the destination policy allows (by default, no loopback or
+// link-local ones), so the policy is enforced after variable expansion and DNS resolution.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -23,8 +23,8 @@ const maxAddresses = 12
 type Resolver = Pick<NameResolver, 'query'>
 
 /**
- * Listens on UDP at the number of `--status-port`. The address is reusable, so that a new controller can bind it while
- * the one that it replaces still runs.
+ * Listens on the UDP port that has the same number as `--status-port`. The address is reusable, so that a new
+ * controller can bind it while the one that it replaces still runs.
  */
 export async function serveNames(resolver: Resolver, options: ControllerOptions, log: Log): Promise<Socket> {
   const socket = createSocket({ type: 'udp4', reuseAddr: true, recvBufferSize: 1024 * 1024 })

@@ -12,7 +12,13 @@ import { createNft } from './nft.ts'
 import type { UsableFamily } from './platform.ts'
 import { throwIfInconclusive } from './throw-if-inconclusive.ts'
 
-/** Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). */
+/**
+ * Removes the proxy's jumps and chains from the tables of one IP family and iptables variant (legacy or nft). Returns
+ * what could not be removed.
+ *
+ * @param scope - `all`, or `obsolete` for only the chains of IPVS and userspace mode
+ * @param onListed - receives the listing of the rules that are about to be removed
+ */
 export async function cleanUpIptables(
   iptables: Iptables,
   variant: IptablesVariant,
@@ -21,8 +27,8 @@ export async function cleanUpIptables(
 ): Promise<readonly Leftover[]> {
   const cleanUp = (table: string) => cleanUpTable({ iptables, variant, table, scope }, onListed)
   const [filter, mangle] = await Promise.all([cleanUp('filter'), cleanUp('mangle')])
-  // Clean up nat last. Its chains are the evidence that an obsolete mode has run, so an interrupted cleanup is repeated
-  // at the next start.
+  // Clean up nat last. Its chains show that IPVS or userspace mode has run, so while they remain, the next start
+  // repeats an interrupted cleanup.
   return [...filter, ...mangle, ...(await cleanUp('nat'))]
 }
 

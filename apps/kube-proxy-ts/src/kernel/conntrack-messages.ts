@@ -101,7 +101,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
   return {
     flow: {
       protocol: 'udp',
-      // Staleness does not depend on the client, so its address and port are not decoded.
+      // The client's address and port are not decoded, because they do not affect whether the entry is stale.
       source: '',
       sourcePort: 0,
       destination: address(original, CTA_IP[family].DST),

@@ -8,7 +8,10 @@ import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
 import { matchEntries } from '../input/entry-files.ts'
 import type { DiffSides } from '../input/read-sides.ts'
 
-/** A finding (a change, or a line of `uncomparedChanges`), with the entry that would accept it. */
+/**
+ * A finding of the diff, with the entry that would accept it. A finding is a change in behaviour, or a string that
+ * describes an edit whose effect was not compared (`uncomparedChanges`).
+ */
 export interface FindingEntry {
   readonly finding: EffectChange | string
   readonly entry: AcceptedEntry
@@ -33,6 +36,7 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
     .map(({ before, after, environment }) => ({ name: environment?.name, edits: editedFields(before, after) }))
     .filter(({ edits }) => edits.length > 0)
   const byEnvironment = new Map(edited.map(({ name, edits }) => [name, digestOfEdits(edits)]))
+  // `rest` has the edits that belong to no compared environment, such as those of files that no environment reads.
   const allEditDigests = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
   const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
     const { environment, subject, question, before, after } = finding
@@ -55,7 +59,8 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
 const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
 
 /**
- * Returns the result with its accepted findings marked. `unused` counts the newly added entries that match no finding.
+ * Returns the result with its accepted findings marked. Only entries that the new side adds to the file can accept a
+ * finding. `unused` counts those of them that match none.
  */
 export function withAccepted(
   result: NetworkDiff,

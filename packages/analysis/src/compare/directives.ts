@@ -35,7 +35,8 @@ const impliedDirectives = [
   /^(?:ssl_early_data|ssl_reject_handshake|server_name_in_redirect|proxy_intercept_errors|modsecurity|http2) off$/,
   /^(?:grpc_\w+_timeout 60s|http2_max_concurrent_streams 128|proxy_ssl_session_reuse on|default_type text\/html)$/,
   /^more_clear_headers Server$|^more_set_headers (?:Access-Control-Allow-Origin: (?:\*|\$http_origin)|.*\$hsts)$/,
-  // ingress-nginx copies a header without a name if global-auth-response-headers is empty.
+  // If `global-auth-response-headers` is empty, ingress-nginx still writes the directives that copy one header from the
+  // auth response, with an empty header name.
   /^\w+ \$authHeader0(?: \$upstream_http_)?$/,
   /^error_page 401 = @(?:signin-)?[\da-f]+$/,
 ]

@@ -31,6 +31,8 @@ export function accessOf(
   // `no-auth-locations` is matched against the path of the nginx location, not of the rule. The Prefix path `/a` has
   // two locations, `/a` and `/a/`.
   const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
+  // `features` has the annotation values of the matched rule. `model.plain` has those of an Ingress without
+  // annotations.
   const protections = protectionsOf(model, features, path ?? '', target)
   const { passwords, authUrl, satisfiesAny } = protections
   const clientAuth = decision.server?.clientAuth?.kind === 'verify' ? decision.server.clientAuth : undefined

@@ -54,7 +54,8 @@ export function throughStreamRoutes(
   return andThen(listenerHops(context, parent, listener), (): Plan => {
     const [oldest] = routes
     if (oldest === undefined) return [noRoute(context, parent, listener, request)]
-    // The oldest route wins. Manifest files have no `creationTimestamp`, so without one, every candidate is followed.
+    // The oldest route wins. If a route has no `creationTimestamp`, as in manifest files, the order is unknown and
+    // every candidate is followed.
     const isOrdered = routes.every((route) => route.object.metadata?.creationTimestamp !== undefined)
     const routeNames = routes.map(({ ref }) => printRef(ref)).join(' and ')
     if (routes.length > 1) context.notes.add(`${routeNames} claim the same connections; the oldest gets them`)

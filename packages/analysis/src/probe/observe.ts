@@ -38,7 +38,10 @@ export interface PathObservations {
   /** The request to the destination, then one for each redirect that was followed. */
   readonly exchanges: readonly ProbeExchange[]
   readonly clusterIp: ProbeReply | undefined
-  /** The result of connecting to each backend from the Pod that calls it. */
+  /**
+   * The result of connecting directly to each backend, from the Pod that normally does so: the controller, or else the
+   * client.
+   */
   readonly direct: ReadonlyMap<ProbeBackend, ProbeReply | undefined>
   /** The controller's reply through a port-forward, tried if the client got no HTTP response. */
   readonly controllerReply: ProbeReply | undefined
@@ -163,8 +166,11 @@ export function printProbe(plan: ProbePlan): string {
 }
 
 /**
- * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The destination comes first, because
- * the script may start Node.js only for the first check.
+ * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The key `here` stands for this
+ * machine.
+ *
+ * The request to the destination comes first. To limit its memory use, the shell script in the Pod falls back to
+ * Node.js only for the first check.
  */
 function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
   const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
@@ -209,8 +215,9 @@ async function followRedirects(
 }
 
 /**
- * Lists a backend's sockets. If they and the direct replies (`pending`) are inconclusive, sends the request and
- * variants of it through a port-forward.
+ * Lists a backend's sockets. If they and the replies to the direct connections (`pending`) are inconclusive, sends the
+ * request and variants of it through a port-forward. A backend with `skipsRequest`, such as an unready Pod, gets at
+ * most the request of its failing readiness probe.
  */
 async function observeBackend(
   session: ProbeSession,

@@ -15,7 +15,10 @@ const groups = [
   { labelCount: 0, share: 1 },
 ]
 
-/** A cap on the constructor's `limit`, which would exceed 50,000 calls in a process without a memory limit. */
+/**
+ * A cap on the constructor's `limit`. The caller derives that from the memory limit, and it exceeds 50,000 calls if the
+ * process has none.
+ */
 const maxCalls = 4096
 
 /** The abandoned calls of one plugin. */

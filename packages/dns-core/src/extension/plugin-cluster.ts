@@ -38,11 +38,14 @@ interface KindStore {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
-  /** A kind with `onlyFor` is watched only while objects of another kind need it. These are their keys. */
+  /**
+   * The keys of the objects that need this kind. It applies to a resource with `onlyFor`, which is watched on demand:
+   * only while an object of another kind satisfies `onlyFor.when`.
+   */
   readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
-  /** Whether readiness waits for its first list. */
+  /** Whether the server stays unready until the initial list of this kind has arrived. */
   blocksReadiness: boolean
   /** Whether the plugin has called `get` or `list`. If so, a change to any object may affect its answers. */
   wasRead: boolean

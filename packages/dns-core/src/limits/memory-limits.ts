@@ -4,7 +4,7 @@
 import { createFairHolder, type FairHolder, type HolderState } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'
 
-/** A part of a `ByteBudget` that other holders cannot use up. @beta */
+/** A part of a `ByteBudget` that is guaranteed to one user, so that other shares cannot use it up. @beta */
 export interface BudgetShare {
   /** Reserves bytes. Returns false and reserves nothing if they do not fit. */
   take(bytes: number): boolean
@@ -19,7 +19,7 @@ export class ByteBudget {
   private free: number
   private readonly shares = new Set<{ readonly weight: number; used: number }>()
   private totalWeight = 0
-  /** The holders that currently have a reservation. */
+  /** The holders (see `holder`) that currently have a reservation. */
   private readonly activeHolders = new WaitingList<HolderState>()
 
   constructor(bytes: number) {
@@ -47,7 +47,8 @@ export class ByteBudget {
   }
 
   /**
-   * Opens a share. Half of the budget is guaranteed to the shares by weight; the first to need the other half gets it.
+   * Creates a share. Half of the budget is divided among the shares by weight, and guaranteed to them. The other half
+   * is first come, first served.
    *
    * @deprecated Since 0.2.0. Use `holder`: an idle share keeps memory that a busy one needs.
    */

@@ -24,7 +24,8 @@ export interface DnsUnderTest {
   addressesOf?(name: string): readonly string[]
   /**
    * Returns the reason why a real cluster might answer differently, if that could change the assertion's result.
-   * `isMet` says whether the reply matched, and `namesObject` whether an object such as `svc/shop/api` was expected.
+   * `isMet` says whether the reply matched the expectation. `namesObject` says whether the expectation was the name of
+   * an object, such as `svc/shop/api`.
    */
   doubtAbout?(
     question: string,

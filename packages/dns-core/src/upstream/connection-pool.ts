@@ -44,6 +44,7 @@ export interface PoolPorts extends Pick<Ports, 'nowMs' | 'schedule'>, Pick<Faile
   dial(events: UpstreamEvents): UpstreamSocket
   /** Returns an unpredictable 16-bit message ID. */
   randomId(): number
+  /** Records, for the metrics, whether a query was sent on a reused connection or on a new one. */
   countUse(isReused: boolean): void
 }
 
@@ -97,6 +98,8 @@ export class ConnectionPool {
   /**
    * Sends a query. The promise never rejects; a failure resolves to an error result. With `maxHandshakes`, the queue,
    * the handshake and the response each have their own timeout.
+   *
+   * @param acceptsEncoded - whether the reply's records may stay in wire format, in `Reply.encoded`
    */
   exchange(query: Query, timeoutMs: number, acceptsEncoded = false): Promise<ExchangeResult> {
     return new Promise((resolve) => {
@@ -223,7 +226,8 @@ export class ConnectionPool {
   private fail(connection: Connection, cause: unknown): void {
     if (connection.exchange === undefined) this.retire(connection)
     else {
-      // The upstream may have closed a reused TCP connection while it was idle, so the caller should retry.
+      // The upstream may have closed a reused TCP connection while it was idle. `wasCached` marks such a failure, so
+      // that the caller can retry.
       const wasCached = this.ports.network === 'tcp' && connection.uses > 1
       const error = exchangeErrorText(cause, this.describe(connection))
       this.finish(connection.exchange, exchangeFailure(error, false, wasCached))

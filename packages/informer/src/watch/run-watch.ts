@@ -62,8 +62,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #lifetime = new AbortController()
   #connection = new AbortController()
   #state = initialWatchState
-  // The most recently changed object of the current list so far. After an outage, a probe lists it again to check that
-  // the server has not lost history (see landmark.ts).
+  // The most recently changed object that the current list has returned so far. After an outage, a list request for
+  // just this object (a "probe") checks that the server has not lost history (see landmark.ts).
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()

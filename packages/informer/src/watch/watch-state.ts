@@ -44,8 +44,8 @@ export interface Listing {
 }
 
 /**
- * The most recently changed object. After an outage, a probe lists this object to check that the server has not lost
- * history, as it would after an etcd restore.
+ * The most recently changed object. After an outage, a list request for just this object (a "probe") checks that the
+ * server has not lost history, as it would after an etcd restore.
  */
 export interface Landmark {
   readonly name: string
@@ -65,9 +65,13 @@ export interface WatchState {
    * - `waiting` is the backoff delay.
    */
   readonly phase: 'idle' | 'listing' | 'streaming' | 'probing' | 'connecting' | 'watching' | 'waiting'
-  /** What to do after the backoff delay: relist (`state`), watch, or probe and then watch. */
+  /**
+   * What to do after the backoff delay. `state` reads all objects again, `watch` resumes the watch, and `probe` checks
+   * for lost history before it resumes.
+   */
   readonly resumeWith: 'state' | 'watch' | 'probe'
   readonly hasSynced: boolean
+  /** The resourceVersion from which the watch resumes. */
   readonly lastVersion: string | undefined
   /** `undefined` if no object has been seen, or if the most recently changed one was deleted. */
   readonly landmark: Landmark | undefined

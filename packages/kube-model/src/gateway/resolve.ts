@@ -38,7 +38,10 @@ export function createGatewayResolver(): GatewayResolver {
   return createResolverWithout([])
 }
 
-/** Like `createGatewayResolver`, but also rejects the given listeners with a hostname conflict. */
+/**
+ * Like `createGatewayResolver`, but the listeners in `rejected` are always rejected, with a hostname conflict as the
+ * reason.
+ */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
   let previousRules = new Map<string, ResolvedRoute['rules']>()
   return (snapshot, options) => {
@@ -58,8 +61,9 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
         }),
     )
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
-    // Attaching the routes reveals the listeners that would take a host from an older route. If there are any, resolve
-    // the Gateways a second time with those listeners rejected.
+    // A newer listener must not take over a host that a route of an older Gateway serves. Such listeners are known only
+    // after the routes are attached. If there are any, resolve the Gateways a second time with those listeners
+    // rejected.
     const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       taken.size === 0 ? firstPass : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
@@ -79,6 +83,8 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
     return {
       classes,
       gateways: withRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
+      // `withLostHosts` adds a condition to a route if a Gateway in another namespace receives the requests for its
+      // hosts.
       routes: attached.map(({ route, listeners }) =>
         withLostHosts(
           route,

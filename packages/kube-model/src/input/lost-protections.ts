@@ -65,7 +65,7 @@ function resembledKey(name: string, keys: readonly string[]): string | undefined
   return nearestWord(name.trim(), keys, maxEdits)
 }
 
-/** The maximum path length in a message. */
+/** Limits the number of steps (keys and indexes) in the field path of an error. */
 const maxSteps = 20
 
 /** The maps in which both keys and values must follow the rules for labels. */

@@ -100,10 +100,10 @@ const requestRows: readonly RequestRow[] = [
   ],
 ]
 
-/** The replacement for the Service checks, when kube-proxy-ts cannot run. */
+/** The simulated packets that replace the Service checks, because kube-proxy-ts cannot run without root. */
 export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRows.map(packetCheck)
 
-/** The replacement for the HTTP checks, when nginx is not installed either. */
+/** The simulated requests that replace the HTTP checks if nginx is not installed. */
 export const simulatedRequests: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
 const proxyValues = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }

@@ -32,7 +32,10 @@ export type RequestEvaluator = (request: SimulatedRequest) => PathsByEntryPoint
 export interface EvaluationScope {
   /** Reports whether a server may receive any of the requests. The others are omitted from the simulation. */
   readonly isWanted: (server: Server) => boolean
-  /** If false, only the main controller is evaluated, at the address that it shares with its Gateways. */
+  /**
+   * If false, only the main controller (the one that also serves the Gateways) is evaluated, at the address that its
+   * Ingresses and Gateways share.
+   */
   readonly hasAllControllers: boolean
 }
 
@@ -47,8 +50,9 @@ interface RankedEntryPoint {
 }
 
 /**
- * Returns a function that evaluates requests against `side`. `otherSide` is used to decide which rejected objects were
- * probably meant to be served, and which hosts have clients that connect to the address of the Ingresses.
+ * Returns a function that evaluates requests against `side`. `otherSide` is used for two decisions: whether an object
+ * that `side` rejects was probably meant to be served, and whether a host belongs to an Ingress, so that its clients
+ * may connect to the Ingress controller's address.
  */
 export function createEvaluator(
   side: DiffSide,
@@ -89,8 +93,8 @@ export function createEvaluator(
   )
 
   /**
-   * Uses the simulation where possible. If ingress-ts only substitutes for another implementation and cannot serve the
-   * route, uses the specification instead.
+   * Returns the entry points of one Gateway for a request, from the simulation where possible. If ingress-ts stands in
+   * for a foreign Gateway and cannot serve the route, the result comes from the specification instead.
    */
   const gatewayEntryPoints = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly RankedEntryPoint[] => {
     const name = printRef(gateway.ref)
@@ -245,8 +249,8 @@ export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly
 )
 
 /**
- * Returns the listeners that may receive a request, each in a list of its own. An assumed Gateway is treated as serving
- * only HTTPS on port 443.
+ * Returns the listeners that may receive a request, each wrapped in an array because `routePath` takes one. A Gateway
+ * that is not in the input (`isAssumed`) is treated as serving only HTTPS on port 443.
  */
 function listenersFor(
   { listeners, isAssumed }: SpecifiedGateway,

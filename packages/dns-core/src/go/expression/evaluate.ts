@@ -43,7 +43,10 @@ function namesOf(expression: Expression): string[] {
   }
 }
 
-/** Evaluates an expression, and throws on a type mismatch. `element` is the value of `#` inside a closure. */
+/**
+ * Evaluates an expression, and throws on a type mismatch. `element` is the value of `#`, the current list item in a
+ * closure such as that of `any(list, # > 1)`.
+ */
 export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
   const value = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
   switch (expression.kind) {

@@ -1,10 +1,11 @@
 // The pipeline stages that turn Ingresses into hosts. A stage computes one *cell* for each key, and publishes the
-// results in pipeline tables. A cell is recomputed when something that it has read changes, unless it read that with
-// `peek` (../graph/graph.ts).
+// results in pipeline tables. A cell is recomputed when a value that it has read changes. Reads with `peek` do not
+// count (../graph/graph.ts).
 //
-// Each group of related Ingresses is translated alone. Most hosts then become entries of the *routing table*, which
-// nginx's Lua router reads from shared memory, so they can change without a reload. A group that needs a server block,
-// for example for a `server-snippet`, goes into the *base configuration* (nginx.conf) instead.
+// Ingresses that can affect each other, for example because they share a host, form a *group*. Each group is translated
+// alone. Most hosts then become entries of the *routing table*, which nginx's Lua router reads from shared memory, so
+// they can change without a reload. A group that needs a server block, for example for a `server-snippet`, goes into
+// the *base configuration* (nginx.conf) instead.
 
 import { compareText, deepEqual, objectKey, type Problem } from '@kubewire/kube-model'
 import { ingressHosts } from '../../generate/routing/gateway-problems.ts'

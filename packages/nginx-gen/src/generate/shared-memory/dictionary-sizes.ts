@@ -22,7 +22,10 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
 /**
  * Returns the sizes of the dictionaries that need more than their configured size. Each gets room for twice its data,
  * because new entries are written before old ones are removed. A new size needs a reload, so sizes grow in powers of
- * two. A dictionary shrinks only when it needs less than an eighth of its size in `before`.
+ * two, and a dictionary shrinks only when it needs less than an eighth of its current size.
+ *
+ * @param bytes - returns the shared memory that the entries of one kind occupy
+ * @param before - the previous result of this function
  */
 export function grownDictionaries(
   bytes: (kind: keyof DynamicData) => number,

@@ -86,6 +86,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   annotations: [authType, authSecret, authSecretType, authRealm],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
+  // `isExempt` is true if `no-auth-locations` exempts the rule's path from authentication.
   protections: (value, { isExempt, readFile }) => {
     if (value === undefined || (isExempt && !value.isMandatory)) return {}
     const text = readFile(value.file)
@@ -113,6 +114,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
     if (value === undefined || (isExempt && !value.isMandatory)) return []
+    // With dynamic routing, a `perRoute` value is stored in the routing table, so changing it needs no reload.
     return [
       at(
         'auth',

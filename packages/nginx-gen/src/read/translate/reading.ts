@@ -57,11 +57,13 @@ export class AnnotationReading {
   readonly #familyIndex: FamilyIndex
   /** The sorted names of the Ingress's annotations that have the controller's prefix, without that prefix. */
   readonly #names: readonly string[]
+  /** The names of the regex capture groups in the Ingress's paths and annotations, in lower case. */
   readonly #captures: ReadonlySet<string>
   /** The annotations that have already been reported as invalid. */
   readonly #reportedInvalid = new Set<Annotation<unknown>>()
   #isIngressSpecific = false
 
+  /** `ingress` is `undefined` for the built-in `/` location of the catch-all server. */
   constructor(ingress: Ingress | undefined, { snapshot, settings, options }: ReadContext) {
     this.#ingress = ingress
     this.#values = ingress?.metadata?.annotations ?? {}
@@ -146,7 +148,10 @@ export class AnnotationReading {
     return family.resolve(this.reader, this.context)
   }
 
-  /** Rejects the Ingress if an annotation exceeds `annotations-risk-level`, and warns about retired annotations. */
+  /**
+   * Rejects the Ingress if an annotation exceeds `annotations-risk-level`, and warns about annotations that
+   * ingress-nginx has removed.
+   */
   checkRisks(): void {
     const { settings } = this.context
     for (const name of this.#names) {
