@@ -154,8 +154,8 @@ function findSourceRangeProblems(decoded: DecodedFields, given: Service): Protec
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
   const isProtected = service.spec?.[key] !== undefined
-  // Instances of client-node's classes, and copies of them, have every key. Only in a plain object without a UID does
-  // the key show that the user wrote it.
+  // A key without a value means that the user left the list blank, but only in a plain object without a UID. Instances
+  // of @kubernetes/client-node's classes, and copies of them, have every key whether or not it was set.
   const isWrittenByUser = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
   // `misfits` are the fields that the decoder could not use. If there are any, they explain the missing value instead.
   const hasNoValue = !isProtected && decoded.misfits.length === 0

@@ -1,5 +1,5 @@
-// Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. Called by
-// `createProcessServices`.
+// Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. `dgram` uses Node's
+// sockets, and `batched` calls libc to transfer many datagrams per system call. Called by `createProcessServices`.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'

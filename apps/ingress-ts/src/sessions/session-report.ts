@@ -1,5 +1,6 @@
-// Reports open sessions whose access was revoked by a configuration change, in two metrics and in Events on the
-// controller's Pod. Such a session ends after a grace period, unless the change is undone.
+// Reports open sessions, such as WebSockets, gRPC streams and TCP connections, whose access was revoked by a
+// configuration change. They appear in two metrics and in Events on the controller's Pod. Such a session ends after a
+// grace period, unless the change is undone.
 
 import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
@@ -60,8 +61,8 @@ export function createSessionReport({
       deniedByWorker.set(request.pid, request.refusedCount)
       for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
-    // `newDenials` has the cause of each session whose grace period begins now. `stuck` has the reasons of the revoked
-    // streams that cannot be ended.
+    // `newDenials` has one denial for each session whose grace period begins now. Some denied streams cannot be ended,
+    // because they share an HTTP/2 connection with other requests. `stuck` says why those were denied.
     noteResponse: ({ answer, newDenials, stuck }) => {
       // The first revoked session starts the timer for the Event.
       if (newDenials.length > 0 && byCause.size === 0)

@@ -34,8 +34,8 @@ export async function startPipeline(
   const { flags, log, pod } = context
   const { files, fallbackCertificate } = prepared
   const zone = flags['enable-topology-aware-routing'] ? await zoneOfPod(context.cluster, pod, log) : undefined
-  // Workers that cannot enter the run directory cannot reach the controller's socket, so their sessions are not
-  // re-authorized.
+  // nginx's workers ask the controller over a Unix socket whether their open sessions, such as WebSockets, are still
+  // allowed. If they cannot enter the run directory, they cannot reach that socket, so the check is turned off.
   const sessionsDirectory = files.inaccessibleDirectory === undefined ? files.sessionsDir : undefined
   const options = {
     ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),

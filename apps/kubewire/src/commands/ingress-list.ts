@@ -84,6 +84,9 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
   ]
 }
 
+/**
+ * Returns the row of a backend's canary, if it has one. `alternatives` names its canaries, and only the first is used.
+ */
 function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'host' | 'path' | 'tls'>): readonly Row[] {
   const canaryBackend = backendsByName(model).get(main?.alternatives[0] ?? '')
   if (canaryBackend?.canary === undefined || canaryBackend.service === undefined) return []

@@ -1,6 +1,7 @@
 // Reads and writes the file of accepted changes, in which `kubewire init --accept` records intended findings of
-// `kubewire diff`. The file only grows. An entry accepts a finding only in the comparison that adds the entry, that is,
-// where the new side's file has it more often than the old side's.
+// `kubewire diff`. The file only grows. `diff` compares an old and a new "side", such as two Git revisions. An entry
+// accepts a finding only in the comparison that adds the entry, that is, where the new side's file has it more often
+// than the old side's.
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'

@@ -62,6 +62,8 @@ export async function planTests(
       )
       continue
     }
+    // `currentRules` returns assertions that are true for this input. `gaps` explains the URLs that they do not fully
+    // cover.
     const { gaps, ...assertions } = await currentRules(input, optionsOf(environment))
     notes.push(...gaps.map((gap) => `in ${name}, not fully tested: ${gap}`))
     files.push(plan(fileOf(name), name, assertions))

@@ -1,6 +1,9 @@
 // The steps of `explain` that determine what receives a connection to a Service reference, an IP address or a public
-// name: a Service, a Gateway, an ingress controller, a Pod, or a host outside the cluster. Each step returns a `Plan`
-// of results and next steps. An `EntryPoint` is an Ingress class or Gateway that could take the request.
+// name: a Service, a Gateway, an ingress controller, a Pod, or a host outside the cluster. Each step returns a `Plan`:
+// a list of results (hops) and next steps. `after(plan, then)` runs `plan`, and passes its hops to `then`.
+//
+// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
+// the host, and `throughBest` continues through those with the lowest rank.
 
 import { contains, joinHostPort, keyOf, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
@@ -132,7 +135,8 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
     })
   const to = isLoopback ? from : peerAt(context, ip)
   const flow = { from, to, port, protocol }
-  // A Service's name resolves to an address that is not the Service's own only if the Service is headless.
+  // `named` is the Service whose DNS name resolved to this address. No Service has the address, so that one is
+  // headless.
   const headless = named && context.snapshot.services.get(named.name, named.namespace)
   if (headless === undefined) return toEndpoint(flow)
   const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
@@ -238,6 +242,7 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
     const vendor =
       withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
+    // Without an exact match, an operator or an unrendered chart that names the host may create one, which would win.
     const closerClaim = entryPoints.some(({ rank }) => rank === exactHostRank)
       ? undefined
       : closerClaimHop(context, request.host)

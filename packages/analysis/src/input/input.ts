@@ -50,7 +50,10 @@ export interface Input {
    * because no object would show it.
    */
   readonly origins?: ReadonlyMap<string, string>
-  /** The paths of values, such as `image.tag`, whose changes `diff` ignores when this input is the old side. */
+  /**
+   * The setting `diff.harmlessValues` of kubewire.yaml: paths of Helm values or object fields, such as `image.tag`,
+   * whose changes `diff` ignores. It is taken from the old side of the comparison.
+   */
   readonly harmlessValues?: readonly string[]
   /** The Pod CIDRs, if they are declared. */
   readonly podCidrs?: readonly string[]

@@ -18,8 +18,8 @@ export function usesNftables({ configuration, nftablesLayout }: ProxySettings): 
 }
 
 /**
- * Returns the options of the nftables generator for one IP family. Traffic to unallocated ClusterIPs is dropped only if
- * `objects` contains their ServiceCIDR.
+ * Returns the options of the nftables generator for one IP family. The rules drop traffic to an unallocated ClusterIP
+ * only if `objects` has a ServiceCIDR that contains the address.
  */
 export function nftOptionsOf(
   { snapshot, objects }: { readonly snapshot: ClusterSnapshot; readonly objects: readonly KubeObject[] },

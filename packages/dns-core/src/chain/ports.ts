@@ -114,9 +114,9 @@ export interface Ports {
   /** Feeds the objects of a cluster into an index until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
-   * Is used instead of `watchCluster` if present. Returns an index that the daemon keeps up to date, and that may
-   * predate the plugin. `keepsZones` says whether the index must store the topology zones of endpoints. `close` removes
-   * the listeners that this caller registered.
+   * If present, it is used instead of `watchCluster`. Returns an index that the daemon keeps up to date, and that may
+   * have been filled before the plugin was created. `keepsZones` says whether the index must store the topology zones
+   * of endpoints. `close` removes the listeners that this caller registered.
    */
   sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
   /** Feeds objects to the plugin of this name in a server block, until closed. */

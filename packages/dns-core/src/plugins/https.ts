@@ -41,6 +41,8 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
       ...(maxStreams === undefined ? {} : { maxStreams }),
     }
   },
+  // The plugin handles no queries. `isTransparent` says that it changes no answers, so pre-encoded responses may bypass
+  // it.
   create: () => ({ isTransparent: true }),
 })
 

@@ -24,8 +24,8 @@ export class ReusableIndexes {
   constructor(snapshot: ClusterSnapshot, previous?: ReusableIndexes) {
     this.#snapshot = snapshot
     if (previous === undefined) return
-    // An index that reflects an older snapshot was inherited by `previous` but never opened, so its Corefile no longer
-    // needs it.
+    // Take over only the indexes that `previous` used. One that still reflects an older snapshot was never opened by
+    // `previous`, so the Corefile no longer needs it.
     for (const [key, filled] of previous.#filled)
       if (filled.snapshot === previous.#snapshot) this.#filled.set(key, filled)
     previous.#filled.clear()

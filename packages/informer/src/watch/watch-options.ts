@@ -22,8 +22,8 @@ export interface WatchResourceOptions {
    */
   readonly listSemantics?: 'any' | 'mostRecent'
   /**
-   * Each watch asks the server to end it after a random time between this and twice this, and is then resumed. Defaults
-   * to 300.
+   * The minimum of a watch's `timeoutSeconds`. Each watch picks a random timeout of up to twice this value, and is
+   * resumed when the server ends it. Defaults to 300.
    */
   readonly minWatchTimeoutSeconds?: number
   /**

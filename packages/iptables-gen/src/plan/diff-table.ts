@@ -44,7 +44,9 @@ export interface TableDiff {
   /** Chains to create if they are missing, without changing their rules. */
   readonly ensures: readonly string[]
   readonly inserts: readonly RuleOfChain[]
+  /** Rules to delete. */
   readonly deletes: readonly RuleOfChain[]
+  /** The names of the chains to delete. */
   readonly removes: readonly string[]
 }
 

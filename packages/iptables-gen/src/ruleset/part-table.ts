@@ -1,5 +1,6 @@
 // `PartTable`, the lazy representation of an iptables table that the ruleset builder produces. It consists of the
-// static chains and a sorted list of "parts", one for each Service.
+// static chains, such as KUBE-SERVICES, which exist without any Service, and a sorted list of "parts", one for each
+// Service.
 //
 // A part's rules are generated on demand and normally not stored, so 160,000 rules take no more memory than the Service
 // data behind them. The planner compares two tables part by part. The class implements `ReadonlyMap`, so other code can
@@ -23,7 +24,7 @@ export interface TablePart {
 export interface PartMaker<P extends TablePart> {
   /** Returns the chains that belong to the part alone. */
   own(part: P): readonly Chain[]
-  /** Returns the part's rules in the shared chains, in order. A chain may appear more than once. */
+  /** Returns the rules that the part adds to the static chains, in order. A chain may appear more than once. */
   shared(part: P): readonly Chain[]
   /** Estimates the number of rules that `own` returns, without generating them. Returns 0 only if there are none. */
   estimate(part: P): number

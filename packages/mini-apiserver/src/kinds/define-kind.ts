@@ -38,8 +38,9 @@ export interface ApiKind {
   /** The fields that a field selector can use, besides `metadata.name` and `metadata.namespace`. */
   readonly selectable: { readonly [field: string]: (object: ApiObject) => string }
   /**
-   * Selects the error message for an unsupported selector field. It is `names` for built-in kinds without selectable
-   * fields of their own, and otherwise `own`.
+   * Selects the error message for an unsupported selector field. `names` gives "… is not a known field selector", for
+   * built-in kinds without selectable fields of their own. `own` gives "field label not supported", for all other
+   * kinds.
    */
   readonly selectorStyle: 'own' | 'names'
   /** Whether a field selector can use `metadata.namespace`. */

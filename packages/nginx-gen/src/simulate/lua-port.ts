@@ -38,15 +38,15 @@ export interface DataPlaneFacts {
   /** Reports whether a certificate is registered for this host or wildcard. */
   readonly hasCertificate: (host: string) => boolean
   /**
-   * Reports whether the host must not use a matching wildcard certificate, because that belongs to another host's
-   * alias.
+   * Reports whether the host must not use the wildcard certificate that matches it, because the wildcard is only a
+   * `server-alias` of another host.
    */
   readonly isUnderAlias?: (host: string) => boolean
   /** Returns the number of endpoints of a backend, or `undefined` for an unknown backend. */
   readonly endpointCount: (backend: string) => number | undefined
   /**
-   * Reports whether a backend has this qualified name, which is used when several Services would get the same ordinary
-   * name.
+   * Reports whether a backend exists under a name from `qualifiedBackendName`. Such longer names are used when several
+   * Services would get the same `namespace-service-port` name.
    */
   readonly isQualified?: (backend: string) => boolean
   /** Returns the probability that a backend's canary gets a request with these headers. */
@@ -65,7 +65,8 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     const { values } = state
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
     if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
-    // `count_hop` runs for an error page, which falls back to the default backend if its own has no endpoints.
+    // An error page's location calls `count_hop`. If the page's backend has no endpoints, the default backend serves
+    // it.
     const isErrorPage = code.trim() === 'kubewire.count_hop()'
     if (isErrorPage && dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
       values.set('proxy_upstream_name', defaultBackendName)
@@ -124,6 +125,7 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
     if (!isEarly || name.startsWith('route_')) state.values.set(name, value)
   if (!applyRouteData(match.set['route_data'], lookup, state))
     return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
+  // `match.class` is the route's settings class: the named location that all routes with the same settings share.
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }
 }
 

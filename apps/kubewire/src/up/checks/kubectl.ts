@@ -20,6 +20,9 @@ export const kubectlChecks: readonly DemoCheck[] = [
   kubectlCheck('kubectl explain works', ['explain', 'service.spec.clusterIP'], /^KIND: +Service/),
 ]
 
+/**
+ * Creates a check of kubectl's output. `isInTour` also lists it among the commands to try that `kubewire up` prints.
+ */
 function kubectlCheck(name: string, args: readonly string[], expected: RegExp, isInTour = false): DemoCheck {
   const command = (context: DemoContext): readonly [string, ...string[]] => [
     'kubectl',

@@ -24,7 +24,7 @@ export function backendAt(
   const servicePort =
     ports.find((one) => String(one.port) === text || one.name === text) ??
     ports.find((one) => String(one.targetPort) === text)
-  // `callees` has the endpoints of each Service port.
+  // `callees` has each Service port with its endpoints, under a key such as `Service shop/web TCP 80`.
   const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${servicePort?.port}`)
   const portNumber = servicePort?.port ?? Number(portRef)
   const hasKnownPorts = ports.length > 0 && externalName === undefined
@@ -38,6 +38,7 @@ export function backendAt(
 
 /** Returns the ports of each workload: those that its containers declare, and those that Services target. */
 export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
+  // `clients` has a Pod for each workload, by the workload's name.
   const { clients, callees } = workloadsOf(input)
   const ports = new Map([...clients].map(([name, pod]) => [name, new Set(declaredPorts(pod).map(({ port }) => port))]))
   for (const { workload, port } of [...callees.values()].flatMap(workloadPortsOf))

@@ -33,9 +33,9 @@ function unmodelledKind(text: string): string | undefined {
 }
 
 /**
- * Returns the IDs of the changed templates that produce no output in any rendering of the new side (of the old side,
- * for a removed template). A change is harmless if the template has neither networking objects nor a proxy's
- * configuration, or if only comments and images changed.
+ * Returns the IDs of the changed templates that produce no output in any rendering of `after` (of `before`, for a
+ * removed template). An ID goes into `harmless` if the template has neither networking objects nor a proxy's
+ * configuration, or if only comments and images changed. The others go into `differing`.
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]

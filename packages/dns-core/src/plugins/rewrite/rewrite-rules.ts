@@ -6,7 +6,10 @@ import type { EdnsOption, Query } from '../../message/query.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import type { Reply } from '../../message/reply.ts'
 
-/** An edit of a reply. `owner`, `value` and `ttl` edits apply to every record in every section. */
+/**
+ * An edit of a reply. `owner` rewrites a record's name, and `value` the name in its data, such as an SRV target. These
+ * two and `ttl` apply to every record in every section.
+ */
 export type ReplyRule =
   | { readonly kind: 'owner'; readonly rewrite: (name: Name) => Name }
   | { readonly kind: 'value'; readonly rewrite: (name: Name) => Name }

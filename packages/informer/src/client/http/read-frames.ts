@@ -95,7 +95,8 @@ function collectTransformed<T extends KubeObject>(
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
   }
   if (object !== undefined) frames.push({ type, object })
-  // The transform filtered the object out or threw, so delete any stored object of that name.
+  // The transform filtered the object out or threw, so delete any stored object of that name. `isHidden` says that the
+  // object still exists in the cluster.
   else if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
   else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
 }

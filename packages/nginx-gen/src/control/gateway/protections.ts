@@ -30,6 +30,7 @@ export function protectionsOf(
 ): Protections {
   const rule: ProtectedRule = {
     settings,
+    // Whether the path is exempt from authentication.
     isExempt: settings['no-auth-locations'].some((prefix) => path.startsWith(prefix)),
     readFile: (name) => files.find((file) => file.name === name)?.content ?? '',
   }

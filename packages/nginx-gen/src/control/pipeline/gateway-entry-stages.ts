@@ -1,6 +1,7 @@
 // The pipeline stages that render Gateway API routes into the routing table, which nginx's Lua router reads from shared
-// memory. The routing table has one entry for each socket, listener hostname and route hostname. A large entry is split
-// into parts, so that a change rewrites only a few of them. Used by gateway-route-stages.ts.
+// memory. The table has one entry for each combination of listener port (`socket`), listener hostname and route
+// hostname. A large entry is split into parts, so that a change rewrites only a few of them. Used by
+// gateway-route-stages.ts.
 //
 // A stage runs once for each key in its `dirty` set. A `graph.table` passes values between stages. `peek` reads them
 // without recording a dependency, which is enough here because `onChange` marks the key as dirty.
@@ -21,7 +22,10 @@ import type { ServedListener, ServedRoute } from './gateway-tables.ts'
 import { byRank, type RouteRank, rankOf } from './route-precedence.ts'
 import type { PipelineSettings, StageParts } from './stage-parts.ts'
 
-/** The rendered matches of one route in an entry of the routing table, with the route's precedence. */
+/**
+ * The rendered matches of one route in an entry of the routing table, with the route's precedence. `classes` are its
+ * settings classes: the named nginx locations that routes with equal settings share.
+ */
 interface EntryRoute extends RouteMatches {
   readonly rank: RouteRank
 }
@@ -58,9 +62,11 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
       const rendered = renderRoute(route, { ...renderContext, clientPairFile, validatesClients, policy })
       const keys = group.flatMap((listener) => entryKeysOf(route, listener))
       if (keys.length === 0) continue
-      // A route that solves ACME challenges also goes into the entries that are reserved for those.
+      // A route that solves ACME challenges also goes into separate entries that contain only such routes, so that no
+      // other route can intercept a challenge.
       keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
       const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
+      // `shared` has the table entries that the route's matches refer to, such as actions and targets.
       outputs.putRoutes(rendered.shared, rendered.classes)
       for (const key of keys) entryRoutes.put(key, entryRoute)
     }

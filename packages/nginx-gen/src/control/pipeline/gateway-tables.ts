@@ -26,7 +26,10 @@ export interface ServedListener extends ParentListener {
    * local port.
    */
   readonly socket: string
-  /** Whether the listener is on the shared address, that of the Ingresses, and not on a Service of its own Gateway. */
+  /**
+   * Whether the listener shares the address of the Ingresses (the "shared address"). Otherwise it is reached through a
+   * Service that belongs to its Gateway.
+   */
   readonly isShared: boolean
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
@@ -61,7 +64,8 @@ export interface GatewayTables {
   /** The routes of each listener, by `listenerId`. */
   readonly listenerRoutes: PipelineTable<ResolvedRoute>
   /**
-   * The set of hostnames with which routes attach to a parent in another namespace. `attachmentKeys` builds the keys.
+   * Records which routes attach to a Gateway or ListenerSet in another namespace. Each key consists of the route's
+   * namespace, one of its hostnames, and the parent's namespace (see `attachmentKeys`).
    */
   readonly crossNamespaceAttachments: PipelineTable<true>
   /** The routes, with all their status conditions. */

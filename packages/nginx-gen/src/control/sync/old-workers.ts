@@ -47,8 +47,8 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
   const timeoutMs = msOf(timeout)
-  // Workers normally exit by themselves at the timeout. One without Lua does not if it started before the timeout was
-  // set.
+  // Workers normally exit by themselves at the timeout, so stop only overdue ones. nginx does not apply the timeout to
+  // a worker that started before it was set. The Lua code then enforces it, but a worker without Lua keeps running.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + exitMarginMs)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
   return byAge.filter(({ bytes, ageMs, isLatest }, at) => {

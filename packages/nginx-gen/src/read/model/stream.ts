@@ -17,7 +17,8 @@ export interface StreamService {
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
   /**
-   * Set if the option `host.hasResolver` is true and the Service is not an ExternalName.
+   * Set if the controller answers nginx's DNS queries (the option `host.hasResolver`) and the Service is not an
+   * ExternalName.
    *
    * @deprecated Since 0.2.0. Use `service`, `servicePort` and `endpoints`.
    */
@@ -36,8 +37,8 @@ export interface StreamBackend {
   readonly protocol: 'TCP' | 'UDP'
   readonly port: number
   /**
-   * Set for a headless Service behind passthrough on an HTTPS port. Other Services are reached there through one fixed
-   * address.
+   * Set if the backend is a headless Service that receives TLS passthrough from an HTTPS port. Those connections are
+   * balanced over its endpoints. For other Services they go to one address, normally the cluster IP.
    */
   readonly isHeadless?: boolean
   /** The distinct ports of the endpoints, sorted. Empty for a Gateway's passthrough on an HTTPS port. */
