@@ -14,7 +14,8 @@ import { ingressNginxVersion, version } from './version.ts'
 // little later. A budget of 1,200,000 starts faster still, but the first changes then take twice as long. Only the V8
 // of Node 20 has this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=400000')
-// By default V8 lets the heap grow to four times its live size.
+// Let the heap grow only 40% beyond its live size between garbage collections. By default, V8 lets it grow to four
+// times that size.
 setFlagsFromString('--heap-growing-percent=40')
 
 process.exitCode = await main(process.argv.slice(2))

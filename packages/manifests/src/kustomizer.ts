@@ -23,10 +23,12 @@ import { copyInto, type Workspace } from './workspace.ts'
 
 /** A kustomization whose rendering has started. */
 export interface Kustomized {
+  /** Returns the rendered YAML, or throws if kubectl fails. */
   readonly text: Rendering
   /**
-   * The remote parts that were omitted. `digest` and `settings` cover the local patches and values that could affect
-   * each, so that a diff can detect their changes.
+   * The remote resources and charts that were omitted. Local patches and values for such a part do not show in the
+   * output, so a diff compares them separately: `digest` is a hash of all of them, and `settings` has the content of
+   * those that can affect this part.
    */
   readonly omitted: readonly { readonly part: string; readonly digest: string; readonly settings: Fields }[]
   /** The local files that define the objects. */
@@ -80,8 +82,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   const usedFilesOf = (all: readonly Kustomization[]): readonly string[] =>
     all.flatMap(({ uses }) => uses).filter((path) => !isDirectory(path) || at(path) === undefined)
 
-  // Describes the remote parts of `withRemoteParts`, which are among `all`. Local patches and values for an omitted
-  // part have no visible effect, so they go into its digest.
+  // Builds `Kustomized.omitted`. `all` is the directory's kustomization and those that it includes, and
+  // `withRemoteParts` lists the ones among them whose remote resources or charts are omitted.
   const describeOmitted = (
     directory: string,
     all: readonly Kustomization[],
@@ -114,6 +116,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       : onDisk
     const all = withIncluded(top)
     const withRemoteParts = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
+    // `offline` is a kustomization's fields without the remote parts. It is `undefined` if omitting them may not avoid
+    // a download.
     const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
     if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
     const staysInside = all.every(({ uses }) => uses.every((path) => isInside(realpathSync(path), realpathSync(root))))

@@ -81,6 +81,8 @@ export function loadEnvironment(
   const files = new Map<string, ManifestFile>()
   const isExcluded = excludedBy(config, options.exclude)
   const unread: Skipped[] = []
+  // Adds the files and kustomizations below a directory to `files` and `tree`. Both start empty, and rendering calls
+  // this for each directory that turns out to be deployed.
   const explore = (directory: string): void => {
     const found = walk(
       join(tree.directory, relative(root, directory)),

@@ -50,8 +50,8 @@ export interface Release {
   /** Objects that the release creates in addition to its rendered output, such as its Namespace. */
   readonly extra?: readonly KubeObject[]
   /**
-   * A description of the source that the object names. Rendering assumes that a source path is in this repository, at
-   * this revision.
+   * Describes the source that the Flux or Argo CD object names, such as `./apps of GitRepository main`. Rendering does
+   * not fetch that source, but assumes that its path is in this checkout.
    */
   readonly origin?: string
   /** The paths of the spec fields that are set but not evaluated. */
@@ -78,8 +78,8 @@ export interface Owner {
 }
 
 /**
- * Reports whether a source path is the repository root. That path exists in every repository, so it does not show that
- * the source is this one.
+ * Reports whether a source path is the repository root. Every repository has a root, so such a path is no evidence that
+ * the Flux or Argo CD object refers to this repository.
  */
 export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
 

@@ -65,8 +65,9 @@ const tcp6: QueryTransport = { transport: 'tcp', isDatagram: false, family: 6, i
 /** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
 export function createRequestCounter(store: MetricStore): CountRequest {
   const seriesOf = store.series
-  // A `HotGroup` is one combination of label values, with its cached time series. Queries that ran the plugin chain use
-  // the same structure, keyed by server block, plugin, and response code with query type.
+  // A `HotGroup` is one combination of label values, with its cached time series. A pre-encoded response already has
+  // its group. This map holds the groups of queries that ran the plugin chain: by server block, then by plugin, and
+  // then by a number that combines the response code and the query type.
   const groups = new WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>()
   const groupOf = ({ query, facts, rcode, plugin }: FinishedRequest): HotGroup => {
     let byPlugin = groups.get(facts)

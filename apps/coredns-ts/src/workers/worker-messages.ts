@@ -21,7 +21,10 @@ export type FromWorker =
   /** The Corefile has changed, so all workers should reload. */
   | { readonly kind: 'changed' }
 
-/** A message from the primary process to a worker. `tell` requests one of the worker's `WorkerReports`. */
+/**
+ * A message from the primary process to a worker. `tell` requests one of the worker's `WorkerReports`, `gathered`
+ * answers its `gather` with the reports of all workers, and `end` makes it shut down.
+ */
 export type ToWorker =
   | { readonly kind: 'tell'; readonly id: number; readonly fact: WorkerReportKind }
   | { readonly kind: 'gathered'; readonly id: number; readonly values: readonly unknown[] }

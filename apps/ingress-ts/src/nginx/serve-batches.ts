@@ -1,5 +1,5 @@
-// Receives batches of request metrics or spans from nginx's workers (lua/kubewire/batches.lua). Each line of a
-// connection is JSON: an array of rows, or the number of rows that the worker dropped.
+// Receives batches of request metrics or spans from nginx's workers (lua/kubewire/batches.lua). A worker sends one JSON
+// value per line: an array of rows, or the number of rows that it dropped.
 
 import { createServer, type Server } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'

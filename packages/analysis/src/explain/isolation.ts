@@ -107,8 +107,8 @@ function peersBehind(context: ExplainContext, service: Service): readonly Peer[]
 }
 
 /**
- * Follows the steps of `plan`, and records the backends that it reaches (`arrivals`) separately from those of other
- * paths.
+ * Runs a plan, which lists finished hops and the steps still to simulate (written `next(STEP, INPUT)`). Returns the
+ * resulting hops, and the backends that this path alone reaches (`arrivals`).
  */
 function followPlan(context: ExplainContext, plan: Plan): FollowedPath {
   const pathContext: ExplainContext = { ...context, arrivals: [] }
@@ -174,6 +174,8 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
       ...followPlan(context, [next('service', { from, service, port, protocol, ...address })]),
     })),
   )
+  // Any client can send a request to the host of an Ingress or route (`followPublished`). A client inside the cluster
+  // can also send it directly to the controller's Pods.
   const senders = isExternalClient(context, from) ? [followPublished] : [followPublished, throughControllerPods]
   const published = senders.flatMap((send) =>
     publishedPaths(context, service, '', (question) => send(context, from, question)),

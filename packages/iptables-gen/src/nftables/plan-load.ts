@@ -57,7 +57,8 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   const printer = createPrinter(options)
   const head = isNewTable || replaces ? printer.newTable(replaces) : ''
   if (head === '' && isEmpty(changes)) return []
-  // Each group has the new chains of one Service or Service port.
+  // Each group has the new chains of one Service or Service port. If the groups do not fit into one batch, they are
+  // created before the final transaction.
   const createsChainsEarly = !replaces && newGroups.length > batchPorts
   // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
   // before the last transaction.

@@ -61,6 +61,7 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
 /** A path that has reached its verdict. */
 type EndedPath = Omit<NftPath, 'chains'>
 
+/** Adds `chains`, the names of the entered chains in order. `path.entered` has them as a linked list, newest first. */
 function withChains(path: EndedPath): NftPath {
   const chains: string[] = []
   for (let chain = path.entered; chain !== undefined; chain = chain.previous) chains.push(chain.name)

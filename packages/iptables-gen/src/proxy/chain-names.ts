@@ -45,7 +45,10 @@ export function serviceChains(servicePort: string, protocol: string): ServiceCha
   }
 }
 
-/** Returns the 16-character hash that ends the names of a Service port's chains. */
+/**
+ * Returns the 16-character hash that ends the names of a Service port's chains. `digest` replaces the portable SHA-256
+ * implementation with a faster one.
+ */
 export function servicePortHash(servicePort: string, protocol: string, digest?: TextDigest): string {
   return hashName(servicePort + protocol.toLowerCase(), 16, digest)
 }

@@ -119,6 +119,7 @@ function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk:
     branch: { ...branch, ...changes },
     end: 'fall-through',
   })
+  // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
   const enter = (assumed: Assumed): readonly ChainResult[] => [
     ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
     ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, location), walk),
@@ -162,6 +163,7 @@ function mayBranch(limits: WalkLimits): boolean {
   return false
 }
 
+/** Returns the branch after the rule has matched, with the rule recorded as a step. The target is not applied yet. */
 function enterRule(branch: PacketBranch, rule: Rule, location: RuleLocation): PacketBranch {
   const { chain, position, stage, match } = location
   const step: TraceStep = {
@@ -222,11 +224,13 @@ function jumpTo(
   const chain = walk.table.get(effect.chain)
   if (chain === undefined) return [{ branch, end: 'fall-through' }]
   const results = walkChain(walk.table, chain, branch, walk.stage, walk.limits, walk.depth + 1)
-  // After a goto, reaching the end of the target chain also ends the current chain.
+  // After a jump (`returns`), the current chain continues. After a goto, reaching the end of the target chain also ends
+  // the current chain.
   if (effect.returns) return results
   return results.map((result) => (result.end === 'fall-through' ? { ...result, end: 'returned' as const } : result))
 }
 
+/** Adds an assumption, if there is one, to the branch's last step. */
 function assuming(branch: PacketBranch, text: string | undefined): PacketBranch {
   const { steps } = branch
   if (text === undefined || steps === undefined) return branch

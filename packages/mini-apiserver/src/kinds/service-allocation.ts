@@ -188,7 +188,9 @@ function allocateAddresses(
   return []
 }
 
-// `isTrusted` is set for manifests and `server.apply`, whose addresses may come from another cluster.
+// Returns why a requested cluster IP cannot be allocated, or `undefined` if it can. `isTrusted` accepts an address
+// outside the Service CIDR. It is set for manifests and `server.apply`, which may have been written for another
+// cluster.
 function addressProblem(address: string, pools: ServicePools, isTrusted: boolean): string | undefined {
   if (!isTrusted && !pools.isInRange(address)) return 'the provided network does not match the current range'
   return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
@@ -238,8 +240,8 @@ function portProblem(port: number, protocol: string, pools: ServicePools, isTrus
   return pools.isPortTaken(port, protocol) ? 'provided port is already allocated' : undefined
 }
 
-// Assigns a node port. Ports that differ only in protocol share one, so a DNS Service gets the same node port for TCP
-// and UDP.
+// Assigns a node port, avoiding those in `chosen`, which this Service already uses. Ports that differ only in protocol
+// share one, so a DNS Service gets the same node port for TCP and UDP.
 function assignNodePort(
   port: JsonObject,
   ports: readonly JsonObject[],

@@ -1,5 +1,5 @@
-// An in-memory cluster connected to the controller's pipeline, without an nginx, for the tests of control/. Not
-// exported from the package.
+// An in-memory cluster for the tests of control/. It feeds the controller's pipeline, which computes the nginx
+// configuration from the objects, but runs no nginx. Not exported from the package.
 
 import {
   type EndpointSlice,
@@ -24,6 +24,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
 }
 
+/** The name of the snapshot collection that holds each kind of object. */
 const collections: { readonly [kind: string]: PipelineChange['kind'] } = {
   ...gatewayKinds,
   Ingress: 'ingresses',
@@ -129,6 +130,8 @@ export class SimulatedCluster {
 
   #changed(objects: readonly KubeObject[]): this {
     this.#snapshot = undefined
+    // For a kind without a collection, the change is `kinds`, which tells the pipeline that a new kind is being
+    // watched.
     for (const object of objects)
       this.note({
         kind: collections[object.kind ?? ''] ?? 'kinds',

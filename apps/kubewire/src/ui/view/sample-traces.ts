@@ -15,6 +15,8 @@ export interface SampleTrace {
  */
 export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const samples: SampleTrace[] = []
+  // If a Service's endpoints are unknown, as with manifests, it counts as reachable provided that the input contains
+  // it.
   const reachable = summary.services.filter(
     ({ endpoints, isMissing }) => endpoints?.some(({ isReady }) => isReady) ?? !isMissing,
   )

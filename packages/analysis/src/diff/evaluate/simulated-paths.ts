@@ -129,6 +129,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
     })
   })
 
+  /** Returns the object that an ExtensionRef filter of the matched route refers to. */
   function extensionOf({ kind = 'ConfigMap', name }: { readonly kind?: string; readonly name: string }): ObjectRef {
     return { kind, name, namespace: gateway?.rules[0]?.route.namespace ?? '' }
   }
@@ -149,6 +150,7 @@ export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Tra
     return { outcome: 'not-admitted', text: printOutcome(outcome), status, deniedBy: isDenial ? 'denial' : undefined }
   }
   const secureUrl = `https://${host}${path}`
+  // `isOffloaded` means that a proxy in front of nginx has terminated the client's TLS connection.
   if (isOffloaded(request) && location === secureUrl)
     return {
       outcome: 'not-admitted',
@@ -185,6 +187,7 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
   const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => names.includes(host)))
   const path = location?.route.rulePath ?? ''
+  // The loss of a guard with `onlyWithRoutes` is reported only if a Gateway API route is involved, as in a migration.
   const guards: Guard[] = annotations
     .filter((key) => key.endsWith('-snippet'))
     .map((key) => ({ name: `whatever its ${key} enforces`, onlyWithRoutes: true }))
@@ -213,6 +216,7 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   }
 }
 
+/** Counts the conditions of a route match other than a path prefix or regex. */
 function countConditions({ exact, method, headers, query }: GatewayTrace['rules'][number]['match']): number {
   return [exact, method, headers, query].flatMap((condition): unknown => condition ?? []).length
 }
@@ -276,8 +280,8 @@ function settingsObjects({ options }: Model): readonly ObjectRef[] {
 }
 
 /**
- * Returns a function that lists a location's non-default settings whose effect a single request does not show, such as
- * affinity and timeouts.
+ * Returns a function that takes a location's settings (`features`) and lists those that differ from the defaults
+ * (`plain`). It lists only settings whose effect a single request does not show, such as affinity and timeouts.
  */
 const changedSettings = oncePer(({ plain }: Model) => {
   const defaults = flattenValue(plain)

@@ -37,7 +37,10 @@ export interface CacheItem {
    * item (see `evictionKeyOf`).
    */
   evictionKeys: readonly string[]
-  /** The permission to resend the reply without running the plugin chain. It is created on the first hit. */
+  /**
+   * Lets the server resend the reply as a pre-encoded response, without running the plugin chain, until `end` is
+   * called. It is created on the first hit.
+   */
   repeat: (ResendPermit & { end(): void }) | undefined
 }
 

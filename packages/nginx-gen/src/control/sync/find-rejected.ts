@@ -147,6 +147,10 @@ class Search {
     return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#served, ...newIngresses])
   }
 
+  /**
+   * Runs `nginx -t` on a part of the cluster. If it fails on an unknown variable, `withVariablesOf` repeats it with an
+   * Ingress whose snippet defines that variable.
+   */
   #test(subset: ClusterSubset): Promise<Rejection | undefined> {
     const test = withVariablesOf(this.#all, (ingresses) =>
       this.#testConfig(this.#renderer.render({ ...subset, ingresses })),
@@ -155,8 +159,11 @@ class Search {
   }
 
   /**
-   * Bisects for the items that nginx rejects in combination with the items before them, and returns those that are
-   * confirmed.
+   * Finds the items that nginx rejects in combination with the items before them, by bisection. Returns those that
+   * `confirmSuspects` confirms.
+   *
+   * @param subsetOf - returns the part of the cluster to test for a selection of the items
+   * @param isServed - reports whether the running nginx already serves an item
    */
   async #findAmong<T>(
     items: readonly T[],
@@ -223,12 +230,13 @@ class Search {
       if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
       const before = withKeys(keys.slice(0, keys.indexOf(key)))
       const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
-      // If the value is unchanged, or the last good value fails too, no edit caused the failure. `isServed` then asks
-      // for a stricter confirmation.
+      // If the value is unchanged, or the last good value fails too, no edit caused the failure. The key is then marked
+      // `isServed`, so `confirmSuspects` requires it to fail twice.
       const isServed =
         applied[key] === lastGood[key] || (key in lastGood && (await test(withValue(lastGood[key]))) !== undefined)
       const suspect = { without: () => test(before), including: () => test(withValue(applied[key])), isServed }
-      // After a long outage, a key that is safe to drop is confirmed even though the running configuration fails too.
+      // The test of the running configuration is an additional control, which must pass. Once `isOverdue` is true, it
+      // is skipped for a key that is safe to drop.
       const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
       if ((await confirmSuspects([suspect], control)).length === 0) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
@@ -248,6 +256,10 @@ class Search {
     return this.#entriesFor([ingress], rejection.message, ingress, [])
   }
 
+  /**
+   * Returns the entries for the Ingresses that nginx rejects by themselves. `running` tests the running configuration,
+   * as an additional control for Ingresses that are already served.
+   */
   async #findInvalid(ingresses: readonly Ingress[], running?: ConfigCheck): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.

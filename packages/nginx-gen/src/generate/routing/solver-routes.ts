@@ -29,8 +29,9 @@ export interface SolverContext {
 }
 
 /**
- * Returns a key for each pair of a hostname of the route and another namespace whose Gateway or ListenerSet the route
- * attaches to. Hostnames that the route uses only for an ACME challenge are skipped.
+ * Returns the keys that record where a route attaches outside its own namespace. Each is `ROUTE_NAMESPACE HOSTNAME
+ * PARENT_NAMESPACE`, where the parent is a Gateway or ListenerSet. Hostnames that the route uses only for an ACME
+ * challenge are skipped.
  */
 export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
   const otherNamespaces = parents.filter((parent) => parent !== namespace)
@@ -147,6 +148,8 @@ function withLocations(
   ]
   return unique([
     ...server.flatMap((node) => (isRedirect(node) ? [...exceptions, node] : node)),
+    // Add realip directives to the new locations, so that nginx determines the client's address again just before the
+    // access checks (the "second try"). `sharedSource` has the ConfigMap's settings for that.
     ...withSecondTry(locations, sharedSource(model)),
   ])
 }

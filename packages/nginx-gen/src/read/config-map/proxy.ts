@@ -77,7 +77,10 @@ const pageCode: ValueParser<number> = {
   parse: (text) => (text === '499' ? undefined : statusCode(300, 599).parse(text)),
 }
 
-/** COMPAT: ingress-nginx passes the value to nginx unchanged, and nginx ignores its case. */
+/**
+ * Parses `on` or `off` in any letter case. COMPAT: ingress-nginx passes the value to nginx unchanged, and nginx ignores
+ * its case.
+ */
 const anyOnOff = oneOf(['on', 'off'], { ignoreCase: true })
 
 /**

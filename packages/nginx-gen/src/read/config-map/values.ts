@@ -20,7 +20,10 @@ import {
 import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { Setting, SettingPlace } from './define.ts'
 
-/** Defines a setting that renders no directive itself; other code reads its value. */
+/**
+ * Defines a setting that renders no directive itself; other code reads its value. Throughout this file, `fallback` is
+ * the key's default and `summary` is its description.
+ */
 export function plain<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary }
 }
