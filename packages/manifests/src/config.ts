@@ -51,8 +51,8 @@ export function configAbove(start: string): Config | undefined {
 }
 
 /**
- * Applies a configuration's environments to another checkout at `directory`, such as an older revision. Sources and
- * values files that do not exist there are dropped.
+ * Applies a configuration's environments to another checkout at `directory`, such as an older revision without a
+ * kubewire.yaml. Sources and values files that do not exist there are dropped.
  */
 export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
   const location = { directory, root: repositoryRoot(directory) }

@@ -27,8 +27,8 @@ export interface HttpRoute {
 
 /** Returns the routes of the `health`, `ready` and `prometheus` plugins. */
 export function httpRoutes(state: HttpState): readonly HttpRoute[] {
-  // Keyed by plugin object rather than by name, so that readiness does not carry over to the plugins of a reloaded
-  // Corefile.
+  // The plugins that have been ready at least once. The set holds plugin objects rather than names, so that readiness
+  // does not carry over to the plugins of a reloaded Corefile.
   const wasReady = new WeakSet<object>()
   const ready = async (): Promise<EndpointReply> => {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }

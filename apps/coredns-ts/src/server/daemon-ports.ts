@@ -35,6 +35,7 @@ export interface PortsOptions extends UpstreamOptions {
    * there.
    */
   addressOf(block: BlockFacts | undefined): Promise<Upstream | undefined>
+  /** Reports an error that must stop the server, such as a forwarding loop. */
   fatal(message: string): void
 }
 

@@ -1,5 +1,6 @@
-// Finds the edits that `kubewire diff` cannot see in the rendered objects: Helm templates without output, and files
-// that no environment of kubewire.yaml reads. read-sides.ts reports them as not compared.
+// Finds the edits that `kubewire diff` cannot see in the rendered objects: Helm templates without output, and "unread"
+// files, which no environment of kubewire.yaml reads. read-sides.ts reports them as not compared. A "side" is one of
+// the two versions being compared, old or new.
 
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -31,8 +32,8 @@ export interface SideFiles {
 }
 
 /**
- * The differences outside the compared objects. `edits` lists the edited fields, which are hashed to identify a change
- * that the user accepts.
+ * The differences outside the compared objects. `edits` lists the edited fields. Their digest identifies the change in
+ * the file of accepted changes (`--accepted`).
  */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
@@ -44,11 +45,12 @@ export function unreadChanges(
   newSide: SideFiles,
   settings: ProjectSettings['diff'],
 ): OutsideChanges {
+  // The removed files that no environment deployed, and whose removal is harmless.
   const leftovers = new Set(
     oldSide.unread.filter((file) => isRemovedLeftover(file, oldSide, newSide)).map(({ id }) => id),
   )
-  // Compare content, not membership of `unread`. A file may be unread on one side only because an environment started
-  // or stopped reading it.
+  // Compare content hashes, not the two `unread` lists. An unchanged file is on only one of those lists if an
+  // environment started or stopped reading it.
   const differs = ({ id }: { readonly id: string }): boolean =>
     oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !leftovers.has(id)
   const valuesFiles = new Set(

@@ -7,7 +7,9 @@ import { highPortCorefile } from './corefile.ts'
 import { type DaemonProcess, startDaemon } from './daemon-process.ts'
 import { bundlePath } from './daemons.ts'
 
-/** Starts coredns-ts with the cluster's Corefile, rewritten for `port`. */
+/**
+ * Starts coredns-ts with the cluster's Corefile, rewritten to serve DNS on `port` and the `ready` plugin on `port + 2`.
+ */
 export async function startHighPortDns(stateDirectory: string, api: DemoApi, port: number): Promise<DaemonProcess> {
   const configMap = await api.cluster.request<{ data?: { Corefile?: string } }>({
     method: 'GET',

@@ -1,5 +1,6 @@
-// The main loop of `explain`, and its table of steps. Each step returns a `Plan`: the hops (results) that it found, and
-// the steps to run next. See docs/adding-a-hop.md.
+// The main loop of `explain`, and its table of steps. A hop is one check along a connection's path, with a verdict such
+// as `fails`. Each step returns a `Plan`: the hops that it produced, and the steps to run next. See
+// docs/adding-a-hop.md.
 import { backendHop } from './backend-hop.ts'
 import { addressHop, namedServiceHop, publicNameHop } from './destination.ts'
 import { nameHop } from './dns-hop.ts'
@@ -22,11 +23,13 @@ const stepHandlers: {
   namedService: namedServiceHop,
   /** Evaluates the DNS query, the search list and the Corefile. */
   name: nameHop,
-  /** Finds the object that publishes a name which the cluster DNS does not answer. */
+  /** For a name that the cluster DNS does not answer, finds the Ingress class, Gateway or Service that publishes it. */
   publicName: publicNameHop,
-  /** Finds the owner of an IP address. */
+  /** Finds the Service, node port, controller or Pod that an IP address belongs to. */
   address: addressHop,
-  /** Takes the client to the Pods of an ingress controller or Gateway. */
+  /**
+   * Follows the connection to the Pods of an ingress controller or Gateway, through its load balancer if it has one.
+   */
   entryPoint: entryPointHop,
   /** Applies kube-proxy's rules, and finds the endpoints. */
   service: serviceHop,
@@ -45,8 +48,8 @@ export function follow(context: ExplainContext, plan: Plan, onStep?: (step: Pend
   const path: Hop[] = []
   const pending = [...plan]
   for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
-    // A plan item is a finished hop, a step to run (it has a `hop` name), or a fork whose branches are followed and
-    // then joined.
+    // A plan item is a finished hop, a step to run (its `hop` field is a key of `stepHandlers`), or a fork whose
+    // branches are followed and then joined.
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('hop' in item) {

@@ -21,12 +21,12 @@ import { limitsOf, sentByNginx } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Simulates the request. Returns its hops (the checks along the path, each with a verdict), including the steps that
- * `explain` follows next.
+ * Simulates the request. The result's `hops` has the checks along the path, each with a verdict, and then the steps
+ * with which `explain` continues to the backends.
  *
  * @param ingresses - The Ingresses of this class that match the host.
- * @param closestIngress - The Ingress with the closest host match, which is reported if no location belongs to an
- * Ingress.
+ * @param closestIngress - The Ingress with the closest host match. It is reported if the selected nginx location
+ * belongs to no Ingress.
  */
 export function throughNginx(
   context: ExplainContext,
@@ -122,6 +122,7 @@ function ruleForBackend(
   )
 }
 
+/** Returns the step with which `explain` continues from the controller to one backend's Service. */
 function toTarget(
   context: ExplainContext,
   from: Peer,
@@ -147,8 +148,8 @@ function toTarget(
 }
 
 /**
- * Returns a hop if the controller rejects one of the host's Ingresses. Prefers an `unknown` hop: the controller's real
- * settings may accept that Ingress, which may then serve the path.
+ * If the controller rejects one of the host's Ingresses, returns a hop that says so. A hop with the verdict `unknown`
+ * is preferred: the controller's real settings may accept that Ingress, which may then serve the path.
  */
 function rejectedHop(
   context: ExplainContext,

@@ -27,8 +27,9 @@ type PathsOf = (ingress: Ingress) => readonly ServedPath[]
 
 /**
  * Returns a function that lists the paths of an Ingress. For ingress-nginx and ingress-ts, the list includes server
- * aliases and omits paths that an older Ingress wins. A canary gets every path of the backend that it is attached to. A
- * rejected Ingress keeps its declared paths, because the input may lack the settings under which it is accepted.
+ * aliases and omits paths that an older Ingress already serves. A canary gets every path of the backend that it is
+ * attached to. A rejected Ingress keeps its declared paths, because the input may lack the settings under which it is
+ * accepted.
  */
 export function servedPaths(input: Input, options: IngressOptions = {}): PathsOf {
   const listerByIngress = new Map<string, PathsOf>()
@@ -63,8 +64,8 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
   const byIngress = groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
-  // Group the locations by the name of their canary backend, without the `~NAMESPACE~SERVICE` suffix that resolves name
-  // collisions. nginx only ever uses the first canary of a backend.
+  // Group the locations by the name of their canary backend (`alternatives`), without the `~NAMESPACE~SERVICE` suffix
+  // that resolves name collisions. nginx only ever uses the first canary of a backend.
   const byCanary = groupBy(pathLocations, ({ route }) =>
     backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
   )
@@ -96,8 +97,8 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
 }
 
 /**
- * Reports whether a location was generated from this rule. The location's own `field` cannot be used, because its index
- * skips the rules for hosts that another namespace owns.
+ * Reports whether a location was generated from this rule. The location's own `field`, such as `spec.rules[1]…`, cannot
+ * be used: its index is counted after the rules for hosts that another namespace owns have been removed.
  */
 function isRuleOf({ host, path, pathType, backend }: IngressPathRule, server: string, route: Route): boolean {
   return (

@@ -104,13 +104,17 @@ export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: Pr
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
     node: (port = 'LOCAL_PORT') => [
       ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
-      // Argument 2 is the port. Replace it with the local port that kubectl chose.
+      // The element at index 2 is the port. Replace it with the local port that kubectl chose.
       ...checkArgs({ ...check, address: '127.0.0.1' }).with(2, port),
     ],
   }
 }
 
-/** Returns the commands that add an ephemeral container and wait until it runs. The container exits after a minute. */
+/**
+ * Returns the commands that add an ephemeral container and wait until it runs. The container exits after a minute.
+ *
+ * @param isRestricted - whether the Pod's namespace enforces the Pod Security level `restricted`
+ */
 export function debugCommands(
   settings: ProbeSettings,
   pod: KnownPod,

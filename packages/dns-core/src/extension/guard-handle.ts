@@ -1,6 +1,7 @@
 // Wraps a custom plugin's `handle` for define-plugin.ts, so that a faulty plugin affects only its own queries. The
-// result is validated, and a waiting query has a deadline and counts against the memory budget. A call that outlives
-// its query is counted as abandoned until it settles.
+// result is validated, and a waiting query has a deadline and counts against the memory budget for pending queries. If
+// the server gives up on a query first, the call counts as "abandoned" until its promise settles. abandoned-calls.ts
+// limits the number of such calls.
 
 import type { Context } from '../chain/plugin.ts'
 import type { Ports } from '../chain/ports.ts'
@@ -35,8 +36,8 @@ export function guardHandle(
   const budgetBytes = ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY
   const abandoned = new AbandonedCalls(budgetBytes / waitingQueryBytes)
   return (query, context) => {
-    // Too many calls for this name hang, so the plugin is not called. Skipping it could bypass access control, so the
-    // query gets REFUSED, unless the plugin declares that it ignores the query.
+    // Too many calls for this name or a parent domain hang, so the plugin is not called. Passing the query to the next
+    // plugin could bypass access control, so it gets REFUSED, unless the plugin declares that it ignores the query.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : shedQuery(ports)
     const call = new PluginCall(query.name, ports, budget, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayedCodes)
@@ -49,6 +50,7 @@ export function guardHandle(
   }
 }
 
+/** Answers REFUSED to shed load, and counts that in the metrics. */
 function shedQuery({ metrics }: Ports): Outcome {
   metrics.add('kubewire_dns_shed_total', ['query'])
   return failed(rcode.REFUSED)
@@ -109,8 +111,9 @@ class PluginCall {
   }
 
   /**
-   * Releases this call's memory reservation while it waits for later plugins. They reserve their own, so a dead
-   * upstream is not charged to this plugin.
+   * Wraps the result of `context.next` or `context.lookup`, and releases this call's memory reservation while that
+   * result is pending. The plugins that work on it reserve their own memory, so a dead upstream is not charged to this
+   * plugin.
    */
   delegate<T>(result: Eventually<T>): Eventually<T> {
     if (!(result instanceof Promise)) return result

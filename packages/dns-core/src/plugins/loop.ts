@@ -58,7 +58,7 @@ export const loop: PluginDefinition<null> = definePlugin({
         cancel = () => {}
         stopProbing()
       },
-      // Queries only pass through, so the server may bypass this plugin with pre-encoded responses.
+      // This plugin never changes a reply, so the server may skip it and answer with pre-encoded responses.
       isTransparent: true,
     }
   },

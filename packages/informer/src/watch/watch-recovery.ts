@@ -1,6 +1,9 @@
 // The failure handling of the watch state machine (watch-machine.ts). When a request fails, ends or times out, these
-// pure functions decide which error to report, whether to wait, and whether to resume the watch or to relist. A probe
-// is a small list before a resume, which checks that the server still has the landmark, the object that changed last.
+// pure functions decide which error to report, whether to wait, and whether to resume the watch or to relist.
+//
+// The "landmark" is the object that changed last. A "probe" is a small list request before a watch resumes. It checks
+// that the server still has the landmark, and so has not lost history.
+//
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
 import { WatchError } from '../api/watch-error.ts'
@@ -31,8 +34,8 @@ const maxFailedResumes = 3
 export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
   if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
     const isResumed = state.phase === 'connecting' || state.phase === 'watching'
-    // `awaitedDeletion` means that the probe did not find the landmark. The events that could show its deletion have
-    // now expired.
+    // `awaitedDeletion` means that the probe did not find the landmark, so the watch was expected to deliver its
+    // deletion. It no longer can, because those events have expired.
     if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return expiredWhileWaiting(state, ending.error, context)
   }
@@ -124,7 +127,8 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
       return relistAfterBackoff(state, error)
     case 'INF_SERVER': {
       const code = error.status?.code ?? 500
-      // A status below 500, such as 422, is taken to mean that streaming is unsupported. A 5xx pages only this list.
+      // A status below 500, such as 422, is taken to mean that streaming is unsupported. After a 5xx, only the current
+      // list falls back to pages.
       return canFallBack
         ? fallBackToPages(state, context, code < 500 ? pagedForMs : 0)
         : relistAfterBackoff(state, error)

@@ -11,7 +11,7 @@ import { type Fault, isFault } from './conditions.ts'
 import type { ResolveOptions } from './resolution.ts'
 
 /**
- * A listener that is rejected because its hostname belongs to another party, such as a route of an older Gateway. `id`
+ * A listener that is rejected because its hostname is already taken, for example by a route of an older Gateway. `id`
  * is the listener's unique key, from `listenerId`.
  */
 export interface TakenListener {
@@ -89,7 +89,10 @@ export function missing(reason: string, object: ObjectRef): Fault {
   return { reason, message: `${printRef(object)} does not exist`, isMissing: true }
 }
 
-/** Returns the TLS Secret that a reference points to, or an error with the given reason. */
+/**
+ * Returns the TLS Secret that a reference points to, or an error. `reason` is the error's condition reason, except that
+ * a missing ReferenceGrant is always `RefNotPermitted`.
+ */
 export function resolveCertificate(
   scope: ReferenceContext,
   from: ObjectRef,

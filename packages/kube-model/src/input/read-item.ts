@@ -27,7 +27,7 @@ export interface ProtectionCheck {
   readonly misplaced: readonly UnusableObject[]
   /** Other mistakes that could widen access. They also cause the object to be skipped. */
   readonly mistakes?: readonly UnusableObject[]
-  /** The fields that the object has only under a wrong name or in a wrong position. */
+  /** The names of expected fields, such as `host`, that the object lacks because they are misspelt or misplaced. */
   readonly lostFields?: readonly string[]
   readonly warnings?: readonly Problem[]
 }
@@ -77,7 +77,8 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
   const isBuiltIn = correctedKind !== undefined && !isOtherGroup(corrected)
   const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, correctedKind) : undefined
   if (decoded === undefined) return readUndecoded(item, given, index)
-  // Only unknown or mistyped fields can be arbitrarily deep, so the size check is needed only if there are any.
+  // Only unknown fields and fields of the wrong type (`misfits`) can be nested arbitrarily deep, so the size check is
+  // needed only if there are any.
   const hasUncheckedFields = decoded.unknown.length > 0 || decoded.misfits.length > 0
   if (hasUncheckedFields && whyTooLarge(given)) return readUndecoded(item, given, index)
 
@@ -164,6 +165,7 @@ function withGeneratedName(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
 
+/** Builds the error for one field of an object. `fallback` tells the user what happens instead. */
 function errorOf(
   { positionOf }: Item,
   object: KubeObject,
@@ -182,8 +184,8 @@ function unknownFieldProblem(
 ): Problem | undefined {
   const { steps, name } = field
   const suggestion = meantField(field)
-  // Report only likely typos if the object is skipped anyway, or if it has a UID. It then came from a cluster, whose
-  // Kubernetes version may have newer fields.
+  // Report only likely typos in two cases: the object is skipped anyway, or it has a UID. An object with a UID came
+  // from a cluster, whose Kubernetes version may have newer fields.
   if (suggestion === undefined && (isSkipped || object.metadata?.uid !== undefined)) return undefined
   const message = `unknown field ${quoteFound(name)}${suggestion === undefined ? '' : `, did you mean ${suggestion}?`}`
   const problem = errorOf(item, object, { steps: [...steps, name], message }, 'the field is ignored')

@@ -95,7 +95,8 @@ function rewriteUri(
   const before = state.uri
   state.uri = path
   state.wasRewritten = true
-  // The request's query is appended to the new one, unless the replacement ends in a question mark.
+  // If the replacement has a query string, the request's original one is appended to it, unless the replacement ends in
+  // a question mark.
   if (query.length > 0) {
     const newQuery = query.join('?')
     const appendsOldQuery = state.args !== '' && !target.endsWith('?')
@@ -124,6 +125,6 @@ function isConditionTrue(node: SourceNode, state: RequestState): boolean {
 
 function storeCaptures(match: PatternMatch, state: RequestState): void {
   state.captures = capturesOf(match)
-  // Named groups also become variables, which outlast the next regex.
+  // Named groups also become variables, which keep their value when a later regex replaces the captures.
   for (const [name, text] of state.captures) if (!/^\d/.test(name)) state.values.set(name, text)
 }

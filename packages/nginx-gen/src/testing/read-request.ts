@@ -1,4 +1,5 @@
-// Converts between simulated requests and outcomes and the short texts that request tables and `toServe` use for them.
+// Handles the short texts of request tables and the `toServe` matcher: parses a request such as `GET
+// shop.example.org/cart`, and prints an outcome as the texts that a test may expect.
 
 import type { SimulatedRequest } from '../simulate/request.ts'
 import type { RequestOutcome } from '../simulate/trace.ts'
@@ -16,7 +17,10 @@ export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
   }
 }
 
-/** Returns all expectation texts that match an outcome, the most specific first. */
+/**
+ * Returns every text with which a test may expect this outcome, the most specific first. For a redirect, these are `302
+ * /login` and `302`.
+ */
 export function answersOf(outcome: RequestOutcome): readonly string[] {
   switch (outcome.kind) {
     case 'refused':

@@ -2,10 +2,10 @@
 // respond, it retries every two seconds.
 
 /**
- * Polls forever.
+ * Polls forever. A generation is the version number of the input, which the server increments whenever it rereads it.
  *
- * @param generation - returns the version of the input that the page shows, or `undefined` before the first load
- * @param onChange - called when the server has another version
+ * @param generation - returns the generation that the page shows, or `undefined` before the first load
+ * @param onChange - called when the server has another generation
  * @param onLive - called after each poll with whether the server responded
  */
 export async function followChanges(
@@ -29,6 +29,10 @@ export async function followChanges(
   }
 }
 
+/**
+ * Makes one long poll for a generation later than `after`. Returns the server's current generation, or `undefined` if
+ * the request fails.
+ */
 async function changedSince(after: number): Promise<number | undefined> {
   try {
     const response = await fetch(`/changes?after=${after}`)

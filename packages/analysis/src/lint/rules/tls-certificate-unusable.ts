@@ -28,7 +28,7 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) => {
-    // A problem with `missing` is about an absent Secret, which `tls-secret-missing` reports.
+    // A problem's `missing` field is set if the Secret does not exist. The rule `tls-secret-missing` reports those.
     return translationOf(snapshot)
       .problems.filter(({ code, missing }) => code === 'NGX_CERTIFICATE' && missing === undefined)
       .sort((a, b) => (printRef(a.object) < printRef(b.object) ? -1 : 1))

@@ -13,7 +13,8 @@ const scratch = new Uint8Array(chunkBytes)
 
 /** Packs a reply. If the upstream's message is passed as `received`, it is stored without re-encoding. */
 export function packReply(query: Query, reply: Reply, received: Uint8Array | undefined): string {
-  // Compressing one or two records is not worth the time.
+  // Name compression is not worth the time for one or two records. The form `original` compresses only where CoreDNS
+  // would.
   const form = reply.answer.length + reply.additional.length > 2 ? 'compressed' : 'original'
   const bytes = received ?? borrowEncodedReply(queryOf(query.name, query.type, { transport: 'tcp' }), reply, form)
   let packed = ''
@@ -25,8 +26,8 @@ export function packReply(query: Query, reply: Reply, received: Uint8Array | und
 }
 
 /**
- * Unpacks a reply, without the OPT record and RD bit that were specific to the first client. Returns `undefined` if its
- * records are malformed.
+ * Unpacks a reply, without the OPT record and RD bit, which belonged to the query that filled the cache. Returns
+ * `undefined` if its records are malformed.
  */
 export function unpackReply(packed: string): Reply | undefined {
   const bytes = packed.length <= scratch.length ? scratch.subarray(0, packed.length) : new Uint8Array(packed.length)

@@ -50,6 +50,7 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
   },
 })
 
+/** A zone with the settings of its directive, and the hostname lookups for the resource kinds that it serves. */
 interface ServedZone {
   readonly config: GatewayConfig
   readonly sources: readonly HostnameSource[]
@@ -74,7 +75,8 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   if (isUnder(joinName(primary, zone), name)) return denial(zoneQuery, rcode.NXDOMAIN)
   const targets = targetsOf(zoneQuery, name)
   if (targets.length === 0 && fallsThrough(config.fallthrough, name)) return dns.next
-  // COMPAT: a SOA query is answered for any remaining name, and only A, AAAA and TXT queries can still get NXDOMAIN.
+  // COMPAT: a SOA query gets the zone's SOA even if the name does not exist. From here on, only A, AAAA and TXT queries
+  // can get NXDOMAIN; other types get NODATA.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
   if (query.type === rrType.NS && name === zone) return nameServers(zoneQuery)
   const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT
@@ -89,8 +91,8 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
 
 /**
  * Returns the targets of a name: its addresses, load balancer hostnames and TXT values. The exact name is tried first,
- * and then a wildcard. Each is looked up kind by kind, in the order of `resources`, until a kind has a target. An
- * object's hostname may omit the zone.
+ * and then a wildcard. For each, the resource kinds (Ingress, Service, …) are searched in the order of the `resources`
+ * setting, and the first kind with a target wins. An object's hostname may omit the zone: `shop` matches `shop.ZONE`.
  */
 function targetsOf({ sources, zone }: ServedZone, name: Name): readonly HostnameTarget[] {
   const zoneLabels = labelsOf(zone)

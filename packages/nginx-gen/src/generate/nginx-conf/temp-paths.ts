@@ -7,6 +7,7 @@ import { parseConfig } from '../../language/syntax/parse.ts'
 /**
  * Renders one directive for each temporary directory.
  *
+ * @param pathOf - returns the directory for a name such as `client-body` or `proxy`
  * @param httpSnippet - paths that this snippet sets are skipped, because nginx rejects a duplicate directive
  */
 export function renderTempPaths(pathOf: (name: string) => string, httpSnippet = ''): ConfigNode[] {

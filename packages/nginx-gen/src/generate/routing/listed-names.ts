@@ -1,5 +1,5 @@
-// Determines which host names from the routing table must also appear in a `server_name` directive. Used by
-// base-config.ts and by the controller's pipeline.
+// Determines which host names from the routing table must also be "listed", that is, appear in a `server_name`
+// directive. Used by base-config.ts and by the controller's pipeline.
 //
 // nginx selects a server block before the Lua router runs. A block with a wildcard or regex name, or an Ingress's
 // default server, could therefore take requests for a host in the table. Such names are listed in an additional server
@@ -72,8 +72,8 @@ export function createNeedsListing(patterns: readonly NamePattern[]): (name: Nam
 }
 
 /**
- * Returns the `names` that must be listed, sorted and without duplicates. A route's hostname is omitted if an Ingress's
- * server block has that host, because the Ingress takes precedence.
+ * Returns the `names` that must be listed, sorted and without duplicates. The hostname of a Gateway API route is
+ * omitted if an Ingress's server block has that host, because the Ingress takes precedence.
  */
 export function listedNames(
   names: readonly TableName[],
@@ -91,8 +91,9 @@ export function listedNames(
 }
 
 /**
- * Returns the served names that would wrongly get the certificate of a wildcard alias. If a route's wildcard covers the
- * whole alias, the alias itself is returned.
+ * Returns the served names that would wrongly get the certificate of a wildcard `server-alias`, such as the host
+ * `shop.example.org` under the alias `*.example.org`. If the wildcard hostname of a Gateway API route covers the whole
+ * alias, the alias itself is returned.
  */
 export function namesUnderAliases(model: Model): readonly string[] {
   const wildcards = Object.keys(model.tls.hosts).filter((name) => name.startsWith('*.'))

@@ -32,14 +32,16 @@ export interface ConfigPosition {
 export type Argument = TextArgument | ListArgument
 
 /**
- * An argument of one part. `word`, `literal`, `interpolated` and `regex` create it, and its kind decides the escaping.
+ * An argument that is a single text, as opposed to a list. The functions `word`, `literal`, `interpolated` and `regex`
+ * create it, and its kind decides the escaping.
  */
 export interface TextArgument {
   readonly kind: 'word' | 'literal' | 'interpolated' | 'regex'
   readonly text: string
   /**
    * Set if the text is specific to one route. With dynamic routing, many routes share one location and Lua selects the
-   * route, so the text cannot be written there. This field says what replaces it. The printer ignores it.
+   * route, so the text cannot be written into that location. This field says what replaces it there. The printer
+   * ignores it.
    */
   readonly carrier?: Carrier
 }

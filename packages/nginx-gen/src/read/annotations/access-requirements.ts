@@ -1,6 +1,5 @@
 // Works out which clients an Ingress rule admits: its source ranges and the authentication that it requires. The
-// controller (control/sessions/) uses this to re-authorize open sessions, such as WebSockets, after a rule changes. It
-// is unrelated to the admission webhook.
+// controller (control/sessions/) uses this to re-authorize open sessions, such as WebSockets, after a rule changes.
 
 import { type Cidr, type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -119,8 +118,8 @@ function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
 }
 
 /**
- * Groups the first addresses of the ranges by range size. A list may have thousands of ranges but only a few sizes, so
- * a lookup needs few steps.
+ * Indexes the ranges by their number of addresses. Each value is a set of `FAMILY FIRST_ADDRESS` keys, with the address
+ * as a number. A list may have thousands of ranges but only a few sizes, so a lookup needs few steps.
  */
 const indexRanges = oncePerObject((ranges: readonly string[]): ReadonlyMap<bigint, ReadonlySet<string>> => {
   const bySize = new Map<bigint, Set<string>>()

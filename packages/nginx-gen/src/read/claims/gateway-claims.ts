@@ -38,8 +38,9 @@ export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean 
 }
 
 /**
- * Returns a route with its claims. A route that only redirects to HTTPS claims nothing on a shared Gateway in its own
- * namespace, so that the platform team's redirect does not take the tenants' hosts.
+ * Returns a route with the host names that it claims. A "shared" Gateway is one that accepts routes from other
+ * namespaces. A route that only redirects to HTTPS claims nothing on a shared Gateway in its own namespace, so that the
+ * platform team's redirect does not take the tenants' hosts.
  */
 export function routeClaimant(
   { ref, object, hostnames, rules }: ResolvedRoute,
@@ -66,8 +67,9 @@ export function routeClaimant(
 }
 
 /**
- * Returns a Gateway and its ListenerSets with the hostnames of their listeners as claims. On a shared Gateway,
- * listeners from the Gateway's own namespace claim nothing, because they are provided for other namespaces.
+ * Returns a Gateway and its ListenerSets, each with the hostnames of its listeners as claims. That includes
+ * ListenerSets that are waiting for the Gateway to be accepted. On a shared Gateway (see `servesOthers`), listeners
+ * from the Gateway's own namespace claim nothing, because they are provided for other namespaces.
  */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
   const listenersByOwner = groupBy(

@@ -47,8 +47,8 @@ export function claimProblem(object: ObjectRef, { path, message }: RejectedClaim
 }
 
 /**
- * Returns the route without its rejected hostnames. Its status gets the condition `kubewire/HostnameOwned`, or
- * `Accepted: False` if no hostname is left.
+ * Returns the route without its rejected hostnames. If some hostnames remain, its status gets the condition
+ * `kubewire/HostnameOwned`. Otherwise it gets `Accepted: False`.
  */
 export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedClaim[]): ResolvedRoute {
   const [first] = rejected
@@ -76,7 +76,10 @@ export interface RestrictedRoute extends ResolvedRoute {
   readonly challenges?: readonly Challenge[]
 }
 
-/** Adds `foreignHosts` to a route without hostnames. For any other route, `foreignHostsOf` is not called. */
+/**
+ * If the route has no hostnames, and so matches any host, adds the hosts of other namespaces as `foreignHosts`. For any
+ * other route, `foreignHostsOf` is not called.
+ */
 export function withForeignHosts(
   route: ResolvedRoute,
   foreignHostsOf: (namespace: string) => readonly string[] | undefined,

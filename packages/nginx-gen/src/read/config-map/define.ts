@@ -23,8 +23,8 @@ export interface Setting<T> {
    * Whether the key restricts access. An invalid value is then not simply replaced by the default:
    *
    * - A running controller keeps the last good value.
-   * - Without a last good value, the result of `invalid` is used.
-   * - If `invalid` is missing or gives an empty list, the protected Ingresses return 503.
+   * - Without a last good value, the result of the `invalid` method is used.
+   * - If there is no such method, or it returns an empty list, the protected Ingresses return 503.
    */
   readonly protective?: boolean
   /**
