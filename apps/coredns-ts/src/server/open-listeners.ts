@@ -83,6 +83,7 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
   }
   // A TCP connection can outlive a reload, so it looks up the current handler on every read.
   const queryHandlerAt: StreamOptions['queryHandlerAt'] = ({ address, port }) => {
+    // A key is `PROTOCOL PORT ADDRESS`, and the address of the wildcard is empty.
     const wildcard = active.get(`tcp ${port} `)
     const endpoint = wildcard ?? active.get(`tcp ${port} ${address}`)
     return endpoint?.handlerAt(address).queryHandler
@@ -182,6 +183,8 @@ async function listenStreams(
   { metrics, log, boundary, socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
   let endpoint = first
+  // A wildcard socket can serve several listeners. `handlerAt('')` returns the wildcard's own listener or, on a socket
+  // for one address, the only listener.
   const name = (): string => nameOf(endpoint.handlerAt('').queryHandler.listener)
   const handlerFor = (socket: StreamSocket, owner: ListenEndpoint): ListenerHandler =>
     owner.handlerAt(plainAddress(socket.localAddress ?? ''))

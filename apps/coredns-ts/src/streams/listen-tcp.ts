@@ -10,7 +10,10 @@ import { nodeSocketOf, type StreamSocket } from '../sockets/stream-socket.ts'
 import { plainAddress } from './listen-bounded.ts'
 import { admitsClient, logKeys, serverTlsOptions } from './server-tls.ts'
 
-/** The default timeouts of a connection. CoreDNS uses 3 s to read, 5 s to write and 10 s when idle (core/dnsserver). */
+/**
+ * The default read and idle timeouts, as in CoreDNS (core/dnsserver). CoreDNS also has a write timeout of 5 s. Here the
+ * idle timeout closes a connection whose client does not read its replies.
+ */
 const defaultTimeouts = { readMs: 3000, idleMs: 10_000 }
 
 /** Reading from a connection pauses while more than this many bytes of replies are unsent. */
@@ -168,7 +171,8 @@ class ClientConnection implements ReplyTarget {
     if (this.isGathering || socket.destroyed) return
     const queryHandler = this.options.queryHandlerAt(this.arrival.local) ?? this.options.queryHandler
     let at = 0
-    // Whether the previous query got a pre-encoded response, which saves `answerPreEncoded` a clock read.
+    // True if the previous query got a pre-encoded response. Its end time then serves as the next query's start time,
+    // which saves `answerPreEncoded` a clock read.
     let reusesEndTime = false
     this.isGathering = true
     while (input.length - at >= 2 && this.queriesLeft > 0 && !this.isBlocked()) {

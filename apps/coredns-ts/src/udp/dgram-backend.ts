@@ -17,8 +17,8 @@ export const dgramBackend: UdpBackend = {
 }
 
 /**
- * Opens a connected socket to an upstream. The last message that is sent before the socket has connected is held until
- * then.
+ * Opens a connected socket to an upstream. A message that is sent while the socket is still connecting is held back
+ * until it has connected. Only the latest such message is kept.
  */
 function dial(
   { address, port }: PeerAddress,

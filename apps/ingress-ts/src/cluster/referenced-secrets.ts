@@ -93,6 +93,7 @@ class SecretReader {
   readonly #timers = new Set<NodeJS.Timeout>()
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   readonly #synced: Promise<void>
+  // One namespace may use at most half of the concurrent reads, so that its backlog does not hold up other namespaces.
   readonly #limit = limitByNamespace(maxParallel / 2, maxParallel)
   /** The namespaces where RBAC allows `list` but not `get` on Secrets. */
   readonly #listOnlyNamespaces = new Set<string>()
@@ -105,7 +106,7 @@ class SecretReader {
   #isClosed = false
   /** The number of reads in flight. */
   #readsInFlight = 0
-  /** The resource version of the metadata watch at the last `seenVersion` call that found no read in flight. */
+  /** The resource version that the metadata watch had when `seenVersion` was last called with no read in flight. */
   #settledVersion = ''
 
   constructor(options: ReferencedSecretsOptions) {
@@ -234,6 +235,8 @@ class SecretReader {
     this.#listOnlyNamespaces.delete(entry.namespace)
     const failed = { status: error.status?.code, earlierFailures, listing: this.#listingOf(entry) }
     const isUnread = this.unread.has(objectKey(entry.namespace, entry.name))
+    // A Secret that was never read counts as missing if the metadata watch does not list it. If that watch is
+    // forbidden, it counts as missing after repeated failures such as 403.
     if (isUnread && countsAsMissing(failed)) this.#storeResult(entry, undefined)
     this.#retry(entry, earlierFailures)
   }

@@ -24,7 +24,12 @@ interface AcceptValues {
   readonly 'allow-downloads': boolean
 }
 
-/** Compares the work tree with the target, and records the findings. Writes nothing unless both sides can be read. */
+/**
+ * Compares the work tree with the target branch (the two "sides" of the diff), and records the findings. Writes nothing
+ * unless both sides can be read.
+ *
+ * @param rendered - the environments of kubewire.yaml with their rendered manifests, from which the tests are generated
+ */
 export async function acceptChanges(
   config: Config,
   rendered: readonly Rendered[],
@@ -69,7 +74,9 @@ export async function acceptChanges(
   return exitCode.fine
 }
 
-/** Writes or removes one generated scenario file, and returns the messages for the user. */
+/**
+ * Writes or removes one generated test file (a scenario for `kubewire test`), and returns the messages for the user.
+ */
 function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   if (updated === undefined)
     return [`did not update ${path}: it must parse, name its environment, and have its lists in block style`]

@@ -22,7 +22,8 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
 export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonly string[] {
   return [...groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
     const names = items.map(({ name, why }) => {
-      // Unless `limit` exceeds 3, only the first item shows its error message, to keep the line short.
+      // `reason` is the category, and `why` is the item's own error message. Unless `limit` exceeds 3, only the first
+      // item shows its message, to keep the line short.
       const isExplained = limit > 3 || name === items[0]?.name
       return isExplained && why !== undefined ? `${name}: ${shortened(why)}` : name
     })

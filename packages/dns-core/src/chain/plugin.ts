@@ -58,7 +58,7 @@ export interface Plugin {
   treatsAlike?(suffix: Name): boolean
   /** Registers a listener to call whenever `ignores` or `treatsAlike` may give other results than before. */
   onChange?(listener: () => void): void
-  /** The limit, for a plugin whose only effect is to cap the UDP size that clients advertise. */
+  /** Set by a plugin whose only effect is to cap the UDP size that clients advertise. The value is that cap. */
   readonly maxUdpBytes?: number
   /**
    * For a plugin that only logs: returns the function to call each time this reply is resent without running the chain.
@@ -88,10 +88,7 @@ export type MetadataLabels = Map<string, () => string>
 
 /** The second argument of `Plugin.handle`: access to the rest of the chain, and the state of the current query. */
 export interface Context {
-  /**
-   * Calls the later plugins and returns their result. That is never the outcome `next`, which means "pass the query
-   * on".
-   */
+  /** Calls the later plugins and returns their outcome. Its kind is never `next` ("pass the query on"). */
   next(query: Query): Eventually<Outcome>
   /** Whether a later plugin handles queries. */
   readonly hasNext: boolean
@@ -171,7 +168,10 @@ export interface ServerFacts {
   }
   /** Like `hot`, but for the queries that `autopath` generates from a client's search path. */
   readonly searched?: ServerFacts['hot']
-  /** Set if the cache's replies reach the client unchanged apart from the order of records. */
+  /**
+   * Set if the replies of the `cache` plugin reach the client unchanged apart from the order of records. `isShuffled`
+   * and `skipped` mean the same as in `hot`.
+   */
   readonly cached?: {
     readonly isShuffled: boolean
     readonly skipped?: SkippedPlugins

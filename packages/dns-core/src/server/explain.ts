@@ -19,12 +19,16 @@ export interface QueryExplanation extends Explanation {
   /** The zone of the server block that handled the query; absent if none matches the name. */
   readonly zone?: Name
   /**
-   * The last CNAME target, if the answer ends there without records, as it does when only an upstream could resolve it.
+   * The target of the CNAME with which the answer ends, if no records for that target follow. This happens when only an
+   * upstream could resolve the target.
    */
   readonly openAlias?: string
 }
 
-/** A step of the explanation that is still being filled in. `where` names the plugin, and `what` is its result. */
+/**
+ * A step of the explanation that is still being filled in. `where` names the plugin, and `what` describes its result
+ * for the user. `result` is the machine-readable form, such as `NXDOMAIN` or `next`.
+ */
 interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
   result?: string
   where: string

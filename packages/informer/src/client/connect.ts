@@ -16,8 +16,8 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
    * An already loaded `KubeConfig` of client-node. If it is set, `path`, `text` and `server` are ignored, and `context`
    * selects a context without modifying the `KubeConfig`.
    *
-   * A custom implementation that keeps its current context in a closure, a private field or another object does get its
-   * context switched. Pass a separate instance of such a class.
+   * The exception is a custom implementation that keeps its current context in a closure, a private field or another
+   * object. Its context is switched, so pass an instance that nothing else uses.
    */
   readonly kubeConfig?: LoadedKubeConfig
 }

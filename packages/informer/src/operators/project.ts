@@ -20,6 +20,7 @@ function projected<T, S>(event: ResourceEvent<T>, select: (object: T) => S | und
   if (event.type === 'initApply') return object === undefined ? [] : [{ type: 'initApply', object }]
   if (event.type === 'apply' && object !== undefined) return [{ type: 'apply', object }]
   if (event.type === 'delete' && object !== undefined) return [{ ...event, object }]
-  // The object is passed unprojected, because the store reads only its metadata and emits the stored object.
+  // `select` filtered the object out, so emit a deletion. `isHidden` says that the object still exists in the cluster.
+  // The event can carry the original object, because the store reads only its metadata and emits the stored object.
   return [{ type: 'delete', object: event.object as unknown as S, isHidden: true }]
 }

@@ -27,6 +27,7 @@ export function emptyRuleset(family: IpFamily): Ruleset {
 
 /** Counts the rules of a table, excluding those in built-in chains. */
 export function countRules(table: Table | undefined): number {
+  // A `PartTable` generates its rules on demand, so use its own count instead of generating them all.
   if (table instanceof PartTable) return table.ruleCount
   let count = 0
   for (const chain of table?.values() ?? []) if (chain.policy === undefined) count += chain.rules.length

@@ -1,6 +1,6 @@
-// Implements the `toDeliver` matcher and the rows of packet tables: it generates rules from the objects, simulates one
-// packet, and compares the result with the expectation. All arguments are validated before the comparison, so a typo
-// throws even under `.not`.
+// Implements the `toDeliver` matcher, and the check behind each row of a table-driven test (describe-packets.ts). It
+// generates rules from the objects, simulates one packet, and compares the result with the expectation. All arguments
+// are validated before the comparison, so a typo throws even under `.not`.
 
 import {
   type ClusterSnapshot,
@@ -98,8 +98,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const isPod = isPodAddress(source, setup, snapshot)
   if (isPod !== undefined) return match({ source, isPod, usesBalancer: !isPod })
   // It is not known whether the address is a Pod's. First simulate a client that is not a Pod and uses the cluster IP.
-  // If that fails but the expectation holds for a Pod, or for an external client that uses the load balancer, throw,
-  // because the result is inconclusive.
+  // If that fails, try a Pod, and an external client that uses the load balancer. If either passes, the result is
+  // inconclusive, so throw.
   const result = match({ source, isPod: false, usesBalancer: false })
   if (result.pass) return result
   const passesAsPod = match({ source, isPod: true, usesBalancer: false }).pass
@@ -187,6 +187,7 @@ function resultOf({ verdict, packet }: Outcome): string {
   return packet.isDnat ? joinHostPort(packet.destination.text, packet.destinationPort ?? 0) : 'untouched'
 }
 
+/** Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. */
 function endpointOf(text: string, input: Objects): ConnectionEnd {
   const resolved = resolveConnectionEnd(text, input)
   return parsePlace(resolved.text, resolved.snapshot)

@@ -17,7 +17,10 @@ import { isStreamListener } from './route-kinds.ts'
 export interface SocketReservations {
   /** The protocol and hostnames of the accepted listeners, by socket. */
   readonly sockets: Map<string, SocketReservation>
-  /** The Gateway or ListenerSet that has reserved a hostname, even with a rejected listener, by `SOCKET HOSTNAME`. */
+  /**
+   * Maps `SOCKET HOSTNAME` to the Gateway or ListenerSet that has reserved the hostname on that socket. Even a rejected
+   * listener reserves its hostname.
+   */
   readonly holders: Map<string, ObjectRef>
 }
 
@@ -80,6 +83,7 @@ export function resolveListeners(
         isOptional: validation?.mode === 'AllowInsecureFallback',
       },
       fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.fault)),
+      // The socket on which this listener reserves its hostname, unless another object already has it.
       heldSocket: isHostTaken ? undefined : arrivalSocket,
       conditions: [
         condition('Accepted', rejection),

@@ -44,7 +44,7 @@ export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[
   return spec.ipFamilyPolicy === 'RequireDualStack' ? ['IPv4', 'IPv6'] : ['IPv4']
 }
 
-// Placeholder addresses start at 10.96.128.0 and fd00:10:96::8000.
+// `n` starts at 1, so the first placeholder addresses are 10.96.128.1 and fd00:10:96::8001.
 const ipv4Of = (n: number): string => `10.96.${128 + Math.floor(n / 256)}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 

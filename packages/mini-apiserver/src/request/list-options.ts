@@ -20,7 +20,11 @@ export interface ListQuery {
   readonly timeoutSeconds: number | undefined
 }
 
-/** Parses the parameters. Throws kube-apiserver's error for an invalid value or combination. */
+/**
+ * Parses the parameters. Throws kube-apiserver's error for an invalid value or combination.
+ *
+ * @param isLegacyWatch - true for the deprecated form of a watch, with `/watch/` in the path
+ */
 export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListQuery {
   const initial = query.get('sendInitialEvents')
   const timeout = query.get('timeoutSeconds')

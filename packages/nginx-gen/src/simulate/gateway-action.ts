@@ -47,12 +47,14 @@ export function beginAction(
     const authority = redirectPort === defaultPort ? hostname : `${hostname}:${redirectPort}`
     return {
       kind: 'answer',
+      // `redirectsLate` means that the redirect is sent only after the request has passed the access checks.
       followsAccess: action.redirectsLate ?? false,
       status: statusCode,
       location: `${scheme}://${authority}${target}`,
       what: 'the RequestRedirect filter answers',
     }
   }
+  // `$gateway_target` is the path and query that `proxy_pass` sends to the backend.
   if (path !== undefined) values.set('gateway_target', target)
   // A header that nginx sets itself is changed through a variable. `finishAction` applies the other changes.
   for (const change of requestChanges(action))
@@ -96,8 +98,8 @@ export function finishAction(action: ActionEntry, request: FullRequest, trace: T
 }
 
 /**
- * Returns the request header changes. The simulated auth service allows the request and returns no headers, so those
- * that would be copied from it are removed.
+ * Returns the changes to the request headers. The simulated auth service allows the request and returns no headers, so
+ * the headers that would be copied from its response are removed.
  */
 function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(

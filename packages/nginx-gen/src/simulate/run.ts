@@ -44,6 +44,8 @@ export function simulateSource(
   options: SimulateOptions = {},
 ): Trace {
   const original = fullRequest(request)
+  // With SSL passthrough, a `stream` server first reads the SNI name (`ssl_preread`). It either passes the connection
+  // to a backend or hands it to the HTTP server.
   const preread = followPreread(nodes, original)
   if (preread?.kind === 'passed') {
     const what =
@@ -197,6 +199,10 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   return outcome
 }
 
+/**
+ * Returns the machine-readable tag of a Lua step. `enters-class` is the jump to a settings class: a named location that
+ * paths with equal settings share.
+ */
 function traceTagOf(effect: LuaEffect): TraceStep['fact'] {
   if (effect.kind === 'enter') return 'enters-class'
   return effect.kind === 'answer' ? effect.fact : undefined

@@ -137,8 +137,8 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
   const pathDenial = denialOf(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
-  // If some annotations or paths are unknown, block the hosts entirely, as an unusable client certificate setting
-  // would. Unlike a `server-snippet`, this works regardless of the host's other Ingresses.
+  // If some annotations or paths are unknown, block the hosts entirely. The mode `client-certificates` answers every
+  // request with 403. Unlike the mode `server-snippet`, it works regardless of the host's other Ingresses.
   return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
 }
 

@@ -37,10 +37,8 @@ export function decidesAccess(key: string): boolean {
 }
 
 /**
- * Returns the main ConfigMap to translate. If the user's has values of the wrong type, numbers and booleans are read as
- * text.
- *
- * @param reference - `namespace/name`, as the user wrote it
+ * Returns the main ConfigMap to translate. If the user's ConfigMap has numbers or booleans instead of strings, they are
+ * read as text.
  */
 export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
@@ -54,7 +52,8 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
 
   const parsed = input.objects.find(isMainConfigMap)
   if (parsed !== undefined) return checkValues(object, parsed, [])
-  // Look among the objects that could not be parsed, and repair the ConfigMap if that is safe.
+  // Look among the objects that could not be parsed (`unread`), and repair the ConfigMap if no access restriction would
+  // be lost.
   const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
   if (unread === undefined)
     return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')

@@ -35,7 +35,10 @@ export interface MapService {
   readonly firstPort: number | undefined
   /** The Service's entry points from outside the cluster. */
   readonly entryPoints: readonly MapEntryPoint[]
-  /** Absent if the Service is missing, or if the input is manifests that give it no endpoint with a real address. */
+  /**
+   * Absent if the Service is missing. For manifests, it is also absent if no endpoint has an address that the input
+   * states.
+   */
   readonly endpoints?: readonly MapEndpoint[]
   /** Whether an Ingress or route refers to the Service, but the input does not contain it. */
   readonly isMissing?: boolean
@@ -51,7 +54,10 @@ export interface MapEntryPoint {
   readonly path: string
   /** Whether it belongs to a canary Ingress, so that only some requests take it. */
   readonly isCanary: boolean
-  /** Whether it is a TLS, TCP or UDP port. `url` is then `HOST:PORT`, and `path` names the port. */
+  /**
+   * Whether it is a TLS, TCP or UDP port. `url` is then `HOST:PORT` for a route, or `svc/NAMESPACE/NAME:PORT` for the
+   * Service's own port. `path` is a label for the port.
+   */
   readonly isStream?: boolean
 }
 
@@ -65,7 +71,9 @@ export interface MapEndpoint {
 /** What the page knows about the input without sending a request to the worker. */
 export interface ClusterSummary {
   readonly source: string
+  /** Increases whenever the input changes. */
   readonly generation: number
+  /** Why the input could not be read, if that failed. */
   readonly failure: string | undefined
   /**
    * Describes the input that was not rendered or read, and is therefore missing from the map. There is one line per
@@ -82,8 +90,8 @@ export interface ClusterSummary {
 }
 
 /**
- * Builds the summary. `assumed` contains the addresses that were made up for the simulation. Such a cluster IP is
- * omitted, and so are a Service's endpoints if all of them are assumed.
+ * Builds the summary. The keys of `assumed` are the IP addresses that were made up for the simulation. A made-up
+ * cluster IP is omitted, and so are a Service's endpoints if all their addresses are made up.
  */
 export function summarizeCluster(
   document: ClusterDocument,

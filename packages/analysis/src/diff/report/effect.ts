@@ -42,7 +42,7 @@ export interface EffectChange {
   readonly curl?: string
   /** The environment of kubewire.yaml in which the change occurs. */
   readonly environment?: string
-  /** For a host and path that is exposed, is cut or loses a protection: a URL that matches it. */
+  /** A URL that matches the host and path, if they are newly exposed, are no longer reachable, or lose a protection. */
   readonly url?: string
   /** For a change of access: an example request that demonstrates it. */
   readonly witness?: Witness

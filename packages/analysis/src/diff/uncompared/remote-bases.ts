@@ -7,8 +7,9 @@ const versionInSegmentOrRef = /(?<=[^/]\/|[?&]ref=)v?\d+\.\d+(?:\.\d+)?(?=[/&]|$
 const versionInFileName = /(?<=-)v?\d+\.\d+\.\d+(?=\.ya?ml$)/
 
 /**
- * Returns the name by which a skipped part is matched with the other side. If its version is compared as the value
- * `base.version`, the version in the URL is replaced by a placeholder.
+ * Returns the name by which a skipped item is matched with its counterpart on the other side. A remote base has
+ * `base.version` among its `values`, which are compared separately. Its name therefore omits the version: `?ref=v1.2`
+ * becomes `?ref=VERSION`.
  */
 export function pairedName({ name, id = name, values }: Skipped): string {
   if (values?.['base.version'] === undefined) return id

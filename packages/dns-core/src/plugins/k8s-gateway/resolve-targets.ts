@@ -72,8 +72,9 @@ function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventuall
   const targetsInZone = ownTargets(name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // The plugin's zone hides the same names in public DNS. So if no object has the hostname, the later plugins, such as
-  // `forward`, are queried directly. The same applies if the hostname is its own target, which would loop.
+  // The plugin's zone hides the same names in public DNS. So if the hostname is in that zone but no Kubernetes object
+  // defines it, the later plugins, such as `forward`, are queried directly. The same applies if the hostname is its own
+  // target, which would loop.
   const retryIfHidden = (reply: Reply | undefined): Eventually<Reply | undefined> =>
     targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN ? queryLaterPlugins() : reply
   const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)

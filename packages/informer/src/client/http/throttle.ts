@@ -18,6 +18,7 @@ export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOpti
   return {
     ...client,
     send: async (request) => {
+      // `when` takes a token from the bucket, and returns how long the request must wait for it.
       const delayMs = request.step === 'watch' ? 0 : bucket.when()
       if (delayMs > 0) await client.delay(request, delayMs)
       return client.send(request)

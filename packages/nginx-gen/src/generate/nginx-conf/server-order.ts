@@ -14,8 +14,8 @@ import {
 import type { Server } from '../../read/model/server.ts'
 
 /**
- * The servers that go before (`early`) and after (`late`) the listing server. Its `server_name` lists hosts that have
- * no server block of their own, because Lua serves them from the routing table.
+ * The servers that go before (`early`) and after (`late`) the "listing" server block. The `server_name` of that block
+ * lists the hosts that have no block of their own, because Lua serves them from the routing table.
  */
 export interface ServerOrder {
   readonly early: readonly Server[]

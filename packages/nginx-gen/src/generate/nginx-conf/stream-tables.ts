@@ -44,8 +44,10 @@ const groupSize = 6
 const maxOwnNames = 64
 
 /**
- * Renders the tables of all stream ports, and of the `headless` backends of SSL passthrough. `resolve` returns the
- * addresses of an ExternalName.
+ * Renders the tables of all stream ports.
+ *
+ * @param resolve - returns the addresses of an ExternalName
+ * @param headless - the headless Services that are backends of SSL passthrough. Each gets a backend file.
  */
 export function renderStreamTables(
   model: Model,
@@ -152,9 +154,9 @@ function rowsOf(hostname: string, shares: readonly Share[]): string[] {
 }
 
 /**
- * Returns a target for each TCP endpoint. After a failed connect, nginx tries another address only if a DNS name
- * resolved to several. If several endpoints have the same port, each target is therefore a name that encodes the
- * addresses of a group of them, and the script's DNS server decodes it.
+ * Returns a target for each TCP endpoint. After a failed connect, nginx tries another address only if the target is a
+ * DNS name with several addresses. So if several endpoints have the same port, each target is a name that encodes a
+ * group of their addresses: `HEX.HEX.addresses.invalid`. A DNS server in the njs script answers with those addresses.
  */
 function withFailoverTargets(endpoints: readonly BackendEndpoint[]): readonly string[] {
   return [...groupBy(endpoints, ({ port }) => port)].flatMap(([port, endpointsOfPort]) => {

@@ -16,8 +16,8 @@ import type { RouteEntry } from './route.ts'
 import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
 
 /**
- * A pseudo-socket for the shared HTTP listeners. Its entries contain only the ACME solver routes that may answer
- * challenges for the host of an Ingress.
+ * A pseudo-socket for ACME challenges on the shared address. It uses the listeners of `http`, but has its own rules:
+ * only the ACME solver routes that may answer challenges for the host of an Ingress.
  */
 export const challengeSocket = 'acme'
 
@@ -26,7 +26,10 @@ export function listenerKey(socket: string, hostname: string): string {
   return `L${socket} ${hostname}`
 }
 
-/** Returns the key that marks a hostname whose Gateway is rejected. */
+/**
+ * Returns the key that marks a hostname whose Gateway is rejected, so that its requests do not fall through to
+ * catch-all rules.
+ */
 export function closedKey(socket: string, hostname: string): string {
   return `X${socket} ${hostname}`
 }
@@ -104,11 +107,14 @@ export interface TargetEntry extends RouteEntry {
   readonly isSticky?: boolean
   readonly action?: ActionEntry | undefined
   /**
-   * The `sharedKey` of the list of request headers that nginx sets. Lua drops a client's header that is one of them
-   * spelled with underscores, such as `X_Real_IP`.
+   * The `sharedKey` of the names of the request headers that nginx sets. Lua drops a client's header that spells one of
+   * these names with underscores, such as `X_Real_IP` for `X-Real-IP`.
    */
   readonly reserved?: string
-  /** The `ssl-client-*` headers. Set on every listener of a route with client certificate validation. */
+  /**
+   * Maps each `ssl-client-*` request header to the nginx variable with its value, or to `''` to remove the header. It
+   * is set for all listeners of a route if the route has client certificate validation.
+   */
   readonly identity?: IdentityHeaders
   /**
    * Alternative routes for an h2c backend. `websocket` uses HTTP/1.1, because nginx can upgrade only that. `grpc` has
@@ -141,11 +147,12 @@ export interface ActionEntry {
   readonly retries?: number | undefined
   /** Whether an attempt that times out after connecting is final, rather than retried. */
   readonly endsOnTimeout?: boolean | undefined
+  /** Whether the backend uses HTTP/2. `grpc_pass` takes no URI, so Lua then applies `path` to the request's own URI. */
   readonly isHttp2?: boolean | undefined
   readonly auth?: AuthEntry | undefined
   /**
-   * Whether the rule is exempt from an access rule because it solves ACME challenges. It then accepts only the requests
-   * that an ACME server sends.
+   * Whether the route rule solves ACME challenges and is therefore exempt from an access restriction. It then accepts
+   * only plain GET and HEAD requests, as an ACME server sends them.
    */
   readonly isChallenge?: boolean | undefined
 }

@@ -57,6 +57,7 @@ export const logs: BuiltInFamily<Logs> = {
     const isBuiltIn = location.route.ingress === undefined && location.route.backend === defaultBackendName
     const logsAccess = value.access && (!isBuiltIn || settings['enable-access-log-for-default-backend'])
     return [
+      // `at` places the directives in the `logs` section of the location.
       at(
         'logs',
         ...(logsAccess ? [] : [directive('access_log', 'off')]),
