@@ -1,4 +1,5 @@
-// Kubernetes objects as RxJS streams. Most programs need `createInformer`, and the entries `/connect` and `/resources`.
+// Kubernetes objects as RxJS streams. Most programs need `createInformer`, and the entry points
+// `@kubewire/informer/connect` and `@kubewire/informer/resources`.
 
 // Informers
 

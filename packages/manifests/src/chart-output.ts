@@ -1,5 +1,5 @@
-// Maps the output of `helm template` back to the chart's template files, for the positions of findings and for diffs.
-// Helm starts each document with `# Source: CHART/PATH`.
+// Maps the output of `helm template` back to the chart's template files, so that findings and diffs can name those
+// files. Helm starts each document with `# Source: CHART/PATH`.
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import type { Input, ManifestFile } from '@kubewire/analysis'
@@ -77,8 +77,8 @@ export function templateLocator(chart: string, output: string): NonNullable<Mani
     }
   })
   return (line) => {
-    // Find the document that contains the line. `start` counts from 0 and `line` from 1, so the `---` above a `#
-    // Source` comment already belongs to that comment's document.
+    // Find the document that contains the line. `start` is the index of its `# Source` comment, counted from 0. That
+    // equals the line number of the `---` above the comment, so the document includes that separator.
     const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
     const key = keyOf(lines[line - 1])
     if (key === undefined) return { file, line: 1 }

@@ -27,7 +27,7 @@ const syncCheckMs = 200
 
 /**
  * Returns a function that reloads, and resolves to whether the new configuration is being served. Concurrent calls run
- * one after another.
+ * one after another. `cause` is the start of the error that is logged if the reload fails.
  */
 export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: string) => Promise<boolean> {
   const { log } = steps

@@ -21,8 +21,8 @@ export interface IptablesBackendOptions extends InstalledReaderOptions {
   /** Whether small transactions are sent to a long-lived iptables-restore process. */
   readonly reusesRestoreProcess: boolean
   /**
-   * Called when the nat table has become readable, so that a full sync can delete the stale chains that earlier syncs
-   * could not list.
+   * Called when iptables-save can print the nat table again after failing to. A full sync can then delete the stale
+   * chains that earlier syncs could not list.
    */
   readonly onNatReadable: () => void
   /**
@@ -113,7 +113,7 @@ async function applySteps(
   let pendingRestore: Promise<void> = Promise.resolve()
   for (const step of steps) {
     // Print this step while the kernel applies the previous one. The text must be complete before iptables-restore
-    // starts, because that holds the xtables lock, which blocks other programs.
+    // starts, because it blocks other programs for as long as it holds the xtables lock.
     const input = [...countedChunks(step, written)]
     await pendingRestore
     const isSmall = input.reduce((sum, chunk) => sum + chunk.length, 0) <= maxSmallText

@@ -135,8 +135,8 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     return result
   }
-  // `-C` and `-D` fail at the first native nft rule in a chain, so in that case nft is used to find and delete the
-  // jump.
+  // Runs `nft`. `iptables -C` and `-D` fail at the first native nft rule in a chain. `hasRule` and `deleteRule` then
+  // use nft instead, and identify the rule by the chain that it jumps to.
   const nft = async (verb: string, table: string, ...ruleArgs: readonly string[]): Promise<string> => {
     const args = ['-a', ...verb.split(' '), family === 4 ? 'ip' : 'ip6', table, ...ruleArgs]
     const result = await run('nft', args)

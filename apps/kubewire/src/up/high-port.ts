@@ -1,4 +1,5 @@
-// Chooses the unprivileged ports of the demo without root, and rewrites the checks' dig and curl commands to use them.
+// Chooses unprivileged ports for the demo when it runs without root. Also rewrites the dig and curl commands of the
+// demo's checks to use these ports.
 
 import { createServer } from 'node:net'
 import { runCommand } from '@kubewire/daemon-kit'
@@ -15,6 +16,7 @@ export interface HighPorts {
   readonly http: number
   readonly https: number
   readonly ingressHealth: number
+  /** The `--default-server-port` of ingress-ts. */
   readonly ingressDefault: number
   readonly ingressStatus: number
   /** The first of the `endpointPortCount` ports for mock Pods. */

@@ -29,6 +29,7 @@ export async function followQuestion(
   // `readClients` returns a hop instead of clients if the client is not in the input.
   if ('stage' in clients) return [clients]
   const namespace = question.namespace || 'default'
+  // One plan for each client. A plan lists the steps to run, and `next` creates a step from its name and input.
   const plans: Plan[] = []
   for (const from of clients) {
     if (target.isService) plans.push([next('namedService', { from, target, namespace })])
@@ -37,8 +38,8 @@ export async function followQuestion(
   }
   const [first] = clients
   if (first === undefined) return []
-  // Conflicting Ingresses may have no known age, so try each creation order. Only the first run reports its steps to
-  // the callback.
+  // The oldest of conflicting Ingresses wins, but the input may lack creation times, so try each creation order. Only
+  // the first run reports its steps to `onStep`.
   const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (orderContext) =>
     follow(orderContext, [split(plans, 'client Pods')], orderContext === context ? onStep : undefined),
   )
@@ -78,13 +79,16 @@ export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: r
     field: problem.path,
     fix: 'correct it, or leave it out with --exclude',
   })
-  // The unrendered overlay may also fix a failure in its base, so failures become `unknown` too.
+  // With this code, a kustomize overlay failed to render and only its base was read. The overlay may fix a failure in
+  // that base, so failures become `unknown` too.
   if (problem.code === 'CLI_NOT_RENDERED') return asUnknown(unknownHop)
   return verdictOf(hops) === 'reaches' ? [...hops, unknownHop] : hops
 }
 
 /**
- * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes.
+ * Builds the final result from the hops: the verdict, the cause with its file position, the fix and the notes. In the
+ * context, `arrivals` lists the backends that were reached, and `unobserved` the assumptions that `--probe` could
+ * check.
  *
  * @param description - A description of the connection, which starts the summary line.
  */

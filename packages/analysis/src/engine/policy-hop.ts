@@ -23,7 +23,7 @@ import { allowOnly } from './policy-fix.ts'
 
 /**
  * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a
- * fix.
+ * fix. `call` describes the Service and port that the client connected to, if any.
  */
 export function policyHop(context: ExplainContext, { flow, directions, call }: StepInputs['policy']): readonly Hop[] {
   return directions.flatMap((direction) => checkDirection(context, flow, direction, call))

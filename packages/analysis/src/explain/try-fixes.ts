@@ -49,6 +49,7 @@ async function objectionTo(
   hop: Hop,
 ): Promise<string | undefined> {
   const changed = applied(input, edit.object)
+  // Compare the input before and after the edit, as `diff` does: first the endpoints, then what NetworkPolicies allow.
   const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
   // A `doubtful` connection may be cut, but the input does not show whether it is.
   const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]

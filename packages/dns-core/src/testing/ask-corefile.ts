@@ -18,7 +18,7 @@ import { printRecord } from '../zone/print-record.ts'
 export interface TestFixture extends Omit<PlainWorld, 'snapshot'> {
   readonly objects?: readonly KubeObject[]
   readonly plugins?: readonly AnyPluginDefinition[]
-  /** Overrides individual members of `Ports`. */
+  /** Overrides individual members of `Ports`, the interface through which plugins do all I/O. */
   readonly ports?: Partial<Ports>
 }
 

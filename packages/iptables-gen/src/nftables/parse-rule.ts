@@ -11,8 +11,9 @@ import type { ParsedRule, TraceableCondition, TraceableStatement, TraceableTable
 export type Containers = Omit<TraceableTable, 'chains'>
 
 /**
- * Parses a rule from left to right. At the first unsupported expression the action becomes `unread`, but the conditions
- * before it are kept, so the rule affects only the traces of packets that meet them.
+ * Parses a rule from left to right. At the first unsupported expression, the rule gets the action `unread` (not
+ * understood). The conditions before that expression are kept, so the rule affects only the traces of packets that meet
+ * them.
  */
 export function parseNftRule(text: string, containers: Containers): ParsedRule {
   // Remove the comment and counters. The appended space lets every condition pattern end with one.
@@ -128,6 +129,8 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
   ],
 ]
 
+// The actions that can end a rule. `remember` adds the source address to a session affinity set, and `pick` goes to a
+// random chain. `translate` DNATs to a random one of the listed targets, and `draw` to a random entry of a named map.
 const statements: readonly Syntax<TraceableStatement>[] = [
   [/^(?:continue|meta nftrace set 1|log(?: prefix "[^"]*")?)?$/, () => ({ kind: 'continue' })],
   [/^return$/, () => ({ kind: 'return' })],

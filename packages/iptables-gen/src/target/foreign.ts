@@ -32,7 +32,8 @@ export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<str
   ['SET', forgetSet],
 ])
 
-// The first NOTRACK or CT rule decides. A packet that comes back over loopback is already tracked (xt_CT.c).
+// The first NOTRACK or CT rule decides whether conntrack tracks the packet, and later ones have no effect. A packet
+// that comes back over loopback is already tracked (xt_CT.c).
 function decideTracking(packet: PacketState, tracks: boolean): TargetEffect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
   return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...(tracks ? {} : { isUntracked: true }) } }

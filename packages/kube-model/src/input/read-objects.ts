@@ -34,14 +34,13 @@ export interface ReadObjects {
   /** True if objects were only updated since the previous result, with none added or removed. */
   readonly hasSameNames: boolean
   /**
-   * True if there is no preview, no problem in the source text and no duplicate object. The fast path for updates
-   * requires this.
+   * True if `isPreview` is off, the source text has no problems, and no object is defined twice. The fast path
+   * (`replacedObjects`) requires this.
    */
   readonly isPlain: boolean
-  /**
-   * The result for each input object, kept so that the next call can reuse it. `texts` does the same for parsed text.
-   */
+  /** The result for each input object, kept so that the next call can reuse it. */
   readonly readings: readonly ItemResult[]
+  /** The parsed manifest texts, also kept for the next call. */
   readonly texts: readonly ParsedManifestText[]
 }
 
@@ -177,7 +176,8 @@ export function completeProblems(
   const positions = new Map<string, Item['positionOf']>()
   for (const { object, item, isOtherGroup } of readings) {
     if (object === undefined || isOtherGroup) continue
-    // Once a position has been recorded, also record `undefined`, so that a later duplicate without one replaces it.
+    // If an object is defined twice and the later version has no position, `undefined` must overwrite the earlier
+    // position. While the map is empty, there is nothing to overwrite.
     if (item.positionOf !== undefined || positions.size > 0) positions.set(printRef(refOf(object)), item.positionOf)
   }
   return problems.map((problem) => {

@@ -6,7 +6,9 @@ import { type ApiKind, defineKind } from './define-kind.ts'
 
 const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
 
-/** The kinds, in the order in which discovery lists them. */
+/**
+ * The kinds, in the order in which discovery lists them. `type` names the kind's Go type in kube-model's field tables.
+ */
 export const plainKinds: readonly ApiKind[] = [
   defineKind({
     kind: 'ServiceAccount',

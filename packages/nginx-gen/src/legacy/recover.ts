@@ -33,7 +33,12 @@ export interface RecoveryParts<R extends Rejection> {
   readonly test: (state: WantedState) => Promise<R | undefined>
   /** The maximum number of concurrent calls of `test`. Default: 1. */
   readonly parallelTests?: number | undefined
+  /**
+   * Called for a rejected Ingress. `previous` means that its last valid version is served, and `drop` that it is
+   * omitted.
+   */
   readonly quarantine: (ingress: Ingress, fate: 'previous' | 'drop', rejection: R) => void
+  /** Called with each ConfigMap key whose value nginx rejects. */
   readonly onSetting: (key: string, rejection: R) => void
 }
 
@@ -71,6 +76,7 @@ async function applyFirstRemedy<R extends Rejection>(parts: RecoveryParts<R>, st
   return dropUnusedClasses(parts, state)
 }
 
+/** Returns the snapshot with the rejected ConfigMap values removed or replaced. */
 function usableSnapshot<R extends Rejection>({
   snapshot,
   configMap,
@@ -80,6 +86,10 @@ function usableSnapshot<R extends Rejection>({
   return withoutLeftOut(snapshot, configMap, leftOut, renderer.goodSettings)
 }
 
+/**
+ * Returns a function that runs `nginx -t` on only some of the `served` Ingresses. If that fails on an unknown variable,
+ * `withVariablesOf` repeats it with an Ingress whose snippet defines the variable.
+ */
 function createIngressTest<R extends Rejection>(
   parts: RecoveryParts<R>,
   snapshot: ClusterSnapshot,
@@ -88,6 +98,10 @@ function createIngressTest<R extends Rejection>(
   return withVariablesOf(served, (ingresses) => parts.test(parts.renderer.renderOnly(snapshot, ingresses)))
 }
 
+/**
+ * Looks for one ConfigMap value that nginx rejects, and adds it to `leftOut`. Returns false if nginx accepts the
+ * ConfigMap.
+ */
 async function rejectSetting<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],

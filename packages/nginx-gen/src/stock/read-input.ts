@@ -36,8 +36,8 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
   const flags = main === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(main.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
-  // `assumeClasses` adds the IngressClass only if there is an Ingress. The empty one ensures that, because the
-  // replacements need the class even if no Ingress could be read.
+  // `assumeClasses` adds the IngressClass only if there is an Ingress, so pass it an empty Ingress too. The denying
+  // replacements need the IngressClass even if no Ingress could be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const parsed = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = { ...parsed, configMaps: withObjects(parsed.configMaps, main ? [main.configMap] : []).configMaps }
@@ -55,6 +55,8 @@ export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOpti
   )
   const problems = [
     ...missingClasses(input.objects, classes),
+    // Warnings for Ingresses that are ignored because they name no class, or their IngressClass or Namespace is
+    // missing.
     ...unselectedProblems(snapshot, options),
     ...replacementProblems,
   ]

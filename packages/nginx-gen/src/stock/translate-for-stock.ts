@@ -1,6 +1,6 @@
-// Translates a snapshot for `generateNginx`, without the snippets that stock nginx would reject. The controller finds
-// those with `nginx -t`; here they are predicted. As in the controller, an affected Ingress is not served, and its
-// paths are denied if it may have access rules.
+// Translates a snapshot for `generateNginx`, whose output must run on stock nginx, without add-on modules such as Lua.
+// Snippets that nginx would reject are removed. The controller finds those with `nginx -t`; here they are predicted. As
+// in the controller, an affected Ingress is not served, and its paths are denied if it may have access rules.
 
 import {
   type ClusterSnapshot,

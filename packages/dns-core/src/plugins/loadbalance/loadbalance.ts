@@ -41,8 +41,8 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
       // `isTransparent` lets the server bypass this plugin with pre-encoded responses, and `acceptsEncoded` lets later
-      // plugins return records in wire format. In both cases addresses can only be rotated, which replaces round robin,
-      // but not weights or preferences.
+      // plugins return records in wire format. Encoded addresses can only be rotated. That is enough for round robin,
+      // but not for `weighted` or `prefer`.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
       isWrapper: true,

@@ -1,5 +1,6 @@
 // Generates the rules that run before an endpoint is picked: masquerading of traffic to the cluster IP, and the
-// KUBE-EXT chain, which implements `externalTrafficPolicy`. registry.ts lists them with the other rule generators.
+// KUBE-EXT chain, which implements `externalTrafficPolicy`. Each is an `OwnSection`, a generator of rules for the
+// chains that belong to one Service port. registry.ts lists them with the other generators.
 
 import type { Match } from '../../match/registry.ts'
 import { type Rule, rule } from '../../ruleset/rule.ts'

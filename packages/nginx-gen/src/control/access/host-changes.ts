@@ -24,8 +24,8 @@ import {
 } from './read-access.ts'
 
 /**
- * Returns how the access checks change for each location of `wanted`, in order; `undefined` means that no check is
- * pending. `running` is the server that receives the host's requests now.
+ * Returns one result for each location of `wanted`, in order: how its access checks change, or `undefined` if there is
+ * no change to wait for. `running` is the server that receives the host's requests now.
  */
 export function hostChanges(
   running: Server | undefined,

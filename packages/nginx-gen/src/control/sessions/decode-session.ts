@@ -14,8 +14,8 @@ export function fieldsOf(value: unknown): Fields {
 
 /** Decodes one session. Returns `undefined` if it is in no format that a known release writes. */
 export function decodeSession(value: unknown): Session | undefined {
-  // `newOwner` is the Ingress or route that has taken over the session, if any. The other fields are what the worker
-  // learned after it wrote `text`.
+  // `text` contains the tab-separated fields. The worker sends `heir` if another Ingress or route has taken over the
+  // session. `laterValues` are what the worker learned after it wrote `text`.
   const { text, heir: newOwner, ...laterValues } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
@@ -126,6 +126,7 @@ function decodeHeaders(value: unknown): RequestSession['headers'] {
   )
 }
 
+/** Returns nginx's port from the `socket` field. That field lists addresses and ports, and ends with nginx's port. */
 function portOf(socket: string): number {
   return Number(socket.split(' ').at(-1))
 }

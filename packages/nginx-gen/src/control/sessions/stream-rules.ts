@@ -14,6 +14,7 @@ import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts
 /** Returns the matching rules, most specific hostname first. */
 export function findStreamRules(session: StreamSession, rules: SessionRules): readonly MatchingRule[] {
   const { protocol, port, host } = session
+  // `isShared` is true for a port that serves Ingresses, and false for that of a Gateway with its own address.
   const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
   return coveringHostnames(host).flatMap((name) => {
     const streamHost = rules.streamHost(`${protocol} ${port} ${name}`)
@@ -26,6 +27,7 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
 function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): MatchingRule {
   // SSL passthrough uses the backend of the `/` location, which sorts last.
   const root = locations.at(-1)?.route
+  // `deadEnd` means that nginx closes the connection here, without trying less specific hostnames.
   if (!isPassthrough || root === undefined) return deadEnd
   const hasSameService = hasService(session, serviceOf(root))
   return { owner: root.ingress, isCertain: true, hasSameService, check: () => undefined }
@@ -38,6 +40,7 @@ function routeCandidate(
 ): MatchingRule {
   if (route === undefined) return deadEnd
   const check = (): Refusal | undefined => {
+    // All routes deny their clients while a protection in the main ConfigMap cannot be applied.
     if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
     // `unmapped` turns an IPv4-mapped IPv6 address into IPv4.
     if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')

@@ -22,6 +22,7 @@ const graceMs = 3000
  */
 export class AccessGuard {
   readonly #pipeline: Pipeline
+  /** The synchronizer's interface for side effects: the clock, pushes to nginx, and reports. */
   readonly #port: SyncPort
   #failingSinceMs: number | undefined
   /** Whether `update` has pushed a list since the last `release`. */
@@ -49,8 +50,9 @@ export class AccessGuard {
   }
 
   /**
-   * Once the grace period is over, pushes the current list of denied paths, and reports the objects whose changes have
-   * begun to wait. Call it after each push that leaves changes for a reload.
+   * Once the grace period is over, pushes the current list of denied paths. Also reports each Ingress or route whose
+   * access change waits for a reload, unless it is already reported. Call it after each push that leaves changes for a
+   * reload.
    */
   async update(running: WantedBaseConfig): Promise<void> {
     if (!this.#isOverdue()) return
@@ -58,6 +60,7 @@ export class AccessGuard {
     const canDeny = hasLua(running.model.options)
     await this.#push(denied && canDeny ? JSON.stringify(denied) : null)
     this.#isActive = true
+    // `hasGained` is true if a path of the object has gained an access check, and false if one was only edited.
     const keyed = new Map(objects.map((one) => [`${printRef(one.object)} ${one.hasGained}`, one]))
     for (const [key, { object, hasGained }] of keyed)
       if (!this.#reported.has(key))

@@ -56,6 +56,8 @@ export function renderGatewayTable(
       return result
     })
     for (const listener of port.listeners) {
+      // `socket` identifies the port in table keys: `http` or `https` if it is shared with Ingresses, or else its local
+      // number.
       const socket = socketName(port)
       entries.set(
         listenerKey(socket, listener.hostname),
@@ -65,7 +67,8 @@ export function renderGatewayTable(
         for (const source of splitEntry(key, routes.map(renderOnce))) entries.set(source.key, entryOf(source))
     }
   }
-  // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent on the shared address.
+  // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent if the Gateway shares the
+  // address of the Ingresses.
   for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? [])
     for (const { hostname: name } of hosts)
       entries.set(
@@ -133,6 +136,8 @@ export function closedEntries(
 /**
  * Returns the keys of the entries in which the route acts as an ACME solver on a listener. These entries contain only
  * solver routes, so no other route can intercept a challenge.
+ *
+ * @param listener - the listener's hostname
  */
 export function challengeKeys(
   { challenges = [] }: RestrictedRoute,
@@ -151,7 +156,10 @@ export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
 export interface EntrySource<R extends RouteMatches> {
   readonly key: string
   readonly routes: readonly R[]
-  /** The settings classes of all parts of the entry, so that all parts wait for the same reload. */
+  /**
+   * The settings classes that any part of the entry uses. Every part lists them all, so that if a new settings class
+   * needs a reload, all parts wait for it.
+   */
   readonly classes: readonly string[]
   /** Absent if the hostname's entry is not split into parts. */
   readonly part?: number

@@ -35,6 +35,7 @@ export interface RoutedRequest {
   readonly uri: string
   readonly args: string
   readonly bodyBytes?: number
+  /** Returns the value of an nginx variable for this request. */
   readonly variable: (name: string) => string
 }
 
@@ -77,9 +78,11 @@ export function variablesOf(
   if (entry.name === `*${request.host.slice(label.length)}`) set['subdomain'] = label
   // `route.set` is a flat list of alternating names and values.
   for (let i = 0; i < route.set.length; i += 2) set[route.set[i] ?? ''] = route.set[i + 1] ?? ''
+  // `route.data` is the key of a separate table entry with the route's source ranges, CORS origins and timeouts.
   if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
   const variable = (name: string): string => set[name] ?? request.variable(name)
+  // `route.fill` lists the variables whose values are templates, which refer to other variables or to capture groups.
   for (const { variable: name, parts } of route.fill ?? []) {
     set[name] = fillTemplate(parts, variable, (number) => groups?.[number] ?? '')
   }

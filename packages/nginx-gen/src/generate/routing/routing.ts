@@ -40,11 +40,13 @@ export interface Routing {
  * Prepares a model for dynamic routing. The caches of `previous` are reused if the options and settings are unchanged.
  */
 export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | undefined): Routing {
-  // `false` keeps the location defaults out of `http`, so that each settings class has all its own directives.
+  // The argument `false` stops the location defaults from being moved up into the `http` block, so that each settings
+  // class contains all its directives.
   const render = renderModelOf(model, paths, previous?.render, false)
-  // `rendered` caches the rendered settings of locations. Settings classes have their own such cache, which is kept
-  // whenever that of `render` was kept.
+  // `rendered` caches the rendered settings of locations. `classRender` needs a cache of its own. Reuse the previous
+  // one only if `renderModelOf` has reused the cache of `render`.
   const rendered = previous?.render.rendered === render.rendered ? previous.classRender.rendered : new WeakMap()
+  // `data` selects the form of nginx.conf in which routes come from the routing table.
   const classRender = { ...render, rendered, form: chooseForm(model.options, 'data') }
   const inspectServer = oncePerObject((server: Server) => {
     const settings = server.locations.map((location) => locationSettings(location, server, classRender))

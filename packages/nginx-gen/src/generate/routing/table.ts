@@ -7,8 +7,8 @@ import type { IndexedRoute, PathIndex } from './path-index.ts'
 import type { HostEntry, HostMoved, HostRoutes } from './route.ts'
 
 /**
- * The routing table. Maps each host name to the JSON of its `HostEntry`. Gateway API entries and shared values have
- * keys that start with a capital letter.
+ * The routing table. Maps each host name to the JSON of its `HostEntry`. Keys that start with a capital letter are not
+ * hosts: they hold Gateway API entries, and values that routes refer to by key, such as source ranges.
  */
 export interface RouteTable {
   readonly [host: string]: string

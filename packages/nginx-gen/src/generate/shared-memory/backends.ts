@@ -23,8 +23,11 @@ export interface DynamicData {
   /** Maps each backend's name to its JSON. */
   readonly backends: { readonly [name: string]: string }
   /**
-   * Maps each host or wildcard to a certificate ID. The key `C NAME` marks a name that must not get the certificate of
-   * a matching wildcard. The keys `M1 KEY`, `M2 KEY` and so on hold the additional certificates of a Gateway listener.
+   * Maps each host, wildcard or Gateway listener (by its `listenerKey`) to a certificate ID. There are two special
+   * kinds of key:
+   *
+   * - `C NAME` marks a name that must not get the certificate of a matching wildcard.
+   * - `M1 KEY`, `M2 KEY` and so on hold the additional certificates of the listener whose `listenerKey` is KEY.
    */
   readonly servers: { readonly [host: string]: string }
   /** Maps each certificate ID to its chain and private key as PEM. Never log these values. */

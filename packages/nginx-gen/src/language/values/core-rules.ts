@@ -44,7 +44,7 @@ export function whyVariablesIgnored(rules: string, version: string | undefined):
   return `only core rule set ${otherVersion} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
-/** The `fallback` text for the problem that `whyVariablesIgnored` describes. */
+/** The effect (`Problem.fallback`) that is reported with the message of `whyVariablesIgnored`. */
 export const unreadFallback = 'those settings have no effect; the other rules apply'
 
 /**
@@ -59,4 +59,5 @@ export function whyOutdated(version: string | undefined): string | undefined {
   return `core rule set ${version} is past its end of life; mount 4.25 or later with the chart value controller.coreRuleSet`
 }
 
+/** The effect that is reported with the message of `whyOutdated`. */
 export const outdatedFallback = 'its rules apply, but get no security fixes'
