@@ -109,7 +109,10 @@ export function isForThisMachine(packet: PacketState): boolean {
   )
 }
 
-/** Returns `value` if `Machine.presumes` lists the condition, and otherwise `undefined` for an unknown result. */
+/**
+ * Returns the result of a match that depends on `condition`: `value` if the simulator may assume the condition
+ * (`Machine.presumes`), and otherwise `undefined`, which means unknown.
+ */
 export function presuming(packet: PacketState, condition: Presumption, value: boolean): boolean | undefined {
   return packet.machine.presumes?.includes(condition) ? value : undefined
 }

@@ -94,12 +94,13 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
 }
 
 /**
- * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations. Charts and kustomizations
- * are rendered by the `helm` and `kubectl` on `PATH`. A directory that is itself a chart or kustomization is only
- * rendered; any other is read as with `-R`, so name one overlay to test one environment.
+ * Reads manifest files, directories with their subdirectories, Helm charts and kustomizations. Charts and
+ * kustomizations are rendered by the `helm` and `kubectl` on `PATH`. A directory that is itself a chart or
+ * kustomization is only rendered. Any other is read recursively, so to test one environment, pass the directory of its
+ * overlay.
  *
- * In place of paths it takes what the generators take: objects such as those of cdk8s or client-node, YAML or JSON text,
- * and nested arrays of these. A string is text if it has a line break or starts with `{`, and no such path exists.
+ * Instead of paths, it also accepts objects such as those of cdk8s or client-node, YAML or JSON text, and nested arrays
+ * of these. A string is text if it has a line break or starts with `{`, and no such path exists.
  *
  * @throws InputError when something cannot be read or rendered, an API server would reject it, or there is no object
  * @example

@@ -27,7 +27,8 @@ export interface ObjectWatch {
 export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pick<Log, 'info' | 'warn'>): ObjectWatch {
   const objects = new Map<string, KubeObject>()
   const sinks = new Set<PluginObjectSink>()
-  // The keys of the list in progress. When the list ends, every other cached object has been deleted.
+  // The keys that the list request in progress has returned. When it ends, cached objects with other keys are removed,
+  // because they no longer exist in the cluster.
   let listedKeys = new Set<string>()
   let hasSynced = false
   let hasFailed = false

@@ -40,6 +40,7 @@ export const command: CliCommand = defineCommand({
     const isCluster = pathsOf(values).length === 0
     // `keyMatches` is a function that needs the private keys, so it cannot be sent to the browser.
     const { keyMatches: _keyMatches, ...ingressOptions } = ingressOptionsOf(values, given)
+    // These flags are sent to the browser with the objects. `--set` is emptied, because it may contain secrets.
     const documentFlags: DocumentFlags = {
       ingress: { ...values, set: [], environment: undefined },
       ingressOptions,
@@ -52,6 +53,7 @@ export const command: CliCommand = defineCommand({
     const source = await createUiSource({
       read: () => readDocument(values, documentFlags, output),
       changes: isCluster ? NEVER : await watchPaths(pathsOf(values), values.recursive),
+      // Only files are watched, so a live cluster is read again when the page requests it.
       isAlwaysRead: isCluster,
     })
     try {

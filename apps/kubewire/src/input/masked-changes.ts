@@ -27,6 +27,7 @@ import {
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
+/** One side of the diff: its kubewire.yaml, and the index of the files in its checkout. */
 interface IndexedConfig {
   readonly config: Config
   readonly index: FileIndex
@@ -145,9 +146,9 @@ function tryRender(render: () => Input): Input | undefined {
 }
 
 /**
- * The fallback for a layering that does not render. Returns the edited values of its last file that are masked and
- * whose names suggest that they affect access. `hasNoEffect` means that no environment's output changed, so every edit
- * is masked.
+ * Compares the values files themselves, as a fallback for a layering that does not render. Returns the edited values in
+ * `lastValuesFile` that are masked and whose names suggest that they affect access. `hasNoEffect` means that no
+ * environment's output changed, so every edit is masked.
  */
 function overriddenValues(
   [old, newSide]: readonly [IndexedConfig, IndexedConfig],

@@ -18,7 +18,10 @@ export interface SampleQuery {
    * an upstream server.
    */
   readonly isClusterRecord: boolean
-  /** True for a non-reverse name that is written in a Service or the Corefile. The report mentions it if skipped. */
+  /**
+   * True for a non-reverse name that comes from a Service or the Corefile. If such a query is not sent, the report says
+   * so.
+   */
   readonly isConfiguredName?: boolean
 }
 

@@ -69,6 +69,7 @@ export function gatewayEntryPoints(context: ExplainContext, model: Model, reques
       const parent = {
         gateway,
         routes: [...new Set(attachments.map(({ route }) => route))],
+        // Only a Gateway that ingress-ts serves has an nginx model. Below, `model === undefined` tests for that.
         model: resolution === ownResolution ? model : undefined,
         isAssumed: others.assumed.has(keyOf(gateway.object)),
       }
@@ -129,8 +130,8 @@ function entryPointOf(
     trafficKind: port.trafficKind,
     // `currentRequest` differs from `request` after a redirect.
     route: (from, currentRequest) => {
-      // A request with credentials is simulated later, and that simulation applies nginx's source ranges. Omit the
-      // model then, so that the ranges are not applied twice.
+      // A request with credentials is simulated later, and that simulation applies nginx's source ranges. For such a
+      // request, omit the model here, so that the ranges are not applied twice.
       const isSimulated = currentRequest.credentials !== undefined && port.trafficKind === 'requests'
       const access = sourceRangeHops(
         context,

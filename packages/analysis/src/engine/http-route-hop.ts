@@ -100,6 +100,7 @@ export function throughHttpRoutes(
       // A rule without backends may still be answered by a filter that is not evaluated.
       references.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
+    // Returns the request as the given backend Service receives it.
     sends: (service) => sentByRule(rule, declaredRule, service, request),
   }
 }
@@ -135,8 +136,8 @@ function noRuleHop(
 }
 
 /**
- * Returns the hops at which the rule denies the client; none if it admits the client. Returns undefined if the client's
- * credentials or the effect of a filter are not known.
+ * Returns the hops at which the rule denies the client, or an empty list if it admits the client. Returns undefined if
+ * the client's credentials or the effect of a filter are not known.
  */
 function admissionHops(
   context: ExplainContext,

@@ -17,7 +17,10 @@ import { explainAuth } from './explain-auth.ts'
 export interface CurrentRules {
   readonly connections: object[]
   readonly requireLogin: object[]
-  /** An explanation for each URL without a login assertion that reaches no backend or has unknown authentication. */
+  /**
+   * One message for each URL that has no `requireLogin` assertion, and that either reaches no backend or may or may not
+   * require authentication.
+   */
   readonly gaps: string[]
 }
 
@@ -71,8 +74,8 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     for (const answer of answers)
       if (isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges))
         addAssertion(answer, { verdict: 'fails' })
-    // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only on the
-    // first.
+    // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
+    // first of these URLs.
     const key = JSON.stringify([printRef(owner), lists])
     if (admitted && !listsWithBoundaries.has(key)) {
       listsWithBoundaries.add(key)
@@ -102,13 +105,14 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
 async function answersByClient(
   explainFrom: ExplainFrom,
 ): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: RangeLists }> {
-  // An empty name means an unspecified client outside the cluster.
+  // The client `''` is an unspecified one outside the cluster.
   const outside = await explainFrom([''])
   const first =
     outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside
   const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
   if (lists.length === 0) return { answers: first, lists }
-  // Behind an internal load balancer, only a private address can show that a source range denies a client.
+  // If a request from the internet never reaches the routing stage, the load balancer is taken to be internal. Then
+  // only a private address can show that a source range denies a client.
   const [fromInternet] = await explainFrom([outsideAddress])
   const isInternal = fromInternet?.diagnosis.hops.every(({ stage }) => stage !== 'route')
   return { answers: await explainFrom(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }

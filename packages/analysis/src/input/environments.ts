@@ -22,7 +22,7 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
 /**
  * Returns the input as it would be deployed with the `chosen` directory. Each other directory is kept as follows:
  *
- * - If it and `chosen` both name their cluster, it is kept if the cluster is the same.
+ * - If Flux or Argo CD assigns both it and `chosen` to a cluster, it is kept if that is the same cluster.
  * - Otherwise, it is kept unless it is in `conflicting`.
  */
 export function environmentOf(input: Input, chosen: Input, conflicting: readonly Input[]): Input {

@@ -8,6 +8,7 @@ import { isConnected, isSuccess } from './read-output.ts'
 
 /** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
 export function diagnoseName(context: ExplainContext, observations: PathObservations): Hop | undefined {
+  // `clusterIp` is the result of connecting directly to the Service's cluster IP, which needs no DNS lookup.
   const { clientPath, lookup, exchanges, clusterIp } = observations
   const name = clientPath.lookup?.address
   if (name === undefined) return undefined
@@ -20,6 +21,7 @@ export function diagnoseName(context: ExplainContext, observations: PathObservat
   const isTimeout = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
   const hasFailed = isTimeout || lookup?.outcome === 'missing' || reply?.outcome === 'unresolved'
   if (!hasFailed) return undefined
+  // The client `here` is the machine that runs `kubewire`, rather than a Pod.
   if (clientPath.client === 'here')
     return fails('dns', {
       what: `${name} does not resolve on this machine`,

@@ -58,7 +58,8 @@ export function explainProxy(source: Source, connection: Connection): Explained 
     accepted.map((one) => one.packet),
   )
   const [policy] = policies
-  // Mention the node if it was picked for the user: from the packet's ends, or from several Nodes.
+  // If the user named no node, a note says which one was used: the node derived from the packet's source or
+  // destination, or else (`settings.node` is empty) the first of several Nodes.
   const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
   const isNodeChosen = !connection.node && hadChoice
   return {

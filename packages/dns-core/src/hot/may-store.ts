@@ -37,8 +37,9 @@ export function isClusterReply(query: Query, reply: Reply): boolean {
 }
 
 /**
- * Returns the key under which a cluster change evicts the response for a lower-case name, such as `NAMESPACE/SERVICE`.
- * Returns `undefined` if the cluster index does not report changes to that name's answer.
+ * Returns the key under which a cluster change evicts the response for a lower-case name, such as `shop/tea` for
+ * `tea.shop.svc.cluster.local.` Returns `undefined` if responses for the name's zone may not be pre-encoded, or if the
+ * cluster index does not report changes to its answer: that of `ns.dns.ZONE`, and of Pod names with `pods verified`.
  */
 export function watchedEvictionKeyOf(name: Name, source: ClusterSource): string | undefined {
   const zone = preEncodedZoneOf(name, source)

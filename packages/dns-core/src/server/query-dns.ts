@@ -63,6 +63,7 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   if (typeCode === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
   const { objects, problems: skipped } = receivedObjects(objectsOf(manifests))
+  // `ports` are the plugins' interfaces to their environment, such as the cluster, files and clock, not network ports.
   const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
   const errors: string[] = []
   let hasThrown = false

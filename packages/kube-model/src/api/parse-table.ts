@@ -18,7 +18,10 @@ export type FieldType =
   | { readonly kind: 'list' | 'map'; readonly of: FieldType }
   | { readonly kind: 'message'; readonly name: string }
 
-/** The types without nested fields. A `Raw` value is arbitrary JSON. */
+/**
+ * The types without nested fields. A `Raw` value is arbitrary JSON, and `Fields` is the `fieldsV1` object of
+ * `managedFields`.
+ */
 export type ScalarKind = (typeof scalarKinds)[number]
 
 /** The schema of one field of an API type. */

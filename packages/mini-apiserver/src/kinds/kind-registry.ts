@@ -11,7 +11,7 @@ export interface KindRegistry {
   /** Finds the kind for an object's `apiVersion` and `kind`. */
   ofObject(apiVersion: string, kind: string): ApiKind | undefined
   hasGroup(group: string): boolean
-  /** Replaces the kinds that one CRD defines. */
+  /** Replaces the kinds that the named CRD defines. An empty list removes them. */
   setCustom(definition: string, kinds: readonly ApiKind[]): void
   /** Increases whenever the custom kinds change, which invalidates the cached OpenAPI hashes. */
   readonly revision: number

@@ -13,7 +13,7 @@ export interface AccessCheck {
   readonly result: 'allowed' | 'refused' | 'unknown'
   readonly status: number
   readonly what: string
-  /** The tag that the trace gets if this check decides the request. */
+  /** The machine-readable tag for the trace, such as `address-denied`. It is used if this check decides the request. */
   readonly fact: NonNullable<TraceStep['fact']>
 }
 

@@ -114,7 +114,7 @@ export async function eventually(
   }
 }
 
-/** Options that reduce the replies of mock Pods to the set of endpoints that responded. */
+/** Options that reduce the replies of mock Pods to the addresses of the endpoints that responded. */
 export const answeringEndpoints: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
   reduceOutput: endpointsOf,
   pipe: "cut -d' ' -f3 | sort -u",

@@ -24,7 +24,10 @@ export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   })
 }
 
-/** Returns effects for `dnsConfig` and `hostAliases` of each workload that `other` also contains. */
+/**
+ * Returns effects for `dnsConfig` and `hostAliases` of each workload that also exists in `other`, the other side of the
+ * diff.
+ */
 export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
   const shared = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
   const workloads = podIndex(objects).all

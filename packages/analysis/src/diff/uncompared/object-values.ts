@@ -10,7 +10,10 @@ import type { Input } from '../../input/input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 import { type ChangedValues, changedValues, type NamedDigests } from './changed-values.ts'
 
-/** An object and the values to compare, keyed by the path that `diff.harmlessValues` would list. */
+/**
+ * An object and the values to compare. Each key is a field path or annotation name, which a user can list under
+ * `diff.harmlessValues` in kubewire.yaml to ignore its changes.
+ */
 export interface ObjectValues {
   readonly object: KubeObject
   readonly values: { readonly [path: string]: unknown }
@@ -40,6 +43,7 @@ export function changedObjectValues(
   const renamed = new Set(
     [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
   )
+  // Lists the digests of one side. `absent` has the objects that exist only on the other side, which get no values.
   const namedDigestsOf = (
     present: readonly ObjectValues[],
     absent: readonly ObjectValues[],

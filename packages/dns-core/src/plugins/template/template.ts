@@ -79,12 +79,14 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
     },
     upstream: { min: 0, max: unlimited, syntax: '', summary: 'Accepted and ignored.' },
   },
+  // `checkLine` validates the properties, so that the error messages are those of CoreDNS.
   checksItself: true,
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
-    // The server may bypass this plugin with pre-encoded responses in two cases: for a query that every rule passes on
-    // (`ignores`), and for all names below a suffix that overlaps no rule's zones (`treatsAlike`).
+    // These tell the server when it may send pre-encoded responses without running this plugin. `ignores` is true for a
+    // query that every rule passes to the next plugin. `treatsAlike` is true for all names below a suffix that overlaps
+    // no rule's zones.
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
     treatsAlike: (suffix) =>
       rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),

@@ -172,6 +172,7 @@ function hasPort(service: Service, port: string): boolean {
   return findServicePort(service, port) !== undefined || (service.spec?.type === 'ExternalName' && Number(port) > 0)
 }
 
+/** Creates a warning. `path` is the object's field that is at fault, and `fallback` describes the consequence. */
 function warning(code: NginxProblemCode, object: ObjectRef, path: string, message: string, fallback: string): Problem {
   return { code, severity: 'warning', object, path, message, fallback }
 }

@@ -1,5 +1,5 @@
-// The common form of a rule that matches an open session (such as a WebSocket), whether it belongs to an Ingress or to
-// a Gateway API route. reauthorize-session.ts uses these candidates to decide whether the session may continue after a
+// The common form of a "candidate": a rule of an Ingress or Gateway API route that matches an open session, such as a
+// WebSocket. reauthorize-session.ts uses the candidates to decide whether the session may continue after a
 // configuration change.
 
 import type { ObjectRef } from '@kubewire/kube-model'
@@ -28,7 +28,7 @@ export const deadEnd: MatchingRule = {
 
 /** Reports whether an object is the Ingress or route that the session belongs to. */
 export function isOwner({ owner }: Session, object: ObjectRef | undefined): boolean {
-  // A session may record its route's kind as just `route`, so compare only whether both are Ingresses.
+  // A session may record its route's kind as just `route`, so the kinds are compared only as Ingress or not Ingress.
   return hasSameName(owner, object) && (owner?.kind === 'Ingress') === (object?.kind === 'Ingress')
 }
 

@@ -54,8 +54,9 @@ export function findRouteRules(
 }
 
 /**
- * Returns the matches that have the session's rule path and may apply although they did not match here. That happens if
- * a regex cannot be evaluated outside nginx, or if a worker of release 0.3.0 reported too few details.
+ * Returns the matches that did not match here, but that nginx may have used for the session. They have the path of the
+ * session's rule. This happens if a regex cannot be evaluated outside nginx, or if a worker of release 0.3.0 reported
+ * too few details.
  */
 function findUncertainMatches(
   { matches, all, isUncertain }: GatewayMatch,
@@ -66,6 +67,7 @@ function findUncertainMatches(
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
     pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
+  // `applied` lists the access rules that the worker applied. Workers of release 0.3.0 do not report it.
   const isLegacyWorker = session.applied === undefined
   if (isLegacyWorker && !matches.some(isOwn)) return all().filter((match) => isOwn(match) && hasPath(match))
   if (!isUncertain) return []
@@ -125,8 +127,8 @@ function checkTarget(
     return { cause: 'denied', object: route }
   const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
   const served = serveTarget(context, route.namespace, rule, target)
-  // A target that fails only because its Service was deleted does not end sessions, just as a Service without endpoints
-  // does not.
+  // A target that fails ends the session only if the session's Service still exists. Deleting the Service does not end
+  // it, just as losing all endpoints does not.
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const requirements = readAccessRequirements(served.features, path, settings)

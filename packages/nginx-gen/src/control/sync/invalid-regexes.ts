@@ -21,6 +21,7 @@ export function entriesOfInvalidRegexes(
   return [...errors].flatMap(([pattern, message]) => {
     const uses = pipeline.outputs.patterns.all(pattern)
     const entries = uses.flatMap(({ ingress }): readonly Quarantined[] => {
+      // A use without an Ingress is in a Gateway API route. An entry of kind `content` quarantines only the regex.
       if (ingress === undefined)
         return [{ kind: 'content', key: pattern, reason: `nginx rejects the regular expression: ${message}` }]
       return entriesOfIngress(ingress.key, `${ingress.field}: the path is not a valid regex: ${message}`)

@@ -1,5 +1,5 @@
-// Brings the pipeline, which computes nginx's configuration incrementally, up to date for the synchronizer. If the
-// user's `--extension` module throws or makes `nginx -t` fail, this reverts to the last one that nginx accepted.
+// Updates the pipeline, which computes nginx's configuration incrementally, on behalf of the synchronizer. If the
+// user's `--extension` module throws or makes `nginx -t` fail, this reverts to the last module that nginx accepted.
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
@@ -18,7 +18,7 @@ export class PipelineUpdater {
   readonly #hasStarted: () => boolean
   #rejectedExtension: Pipeline['extension']
 
-  /** `hasStarted` reports whether the first sync has completed. */
+  /** `port` performs the side effects, such as reporting. `hasStarted` reports whether the first sync has completed. */
   constructor(pipeline: Pipeline, port: SyncPort, retries: Retries, hasStarted: () => boolean) {
     this.#pipeline = pipeline
     this.#port = port
@@ -53,8 +53,8 @@ export class PipelineUpdater {
   }
 
   /**
-   * Reverts to the last extension that nginx accepted, until `retest` passes. Returns false if that one is already in
-   * use.
+   * Replaces a rejected extension with the last one that nginx accepted. If `retest` is given and later passes, the
+   * rejected extension is restored. Returns false if there is no new extension to revert.
    */
   revertExtension(message: string, retest?: ConfigCheck): boolean {
     const pipeline = this.#pipeline

@@ -62,8 +62,8 @@ export function renderBaseConfig(routing: Routing): BaseConfig {
 }
 
 /**
- * Returns the complete configuration. If it has a router, its first line is a comment with the hash of the base
- * configuration (called "frame" there), from which a restarted controller learns what nginx is running.
+ * Returns the complete configuration. If it has a router, its first line is the comment `routes are data, frame HASH`.
+ * From that hash of the base configuration, a restarted controller learns what nginx is running.
  */
 export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
@@ -105,6 +105,8 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   )
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const { gateway } = model
+    // With Gateway API, one server handles both Ingresses and routes, and needs other header directives and another Lua
+    // router call.
     const shared = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
     const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
       const head = [...routerParts(render, name).head, ...extraNodes, ...shared.head]
@@ -174,6 +176,8 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
       names.length > 0 ? { server: renderListingServer(renderNames(names), classes, render), names } : undefined
     const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
     return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, classes), [
+      // `withSecondTry` adds realip directives to the locations, for the realip module's second attempt to replace the
+      // client address, just before the access checks.
       ...withSecondTry(renderSharedServers(gateway, classes, render), sharedSource(render.model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
@@ -220,6 +224,7 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
 function withRouterHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {
   // Each worker compiles a path regex once and caches it, so the cache must be large.
   const regexCache = directive('lua_regex_cache_max_entries', 16384)
+  // Replaces `$server_name` by `$serving_name`, the host that the router matched. The `servingName` map defines it.
   const renamed = withServingName(appendToHttp(tree, extraNodes))
   return appendToHttp(renamed, [regexCache, servingName])
 }

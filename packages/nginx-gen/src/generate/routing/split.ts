@@ -73,17 +73,19 @@ function routeOf(
 ): RouteEntry {
   const set: string[] = []
   for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
-  // `carried` has the values that are stored with the route. Constants go into `set`, and templates into `fill`.
+  // `carried` has the values that are stored with the route. Constants go into `set`, a flat list of alternating names
+  // and values. Templates, which refer to variables or capture groups, go into `fill`.
   for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
   const templates = carried.filter(({ text }) => isTemplate(text))
   const pattern = templates.find((template) => template.pattern !== undefined)?.pattern
-  // nginx adds a missing trailing slash by a redirect only for a location that ends in a slash and proxies.
+  // nginx redirects `/app` to `/app/` only if the location `/app/` proxies requests, which a denied location does not.
   const endsInSlash = route.match !== 'regex' && route.path.endsWith('/')
   const redirectsToSlash = endsInSlash && denied === undefined
   const entry: { -readonly [Key in keyof RouteEntry]: RouteEntry[Key] } = { class: name, set }
   if (templates.length > 0)
     entry.fill = templates.map(({ variable, text }) => ({ variable, parts: parseTemplate(text.text) }))
   if (pattern !== undefined) entry.pattern = pattern
+  // `data` is a separate routing table entry, with the route's source ranges, CORS origins and timeouts.
   if (data !== undefined) entry.data = data.key
   if (maxBodyBytes !== 0) entry.maxBody = maxBodyBytes
   if (redirectsToSlash && route.path !== '/') entry.slash = escapePath(route.path)

@@ -35,9 +35,10 @@ const mapPattern: ValueParser<string> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. Every one can affect who is
- * admitted, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value.
+ * The definition of each key, mostly as `plain(parser, default, description)`. Every key can affect access.
+ *
+ * - `simulated`: the requests that `kubewire diff` simulates show the key's effect. With `notSimulated`, they do not.
+ * - `protective`: the key restricts access, so if its value is invalid, a running controller keeps the last good one.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
@@ -68,7 +69,7 @@ export const securitySettings: SettingTable<SecuritySettings> = {
     allowList(
       cidr,
       [],
-      // Replaces the list if every item is invalid. It matches no client, whereas an empty list would allow all.
+      // If every item is invalid, this range is used. It matches no client, whereas an empty list would allow all.
       '0.0.0.0/32',
       'client CIDRs that are allowed; the allowlist-source-range annotation overrides it',
     ),

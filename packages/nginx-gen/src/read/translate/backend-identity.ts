@@ -22,6 +22,7 @@ export function withDistinctBackends(ingresses: readonly ParsedIngress[]): reado
   if (ambiguous.size === 0) return ingresses
   return ingresses.map((parsed) => {
     if (!parsed.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return parsed
+    // `ruleParts` computes the backend names again, and adds the suffix to those in `ambiguous`.
     const qualified = { ...parsed, ambiguous }
     return { ...qualified, ...ruleParts(parsed.ingress, qualified) }
   })

@@ -48,7 +48,10 @@ export function attachCanaries(
     if (!backend.isOrdinary && !attached.has(name)) backends.delete(name)
   }
 
-  /** Attaches the backend `name` to the backends of `locations`, which is `undefined` if the host has no server. */
+  /**
+   * Attaches the canary backend `name` to the backends of `locations`, which is `undefined` if the host has no server.
+   * `path` is the Ingress field to name in a warning, not a URL path.
+   */
   function attach(
     parsed: ParsedIngress,
     name: string,

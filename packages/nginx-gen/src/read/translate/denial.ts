@@ -1,6 +1,6 @@
-// Builds a "denial": a synthetic Ingress that replaces a rejected Ingress with access rules. It has the same paths, and
-// they return 503. Without it, requests could fall through to another Ingress that lacks those rules. Used wherever an
-// Ingress is rejected.
+// Builds a "denial": a synthetic Ingress that takes the place of a rejected one, if that one has access rules. It has
+// the same paths, and they return 503. Without it, requests could fall through to another Ingress that lacks those
+// rules. Used wherever an Ingress is rejected.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { namedGroups } from '../../language/syntax/snippet.ts'
@@ -98,7 +98,7 @@ export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | und
 function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: HostGuard | undefined): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
   const annotationValues = controllerAnnotations(ingress, context)
-  // An invalid use-regex may have meant true.
+  // An invalid `use-regex` value counts as true, because its author may have meant that.
   const useRegex = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
   const usesRegex = useRegex || annotationValues.has('rewrite-target')
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined

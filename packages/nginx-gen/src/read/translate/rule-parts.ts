@@ -29,7 +29,9 @@ export interface LocationDraft {
   /** The field of `ingress` that defines the location. */
   readonly field: string
   readonly isDefaultBackend: boolean
+  /** If set, the reason why the location returns 503 to every request. */
   readonly denied: string | undefined
+  /** The parsed annotations of the Ingress. */
   readonly features: FeatureValues
 }
 
