@@ -26,8 +26,8 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   await setOomScore(configuration.oomScoreAdj, log)
 
   // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.
-  const access = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
-  const [connection, server] = await Promise.all([connectCluster(access), apiServerHost(access)])
+  const connectOptions = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
+  const [connection, server] = await Promise.all([connectCluster(connectOptions), apiServerHost(connectOptions)])
   const withLastContactMetric = createContactMetric(registry)
   const withRequestMetrics = createRestClientMetrics(registry)
   const cluster = withLastContactMetric(withRequestMetrics(connection, server))

@@ -56,7 +56,7 @@ const severity: { readonly [L in LogLevel]: number } = { debug: 0, info: 1, warn
 const maxBufferedLines = 1000
 const maxUnwrittenBytes = 2 * 1024 * 1024
 /** The streams that already have an error listener. */
-const guarded = new WeakSet<object>()
+const streamsWithErrorListener = new WeakSet<object>()
 
 /**
  * Returns a function that writes to standard output or standard error. If the disk is full, or the reader is stuck or
@@ -64,8 +64,8 @@ const guarded = new WeakSet<object>()
  * 2 MiB is pending.
  */
 export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
-  if (!guarded.has(stream)) stream.on('error', () => {})
-  guarded.add(stream)
+  if (!streamsWithErrorListener.has(stream)) stream.on('error', () => {})
+  streamsWithErrorListener.add(stream)
   return (lines) => {
     if (stream.writableLength > maxUnwrittenBytes) onDrop?.()
     else stream.write(lines)

@@ -14,7 +14,7 @@ import {
   type Service,
   withDefaultNamespace,
 } from '@kubewire/kube-model'
-import { keptOptions, misspeltOptions } from '@kubewire/kube-model/internal'
+import { copyKnownOptions, misspeltOptions } from '@kubewire/kube-model/internal'
 import {
   completeProblems,
   type DecodedFields,
@@ -102,7 +102,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     family,
     nodeName,
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
-    ...keptOptions(rest, optionNames),
+    ...copyKnownOptions(rest, optionNames),
   })
   const reusable = previous && previousState.get(previous)
   // `findProtections` lets `readObjects` detect a field that restricts access but would be lost, here a misspelt or

@@ -7,7 +7,7 @@ export {
   nodeBaseline,
   nodeRestartMessages,
   nodeRestartReason,
-  untriedChanges,
+  untestableChanges,
 } from './config/restart-reasons.ts'
 export { splitHostPort } from './config/split-host-port.ts'
 export { checkStart, whyUnsupported } from './config/start-checks.ts'

@@ -78,7 +78,7 @@ export interface PacketState {
 }
 
 /** Returns the initial simulation state of a packet. */
-export function enterPacket(packet: Packet, machine: Machine): PacketState {
+export function initialPacketState(packet: Packet, machine: Machine): PacketState {
   return {
     family: packet.destination.family,
     protocol: packet.protocol.toLowerCase(),

@@ -13,7 +13,7 @@ export function definedOptions<T extends object>(options: T | undefined): T {
  * Returns a deep copy of the options named in `known`. A generator keeps the copy to detect changed options on its next
  * call, which then works even if the caller mutates and reuses its object.
  */
-export function keptOptions<T extends object>(options: T, known: readonly string[]): T {
+export function copyKnownOptions<T extends object>(options: T, known: readonly string[]): T {
   return copyOf(Object.fromEntries(Object.entries(options).filter(([name]) => known.includes(name)))) as T
 }
 

@@ -130,11 +130,11 @@ function withRenamedFrom(policy: KubeObject): KubeObject {
 
 /**
  * Normalizes objects with `receivedObject`, and returns an error for each one that has no kind or is too large. An
- * error identifies an unnamed object by its index, counted from `first`.
+ * error identifies an unnamed object by its index, counted from `firstIndex`.
  */
 export function receivedObjects(
   given: Iterable<AnyObject>,
-  first = 0,
+  firstIndex = 0,
 ): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
@@ -148,7 +148,7 @@ export function receivedObjects(
     if (kind !== undefined && sizeError === undefined) objects.push(receivedObject(object))
     else {
       const { name, namespace } = object.metadata ?? {}
-      const number = first + objects.length + problems.length
+      const number = firstIndex + objects.length + problems.length
       problems.push({
         code: 'MODEL_NOT_AN_OBJECT',
         severity: 'error',

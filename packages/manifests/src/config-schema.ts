@@ -15,7 +15,7 @@ export const diffSections = ['exposed', 'lostProtections', 'cut', 'opened', 'cha
 export const severities = ['error', 'warning', 'note'] as const
 
 const path = v.pipe(v.string(), v.regex(/^[^/\\:,][^:,]*$/, 'a relative path in the repository'))
-const label = v.pipe(v.string(), v.regex(/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/, 'a Kubernetes name'))
+const kubernetesName = v.pipe(v.string(), v.regex(/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/, 'a Kubernetes name'))
 const network = v.pipe(
   v.string(),
   v.check((text) => parseCidr(text) !== undefined, 'a network such as 10.42.0.0/16'),
@@ -29,10 +29,10 @@ const source = v.pipe(
       kustomization: path,
       directory: path,
       file: path,
-      namespace: label,
+      namespace: kubernetesName,
       values: sequenceOf(path),
       set: mappingOf(scalar),
-      release: label,
+      release: kubernetesName,
     },
   ),
   v.check(
@@ -61,7 +61,7 @@ const controllerFlags = v.pipe(
 const environment = mapping(
   { sources: v.pipe(sequenceOf(source), v.minLength(1, 'at least one source')) },
   {
-    namespace: label,
+    namespace: kubernetesName,
     variables: mappingOf(scalar),
     networks: mapping({}, { pods: sequenceOf(network) }),
     controller: mapping({}, { flags: controllerFlags, config: mappingOf(scalar) }),

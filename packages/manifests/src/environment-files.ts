@@ -24,12 +24,12 @@ export interface FileIndex {
   /** Returns a digest of the environment's declaration and files. Two checkouts with equal digests render the same. */
   digestOf(environment: Environment): string
   /** Returns the hash of a file, given its path from the repository root, or `undefined` if it does not exist. */
-  hashOf(id: string): string | undefined
+  hashOf(pathFromRoot: string): string | undefined
   /**
    * Returns the YAML files that rendering did not read and that `isWanted` accepts. `readPaths` are the files and
    * directories that it did read.
    */
-  unread(readPaths: readonly string[], isWanted: (id: string) => boolean): readonly UnreadFile[]
+  unread(readPaths: readonly string[], isWanted: (pathFromRoot: string) => boolean): readonly UnreadFile[]
 }
 
 /** Creates the index. Files are read on demand. */
@@ -85,7 +85,7 @@ export function indexFiles(config: Config): FileIndex {
   }
   return {
     filesOf,
-    hashOf: (id) => (existsSync(join(root, id)) ? hashAt(join(root, id)) : undefined),
+    hashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
     digestOf: (environment) => {
       const { config: _, ...declared } = environment
       const files = [...filesOf(environment)].sort().map((file) => [relative(root, file), hashAt(file)])

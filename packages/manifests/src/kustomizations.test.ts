@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { expect, it } from 'vitest'
-import { edited, isInside, kustomizationOf, readKustomization, repositoryRoot } from './kustomizations.ts'
+import { isInside, kustomizationOf, readKustomization, repositoryRoot, withEdits } from './kustomizations.ts'
 import { inRepository } from './testing/repository.ts'
 
 /** The kustomization of a directory that has these files, with paths that count from there. */
@@ -107,7 +107,7 @@ it.each([
 it('edits append to lists, merge into maps and replace the rest', () => {
   const written = { patches: ['a'], commonLabels: { a: '1', b: '1' }, namePrefix: 'dev-', namespace: 'shop' }
   const edits = { patches: ['b'], commonLabels: { b: '2' }, namePrefix: 'prod-', labels: ['c'] }
-  expect(edited({ file: '/absent/kustomization.yaml', fields: written }, edits).fields).toEqual({
+  expect(withEdits({ file: '/absent/kustomization.yaml', fields: written }, edits).fields).toEqual({
     patches: ['a', 'b'],
     commonLabels: { a: '1', b: '2' },
     namePrefix: 'prod-',

@@ -63,7 +63,7 @@ export function readKustomization(directory: string): Kustomization | undefined 
  * Applies the `edits` of Flux or Argo CD to a kustomization. Lists are appended to, maps are merged, and other fields
  * are replaced.
  */
-export function edited({ file, fields }: Kustomization, edits: Fields): Kustomization {
+export function withEdits({ file, fields }: Kustomization, edits: Fields): Kustomization {
   const merged = Object.entries(edits).map(([key, value]) => {
     if (Array.isArray(value)) return [key, [...listOf(fields[key]), ...value]]
     return [key, typeof value === 'object' ? { ...fieldsOf(fields[key]), ...value } : value]

@@ -8,12 +8,12 @@ import { InputError } from '@kubewire/analysis/errors'
 import { digestOf } from '@kubewire/analysis/internal'
 import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
 import {
-  edited,
   isInside,
   type Kustomization,
   kustomizationFile,
   kustomizationOf,
   readKustomization,
+  withEdits,
 } from './kustomizations.ts'
 import { filesAt, isDirectory, readFileText, textsAt } from './read-file.ts'
 import { parsedFiles } from './release-values.ts'
@@ -112,7 +112,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
     const isEdited = edits !== undefined && !isUnparsable
     const top = isEdited
-      ? edited(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
+      ? withEdits(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
       : onDisk
     const all = withIncluded(top)
     const withRemoteParts = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
@@ -162,7 +162,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
         }
       }
     }
-    const first = renderCopy(fieldsFor)
+    const firstAttempt = renderCopy(fieldsFor)
     const retry = (absent: readonly string[]): Rendering =>
       renderCopy((kustomization) => {
         const replicas = listOf(kustomization.fields['replicas']).filter(
@@ -170,8 +170,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
         )
         return { ...withTargetedPatches(dirname(kustomization.file), fieldsFor(kustomization)), replicas }
       })
-    if (withRemoteParts.length === 0) return { text: first, omitted, resources }
-    return { text: once(() => withoutAbsentTargets(first, retry)), omitted, resources }
+    if (withRemoteParts.length === 0) return { text: firstAttempt, omitted, resources }
+    return { text: once(() => withoutAbsentTargets(firstAttempt, retry)), omitted, resources }
   }
 
   const started = new Map<string, Kustomized>()
@@ -203,17 +203,17 @@ function requireInsideRepository(path: string, { file }: Kustomization, root: st
 }
 
 /**
- * Runs `first`, and retries with `retry` if a patch or a `replicas` entry fails because its object is in an omitted
+ * Runs `firstAttempt`, and retries with `retry` if a patch or a `replicas` entry fails because its object is in an omitted
  * part. `retry` gives patches explicit targets, and drops the `replicas` entries that are named in `absent`.
  */
-function withoutAbsentTargets(first: Rendering, retry: (absent: readonly string[]) => Rendering): string {
+function withoutAbsentTargets(firstAttempt: Rendering, retry: (absent: readonly string[]) => Rendering): string {
   const absent: string[] = []
-  for (let text = first; ; text = retry(absent)) {
+  for (let text = firstAttempt; ; text = retry(absent)) {
     try {
       return text()
     } catch (error) {
       const [, name] = /resource with name (\S+) does not match/.exec(String(error)) ?? []
-      const isFirstPatchFailure = text === first && /no matches for|no resource matches/.test(String(error))
+      const isFirstPatchFailure = text === firstAttempt && /no matches for|no resource matches/.test(String(error))
       if (name !== undefined && !absent.includes(name)) absent.push(name)
       else if (!isFirstPatchFailure) throw error
     }

@@ -4,7 +4,7 @@ import { InputError } from '@kubewire/analysis'
 import { expect, it } from 'vitest'
 import { loadFiles } from './load-files.ts'
 import { loadManifests } from './load-manifests.ts'
-import { argo, flux, object, remoteRelease, service, settings } from './testing/objects.ts'
+import { argo, flux, object, remoteRelease, service, varsConfigMap } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
 import { isInstalled } from './workspace.ts'
 
@@ -27,7 +27,7 @@ it.each([
   ['a release that is not rendered', { 'r.yaml': remoteRelease(), 'notes.yaml': 'a: 1' }, ['release', 'not-manifest']],
   ['a field that is not evaluated', { 'apps/a.yaml': '', 'r.yaml': argo({}, { future: 1 }) }, ['field']],
   ['an encrypted object', { 'a.yaml': object('v1 Secret', 'a', undefined, { sops: { mac: 'a' } }) }, ['encrypted']],
-  ['an object without a problem', { 'a.yaml': settings({}) }, []],
+  ['an object without a problem', { 'a.yaml': varsConfigMap({}) }, []],
 ])('%s gives the skips %j, and no error', (_, files, reasons) => {
   expect(load(files).skipped.map(({ reason }) => reason)).toEqual(reasons)
 })
@@ -99,7 +99,7 @@ it.each([
   ['metadata: {name: a}\n---\napiVersion: v1alpha1\nkind: VolumeConfig', ['MODEL_NOT_AN_OBJECT'], []],
   ['a: [\n---\napiVersion: v1alpha1\nkind: VolumeConfig', ['MODEL_YAML'], []],
 ])('the Talos configuration %j has the problems %j, and is skipped with a digest: %j', (text, codes, digests) => {
-  const { problems, skipped } = load({ 'node.yaml': text, 'a.yaml': settings({}) })
+  const { problems, skipped } = load({ 'node.yaml': text, 'a.yaml': varsConfigMap({}) })
   expect(problems.map(({ code }) => code)).toEqual(codes)
   expect(skipped.map(({ digest }) => digest !== undefined)).toEqual(digests)
 })
@@ -115,6 +115,6 @@ it.each([
   ['dev/docker-compose.test.yml', 'services:\n  a:\n    ports: [80]', false],
   ['package.json', '{\n"gateway": "1"\n}', false],
 ])('whether a diff looks at %s with %j is %s', (name, text, isLookedAt) => {
-  const { skipped } = load({ [name]: text, 'a.yaml': settings({}) })
+  const { skipped } = load({ [name]: text, 'a.yaml': varsConfigMap({}) })
   expect(skipped.map(({ digest }) => digest !== undefined)).toEqual([isLookedAt])
 })

@@ -12,7 +12,7 @@ import {
   helmRelease as release,
   remoteRelease as remote,
   service,
-  settings,
+  varsConfigMap,
 } from './testing/objects.ts'
 import { inRepository } from './testing/repository.ts'
 import { isInstalled } from './workspace.ts'
@@ -70,7 +70,7 @@ it.runIf(hasRenderers).each([
       ...chart,
       'flux.yaml': [
         release({ values: { name: 'inline' }, valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
-        settings({ 'values.yaml': 'name: shared' }),
+        varsConfigMap({ 'values.yaml': 'name: shared' }),
       ],
     },
     'inline',
@@ -186,7 +186,10 @@ describe('what is not evaluated', () => {
     [
       'its ConfigMap',
       ...['a: 1', 'a: 2'].map((text) => ({
-        'r.yaml': [remote({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }), settings({ 'values.yaml': text })],
+        'r.yaml': [
+          remote({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
+          varsConfigMap({ 'values.yaml': text }),
+        ],
       })),
       'HelmRelease default/web (changed)',
     ],

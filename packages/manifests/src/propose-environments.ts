@@ -46,7 +46,7 @@ export function proposeEnvironments(
     },
     { skipped: [], hasSubdirectories: false },
   )
-  const local = (path: string): string => relative(directory, path) || '.'
+  const relativePath = (path: string): string => relative(directory, path) || '.'
   const config: Config = { directory, root, settings: { environments: {} } }
   const index = indexFiles(config)
   const filesOf = (source: EnvironmentSource): ReadonlySet<string> =>
@@ -62,11 +62,11 @@ export function proposeEnvironments(
    * kustomization.yaml. A source without defining files is always kept.
    */
   const choose = (source: EnvironmentSource, definingFiles: readonly string[]): void => {
-    const isIn = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
+    const containsAll = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
       files.length > 0 && files.every((file) => paths.has(resolve(file)))
-    if (isIn(used, definingFiles)) return
+    if (containsAll(used, definingFiles)) return
     const readPaths = pathsReadBy({ name: '', config, sources: [source] }, render)
-    chosen = [...chosen.filter((one) => !isIn(readPaths, one.definingFiles)), { source, definingFiles }]
+    chosen = [...chosen.filter((one) => !containsAll(readPaths, one.definingFiles)), { source, definingFiles }]
     for (const path of readPaths) used.add(path)
   }
   const manifests = tree.files.filter(
@@ -81,7 +81,7 @@ export function proposeEnvironments(
       .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
       .filter((path) => !isDeployedFromOutside(name, path)),
   )
-  for (const path of new Set(bootstrapped)) choose({ directory: local(path) }, [])
+  for (const path of new Set(bootstrapped)) choose({ directory: relativePath(path) }, [])
 
   const included = new Set(kustomizations.flatMap(({ uses }) => uses))
   const standaloneManifests = manifests
@@ -90,14 +90,14 @@ export function proposeEnvironments(
   const candidates = [
     ...kustomizations
       .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
-      .map(({ file }) => ({ definingFiles: [file], source: { kustomization: local(dirname(file)) } })),
+      .map(({ file }) => ({ definingFiles: [file], source: { kustomization: relativePath(dirname(file)) } })),
     ...[...groupBy(standaloneManifests, ({ name }) => dirname(name))].flatMap(
       ([path, files]): readonly { definingFiles: string[]; source: EnvironmentSource }[] =>
         // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
         // below it.
         [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
-          ? files.map(({ name }) => ({ definingFiles: [name], source: { file: local(name) } }))
-          : [{ definingFiles: files.map(({ name }) => name), source: { directory: local(path) } }],
+          ? files.map(({ name }) => ({ definingFiles: [name], source: { file: relativePath(name) } }))
+          : [{ definingFiles: files.map(({ name }) => name), source: { directory: relativePath(path) } }],
     ),
   ].map((one) => ({ ...one, size: filesOf(one.source).size }))
   // Try the largest candidates first. They may include smaller ones, which then need not be rendered.
@@ -114,13 +114,13 @@ export function proposeEnvironments(
   for (const chart of charts) {
     const outside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
     const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
-    const defaults = { chart: local(chart) }
+    const defaults = { chart: relativePath(chart) }
     if (files.length === 0) choose(defaults, [chart])
     // Pass no `definingFiles`, so that the chart with its defaults stays chosen. The sources with values files read the
     // chart too, and would otherwise replace it.
     else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
       choose(defaults, [])
-    for (const { name } of files) choose({ ...defaults, values: [local(name)] }, [name])
+    for (const { name } of files) choose({ ...defaults, values: [relativePath(name)] }, [name])
   }
   return withNames(chosen.map(({ source }) => source))
 }

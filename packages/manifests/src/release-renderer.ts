@@ -274,11 +274,11 @@ export class ReleaseRenderer {
 
   /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */
   #add(
-    { origin, reads = [origin], file: wait, skipped = [], templates }: ReleasePart,
+    { origin, reads = [origin], file: waitForFile, skipped = [], templates }: ReleasePart,
     { variables, namespace, cluster }: Release,
     isStandalone: boolean,
   ): ManifestFile {
-    const rendered = wait()
+    const rendered = waitForFile()
     const file = {
       ...rendered,
       text: substituted(rendered.text, variables, this.#options.variables),

@@ -1,7 +1,7 @@
 // Which parts of a repository are rendered, in which order, and what is said about the others.
 import { describe, expect, it } from 'vitest'
 import { find } from './testing/fake-programs.ts'
-import { argo, chart, flux, helmRelease, object, remoteRelease, service, settings } from './testing/objects.ts'
+import { argo, chart, flux, helmRelease, object, remoteRelease, service, varsConfigMap } from './testing/objects.ts'
 
 /** A directory with a Service of its name, and a kustomization that lists it before `more`. */
 const kustomized = (directory, ...more) => ({
@@ -226,8 +226,8 @@ describe('a release', () => {
       'has the variables of its cluster',
       {
         ...named,
-        'clusters/prod/a.yaml': [flux({ postBuild }), settings({ NAME: 'prod' })],
-        'clusters/test/a.yaml': [flux({ postBuild }), settings({ NAME: 'test' })],
+        'clusters/prod/a.yaml': [flux({ postBuild }), varsConfigMap({ NAME: 'prod' })],
+        'clusters/test/a.yaml': [flux({ postBuild }), varsConfigMap({ NAME: 'test' })],
       },
       'clusters/prod:web-prod clusters/test:web-test',
     ],
@@ -235,7 +235,7 @@ describe('a release', () => {
       'waits for the variables that a later one deploys',
       {
         ...named,
-        'vars/a.yaml': settings({ NAME: 'late' }),
+        'vars/a.yaml': varsConfigMap({ NAME: 'late' }),
         'r.yaml': [flux({ postBuild }), flux({ path: './vars' }, 'vars')],
       },
       'web-late',
@@ -468,7 +468,7 @@ describe('what is not rendered', () => {
       'a policy in its values',
       {
         'r.yaml': remoteRelease({ values: { networkPolicy: true }, valuesFrom: [{ kind: 'ConfigMap', name: 'vars' }] }),
-        's.yaml': settings({ 'values.yaml': '' }),
+        's.yaml': varsConfigMap({ 'values.yaml': '' }),
       },
       'default',
     ],
@@ -514,7 +514,7 @@ describe('what is not rendered', () => {
       (text) => ({
         'r.yaml': [
           remoteRelease({ valuesFrom: [{ kind: 'ConfigMap', name: 'vars', valuesKey: 'A', targetPath: 'host' }] }),
-          settings({ A: quote + text + quote }),
+          varsConfigMap({ A: quote + text + quote }),
         ],
       }),
     ]),
@@ -523,7 +523,7 @@ describe('what is not rendered', () => {
       (text) => ({ ...remoteBase, 'r.yaml': argo({}, { destination: { namespace: text } }) }),
     ],
     ['the variables for a remote base', (text) => ({ ...remoteBase, 'r.yaml': flux(own(text)) })],
-    ['its variables', (text) => ({ 'r.yaml': [flux({ postBuild }), settings({ A: text })] })],
+    ['its variables', (text) => ({ 'r.yaml': [flux({ postBuild }), varsConfigMap({ A: text })] })],
   ])('changes with %s', (_, filesOf) => {
     const [a, same, b] = ['a', 'a', 'b'].map((text) => find(filesOf(text)).skipped[0].digest)
     expect([a === same, a === b]).toEqual([true, false])

@@ -64,7 +64,7 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   // The first job is held back. If no second one is started before it is awaited, it runs synchronously and no worker
   // is needed.
   let heldJob: Job | undefined
-  let count = 0
+  let nextJobId = 0
 
   const send = (job: Job): void => {
     if (thread === undefined) {
@@ -102,7 +102,7 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
         maxBuffer: manifestLimits.maxBytes,
         timeout: timeoutMs,
       } as const
-      const job = { id: count++, program, args, options }
+      const job = { id: nextJobId++, program, args, options }
       if (thread === undefined && heldJob === undefined) heldJob = job
       else {
         if (heldJob !== undefined) send(heldJob)

@@ -53,9 +53,9 @@ export function unreadFiles(
     all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
   // Helm renders a nested chart only if it is under the outer chart's `charts/`.
   const isRendered = (chart: string): boolean => {
-    const outer = charts.find((other) => other !== chart && isInside(chart, other))
-    if (named.has(chart) || outer === undefined) return true
-    return isInside(chart, join(outer, 'charts')) && isRendered(outer)
+    const parentChart = charts.find((other) => other !== chart && isInside(chart, other))
+    if (named.has(chart) || parentChart === undefined) return true
+    return isInside(chart, join(parentChart, 'charts')) && isRendered(parentChart)
   }
 
   return all

@@ -99,10 +99,11 @@ export function alreadyExists(resource: ResourceName, name: string): ApiStatusEr
   return new ApiStatusError({ code: 409, reason: 'AlreadyExists', message, details: resourceDetails(resource, name) })
 }
 
-const modified = 'the object has been modified; please apply your changes to the latest version and try again'
+const staleVersionMessage =
+  'the object has been modified; please apply your changes to the latest version and try again'
 
 /** Creates the 409 error for a stale resourceVersion or a failed precondition. */
-export function conflict(resource: ResourceName, name: string, why: string = modified): ApiStatusError {
+export function conflict(resource: ResourceName, name: string, why: string = staleVersionMessage): ApiStatusError {
   const message = `Operation cannot be fulfilled on ${qualifiedResource(resource)} "${name}": ${why}`
   return new ApiStatusError({ code: 409, reason: 'Conflict', message, details: resourceDetails(resource, name) })
 }

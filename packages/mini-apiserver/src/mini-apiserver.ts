@@ -115,10 +115,10 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   const adminToken = options.adminToken ?? makeUid(options.random ?? Math.random)
   const state = createState(options, tokensOf(adminToken, options.plainTokens ?? {}))
   const { address, port } = parseListen(options.listen ?? '127.0.0.1:0')
-  const isPlain = options.isPlainHttp === true
+  const isPlainHttp = options.isPlainHttp === true
   const hosts = ['localhost', 'kubernetes', 'kubernetes.default.svc', '127.0.0.1', '::1', ...(options.hosts ?? [])]
   if (address !== '0.0.0.0' && address !== '::' && !hosts.includes(address)) hosts.push(address)
-  const certificate = isPlain ? undefined : (options.certificate ?? (await makeCertificate(hosts)))
+  const certificate = isPlainHttp ? undefined : (options.certificate ?? (await makeCertificate(hosts)))
   // The listener is passed as a function, because it is created afterwards and needs `faults` itself.
   const faults = createFaultRules((rule) => runServerFault(state, () => listener, rule))
   const listener: HttpListener = await listen(
@@ -127,7 +127,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
       serveRequest(
         state,
         {
-          trustsAnonymous: isPlain,
+          trustsAnonymous: isPlainHttp,
           faults,
           allowsFaults: options.allowsFaults === true,
           ...(options.onRequest ? { onRequest: options.onRequest } : {}),
@@ -215,8 +215,8 @@ function serverOf(
   }
 }
 
-function tokensOf(adminToken: string, plain: { readonly [token: string]: string }): Tokens {
-  const users = Object.entries(plain).map(([token, name]) => [token, plainUser(name)] as const)
+function tokensOf(adminToken: string, userNamesByToken: { readonly [token: string]: string }): Tokens {
+  const users = Object.entries(userNamesByToken).map(([token, name]) => [token, plainUser(name)] as const)
   return new Map<string, User>([...users, [adminToken, admin]])
 }
 

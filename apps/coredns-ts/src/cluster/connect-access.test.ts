@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { planCorefile } from '../server/instance.ts'
-import { chooseClientOptions, connectAccess } from './connect-access.ts'
+import { chooseClientOptions, connectToApiServer } from './connect-access.ts'
 import { connectPlugins } from './connect-plugins.ts'
 
 const pod = { KUBERNETES_SERVICE_HOST: 'api.invalid', KUBERNETES_SERVICE_PORT: '443' }
@@ -31,7 +31,7 @@ it.each(Object.keys(pod))("throws instead of using the user's kubeconfig when %s
 })
 
 it("rejects a missing kubeconfig file with CoreDNS's error message", async () => {
-  await expect(connectAccess({ kubeconfig: { file: '/does/not/exist' } })).rejects.toThrow('stat /does/not/exist')
+  await expect(connectToApiServer({ kubeconfig: { file: '/does/not/exist' } })).rejects.toThrow('stat /does/not/exist')
 })
 
 const using = (plugin, file) => `${plugin} {\nkubeconfig ${file}\n}\n`

@@ -13,7 +13,7 @@ import { meterCluster } from './metered-cluster.ts'
  * Returns a rate-limited, instrumented client for the API server. Rejects if the kubeconfig or the in-cluster
  * configuration is missing or unusable.
  */
-export async function connectAccess(
+export async function connectToApiServer(
   access: ClusterAccess,
   metrics: MetricsPort,
   log: Pick<Log, 'warn'>,

@@ -1,4 +1,4 @@
-// Adds rate limits and the `coredns_kubernetes_rest_client_*` metrics to an API client. `connectAccess` wraps every
+// Adds rate limits and the `coredns_kubernetes_rest_client_*` metrics to an API client. `connectToApiServer` wraps every
 // connection with it. The limits are `apiserver_qps`, `apiserver_burst` and `apiserver_max_inflight` of the
 // `kubernetes` plugin.
 // COMPAT: CoreDNS accepts these three options, but they have no effect there.

@@ -41,7 +41,7 @@ export interface PortsOptions extends UpstreamOptions {
 
 export function daemonPorts(options: PortsOptions): Ports {
   const { log, metrics, upstreams, isDebugging, schedule, cacheBytes } = options
-  const count = createRequestCounter(metrics)
+  const requestCounter = createRequestCounter(metrics)
   return {
     nowMs: monotonicMs,
     wallMs,
@@ -72,7 +72,14 @@ export function daemonPorts(options: PortsOptions): Ports {
     // Records the metrics of a query that a plugin sent to this server internally, without a socket.
     askedItself(query, facts, { reply, plugin }, durationMs) {
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length
-      count.finished({ query, facts, rcode: reply?.rcode ?? 0, plugin, replyBytes, seconds: durationMs / 1000 })
+      requestCounter.finished({
+        query,
+        facts,
+        rcode: reply?.rcode ?? 0,
+        plugin,
+        replyBytes,
+        seconds: durationMs / 1000,
+      })
     },
     fatal: options.fatal,
   }

@@ -52,7 +52,7 @@ interface ListenerServices {
 const defaultHttpsConnections = 200
 
 /** Creates the set of sockets, which is empty until the first `switchTo`. */
-export function createOpenListeners(shared: ListenerServices): OpenListeners {
+export function createOpenListeners(sharedServices: ListenerServices): OpenListeners {
   const open = new Map<string, OpenEndpoint>()
   let active = new Map<string, ListenEndpoint>()
   const closeOne = async (key: string): Promise<void> => {
@@ -67,7 +67,9 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
     missing.sort(([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length)
     for (const [key, endpoint] of missing) {
       const listen = () =>
-        endpoint.network === 'udp' ? listenUdp(shared.socketOptions, endpoint) : listenStreams(endpoint, shared)
+        endpoint.network === 'udp'
+          ? listenUdp(sharedServices.socketOptions, endpoint)
+          : listenStreams(endpoint, sharedServices)
       // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
       // fails.
       const opened = await listen().catch(async (error: NodeJS.ErrnoException) => {
@@ -92,17 +94,17 @@ export function createOpenListeners(shared: ListenerServices): OpenListeners {
     async switchTo({ listeners }) {
       // Each listener gets an equal share of the memory for pre-encoded responses to repeated queries.
       const storeOptions = {
-        maxBytes: shared.limits.hotBytes / listeners.length,
+        maxBytes: sharedServices.limits.hotBytes / listeners.length,
         onlyRepeated: true,
         callsLogger: true,
       }
-      const { count, boundary, inFlight } = shared
+      const { count, boundary, inFlight } = sharedServices
       const wanted = endpointsOf(
         listeners.map((listener) =>
           createListenerHandler(
             { listener, preEncoded: new HotAnswers(storeOptions), count, boundary, inFlight },
             queryHandlerAt,
-            shared,
+            sharedServices,
           ),
         ),
       )
@@ -179,10 +181,10 @@ function createListenerHandler(
 
 /** Opens the TCP socket of an endpoint, and passes each connection to the listener for its local address. */
 async function listenStreams(
-  first: ListenEndpoint,
+  initialEndpoint: ListenEndpoint,
   { metrics, log, boundary, socketOptions }: ListenerServices,
 ): Promise<OpenEndpoint> {
-  let endpoint = first
+  let endpoint = initialEndpoint
   // A wildcard socket can serve several listeners. `handlerAt('')` returns the wildcard's own listener or, on a socket
   // for one address, the only listener.
   const name = (): string => nameOf(endpoint.handlerAt('').queryHandler.listener)
@@ -190,8 +192,8 @@ async function listenStreams(
     owner.handlerAt(plainAddress(socket.localAddress ?? ''))
   const accept = boundary.guard(name(), (socket: StreamSocket) => handlerFor(socket, endpoint).accept(socket))
   const server = await listenBounded(
-    { ...first, listenStreams: socketOptions.backend.listenStreams },
-    first.handlerAt('').bounds,
+    { ...initialEndpoint, listenStreams: socketOptions.backend.listenStreams },
+    initialEndpoint.handlerAt('').bounds,
     accept,
     {
       onRefused: (reason) => metrics.add('kubewire_connections_refused_total', [name(), reason]),

@@ -4,7 +4,7 @@
 import { createMetrics } from '@kubewire/daemon-kit'
 import { createContactMetric, type TrackContact } from '@kubewire/daemon-kit/internal'
 import { createErrorBoundary, divideMemory, type ErrorBoundary, metricDefinitions } from '@kubewire/dns-core'
-import { connectAccess } from '../cluster/connect-access.ts'
+import { connectToApiServer } from '../cluster/connect-access.ts'
 import { shareClusters } from '../cluster/shared-clusters.ts'
 import { watchCluster } from '../cluster/watch-cluster.ts'
 import { watchObjects } from '../cluster/watch-objects.ts'
@@ -76,7 +76,7 @@ function watchClusters(
     connect(access) {
       // `defaultAccess`, the `cluster` option of `startDnsServer`, applies only if the Corefile names no API server.
       const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
-      return connectAccess(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
+      return connectToApiServer(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
     },
     watch: (cluster, request, index) => watchCluster(cluster, request, index, { log, metrics, boundary }),
     watchObjects: (cluster, resource) => watchObjects(cluster, resource, log),

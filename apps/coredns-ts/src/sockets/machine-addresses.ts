@@ -28,7 +28,7 @@ export function interfaceAddresses(name: string): readonly string[] | undefined 
 }
 
 /** The size of `struct ifreq` on 64-bit Linux: a 16-byte name followed by a socket address (netdevice(7)). */
-const requestBytes = 40
+const ifreqBytes = 40
 
 /** Returns the IPv4 addresses of an interface through the SIOCGIFCONF ioctl, or none if libc cannot be loaded. */
 function ipv4AddressesOf(name: string): string[] {
@@ -43,12 +43,12 @@ function ipv4AddressesOf(name: string): string[] {
   // kernel reports the size that it needs.
   const ifconf = new BigUint64Array(2)
   libc.ioctl(fd, linux.SIOCGIFCONF, ifconf)
-  const memory = new ArrayBuffer(Number(ifconf[0]) + requestBytes)
+  const memory = new ArrayBuffer(Number(ifconf[0]) + ifreqBytes)
   ifconf[1] = libc.addressOf(memory)
-  const count = libc.ioctl(fd, linux.SIOCGIFCONF, ifconf) < 0 ? 0 : Number(ifconf[0]) / requestBytes
+  const count = libc.ioctl(fd, linux.SIOCGIFCONF, ifconf) < 0 ? 0 : Number(ifconf[0]) / ifreqBytes
   libc.close(fd)
   return (
-    Array.from({ length: count }, (_, i) => Buffer.from(memory, i * requestBytes, requestBytes))
+    Array.from({ length: count }, (_, i) => Buffer.from(memory, i * ifreqBytes, ifreqBytes))
       // Compare the interface name without the `:N` suffix of an alias.
       .filter((entry) => entry.toString('latin1', 0, 16).split(/[\0:]/)[0] === name)
       .map((entry) => decodeSocketAddress(entry, 16).address)

@@ -37,7 +37,7 @@ const emptyBuffer = Buffer.alloc(0)
 // Scratch buffers for a query and its pre-encoded response. Copying is cheaper than creating a view of the chunk for
 // each query.
 const queryBuffer = Buffer.alloc(512)
-const reply = Buffer.alloc(65_535)
+const preEncodedBuffer = Buffer.alloc(65_535)
 
 /** The settings of a TCP, TLS or HTTPS listener. */
 export interface StreamOptions {
@@ -232,10 +232,18 @@ class ClientConnection implements ReplyTarget {
     let written = 0
     if (length <= queryBuffer.length) {
       copyBytes(this.input, at, length, queryBuffer, 0)
-      written = answerPreEncoded(queryHandler, queryBuffer, length, this.queryTransport, reply, reusesEndTime, this)
+      written = answerPreEncoded(
+        queryHandler,
+        queryBuffer,
+        length,
+        this.queryTransport,
+        preEncodedBuffer,
+        reusesEndTime,
+        this,
+      )
     }
     if (written > 0) {
-      this.gather(reply, written)
+      this.gather(preEncodedBuffer, written)
       if (queryHandler.preEncoded.logger !== undefined)
         logPreEncoded(queryHandler, queryBuffer.subarray(0, length), this.arrival)
       return true

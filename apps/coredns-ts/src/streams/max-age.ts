@@ -3,20 +3,20 @@
 
 import { decodeMessage, rcode } from '@kubewire/dns-core'
 
-const shortSeconds = 5
+const fallbackSeconds = 5
 
-const longSeconds = 3600
+const limitSeconds = 3600
 
 /**
  * Returns the value for `Cache-Control: max-age`: the smallest TTL in the response, capped at one hour. An error other
- * than NXDOMAIN, or a response without records, gets `shortSeconds`.
+ * than NXDOMAIN, or a response without records, gets `fallbackSeconds`.
  */
 export function maxAgeSeconds(reply: Uint8Array): number {
   const message = decodeMessage(reply)
-  if (message === undefined) return shortSeconds
+  if (message === undefined) return fallbackSeconds
   // The response code is the low four bits of the header flags.
   const code = message.flags & 15
-  if (code !== rcode.NOERROR && code !== rcode.NXDOMAIN) return shortSeconds
+  if (code !== rcode.NOERROR && code !== rcode.NXDOMAIN) return fallbackSeconds
   const records = [...message.answer, ...message.authority, ...message.additional]
-  return records.length === 0 ? shortSeconds : Math.min(longSeconds, ...records.map(({ ttlSeconds }) => ttlSeconds))
+  return records.length === 0 ? fallbackSeconds : Math.min(limitSeconds, ...records.map(({ ttlSeconds }) => ttlSeconds))
 }

@@ -8,7 +8,7 @@ import type { PollSet } from '../sockets/poll-set.ts'
 import { decodeSocketAddress, encodeSocketAddress, socketAddressBytes } from '../sockets/socket-address.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
-const enabled = Int32Array.of(1)
+const socketOptionOn = Int32Array.of(1)
 
 /** Returns the backend's `dial` function. One `epoll_wait` finds all of its sockets that have a response. */
 export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dial'] {
@@ -48,8 +48,8 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
     const fd = openSocket(libc, family, linux.SOCK_DGRAM)
     if (fd < 0) throw systemError(libc, 'socket', to)
     // Without RECVERR, Linux does not report "host unreachable" or "network unreachable" to a UDP socket.
-    if (family === 6) libc.setsockopt(fd, linux.IPPROTO_IPV6, linux.IPV6_RECVERR, enabled, 4)
-    else libc.setsockopt(fd, linux.IPPROTO_IP, linux.IP_RECVERR, enabled, 4)
+    if (family === 6) libc.setsockopt(fd, linux.IPPROTO_IPV6, linux.IPV6_RECVERR, socketOptionOn, 4)
+    else libc.setsockopt(fd, linux.IPPROTO_IP, linux.IP_RECVERR, socketOptionOn, 4)
     const isBound = local === undefined || libc.bind(fd, local, local.length) === 0
     const isConnected = isBound && libc.connect(fd, remote, remote.length) === 0
     if (isConnected && polls.watch(fd, linux.EPOLLIN, onReadable)) return fd

@@ -46,10 +46,10 @@ const maxUdpSockets = 14_000
  * Creates a client with its own pools. Pools are keyed by `Upstream` object rather than by address, because each
  * `forward` directive has its own TLS settings.
  */
-export function createUpstreamClient(shared: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
+export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: MetricsPort): UpstreamClient {
   const pools = { udp: new Map<Upstream, ConnectionPool>(), tcp: new Map<Upstream, ConnectionPool>() }
   const tls = new UpstreamTlsCache()
-  const https = createHttpsExchange(shared.limits.upstreamConnections, tls)
+  const https = createHttpsExchange(sharedServices.limits.upstreamConnections, tls)
   return {
     loadTls({ tls: files, to }) {
       try {
@@ -63,7 +63,7 @@ export function createUpstreamClient(shared: UpstreamOptions, metrics?: MetricsP
       const network = upstream.transport === 'dns' && !options.useTcp ? 'udp' : 'tcp'
       let pool = pools[network].get(upstream)
       if (pool === undefined) {
-        pool = createPool(upstream, network, options, shared, tls, metrics)
+        pool = createPool(upstream, network, options, sharedServices, tls, metrics)
         pools[network].set(upstream, pool)
       }
       return pool.exchange(query, options.timeoutMs, options.acceptsEncoded)

@@ -104,12 +104,12 @@ class WorkerGroup implements Workers {
 
   async shutDown(): Promise<number> {
     this.isShuttingDown = true
-    const ends = [...this.workers.values()].map(async (worker) => {
+    const exits = [...this.workers.values()].map(async (worker) => {
       const exit = once(worker, 'exit')
       send(worker, { kind: 'end' })
       await exit
     })
-    await Promise.all(ends)
+    await Promise.all(exits)
     return this.exitCode
   }
 

@@ -134,12 +134,12 @@ class SecretReader {
     const firstReads = this.#firstReads
     this.#firstReads = []
     if (firstReads.length === 0) return false
-    let limit: NodeJS.Timeout | undefined
+    let timeoutTimer: NodeJS.Timeout | undefined
     const timeout = new Promise((resolve) => {
-      limit = setTimeout(resolve, settleLimitMs)
+      timeoutTimer = setTimeout(resolve, settleLimitMs)
     })
     await Promise.race([Promise.all(firstReads), timeout])
-    clearTimeout(limit)
+    clearTimeout(timeoutTimer)
     return true
   }
 

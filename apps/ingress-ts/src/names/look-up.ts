@@ -22,14 +22,14 @@ export interface HostLookupResult {
 export type LookUp = (host: string, isAbsoluteFirst: boolean) => Promise<HostLookupResult>
 
 /** The TTL of a result that has none from DNS: a name without addresses, or an entry of /etc/hosts. */
-const negativeTtlSeconds = 2
+const fallbackTtlSeconds = 2
 
 /** Creates a lookup function that uses the system's name servers. */
 export function createLookUp(search: SearchList = parseSearchList(readText('/etc/resolv.conf'))): LookUp {
   const resolver = new Resolver({ timeout: 2000, tries: 2 })
   return async (host, isAbsoluteFirst) => {
     const listed = listedAddresses(readText('/etc/hosts'), host.replace(/\.$/, ''))
-    if (listed.length > 0) return { addresses: listed, ttlSeconds: negativeTtlSeconds, hasFailed: false }
+    if (listed.length > 0) return { addresses: listed, ttlSeconds: fallbackTtlSeconds, hasFailed: false }
     let hasFailed = false
     for (const name of searchNames(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
       // COMPAT: AAAA records are used only if the name has no A records (ingress-nginx 1.15 util/dns.lua).
@@ -47,7 +47,7 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
         break
       }
     }
-    return { addresses: [], ttlSeconds: negativeTtlSeconds, hasFailed }
+    return { addresses: [], ttlSeconds: fallbackTtlSeconds, hasFailed }
   }
 }
 

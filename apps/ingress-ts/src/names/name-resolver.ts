@@ -49,9 +49,9 @@ const maxNamesPerNamespace = 1000
 const maxLookupsPerNamespace = 100
 const maxTtlSeconds = 300
 /** How long a query waits for a refresh before it is answered with the expired addresses. */
-const staleAfterMs = 500
+const refreshWaitMs = 500
 /** How long an on-demand name stays in the cache after it has expired. */
-const keepMs = 600_000
+const keepExpiredMs = 600_000
 
 /** Creates a resolver. `onChange` is called when the addresses of a name passed to `follow` change. */
 export function createNameResolver(
@@ -90,7 +90,7 @@ export function createNameResolver(
       await clock.sleep(60_000, closing.signal)
       for (const [namespace, { entries }] of caches) {
         for (const [key, { expiresMs, lookup }] of entries)
-          if (lookup === undefined && expiresMs + keepMs < clock.nowMs()) entries.delete(key)
+          if (lookup === undefined && expiresMs + keepExpiredMs < clock.nowMs()) entries.delete(key)
         if (entries.size === 0) caches.delete(namespace)
       }
     }
@@ -129,7 +129,7 @@ export function createNameResolver(
         const hasAddresses = entry.addresses.length > 0
         if (entry.lookup === undefined) {
           if (!hasAddresses) return undefined
-        } else if (hasAddresses) await waitFor(entry.lookup, staleAfterMs)
+        } else if (hasAddresses) await waitFor(entry.lookup, refreshWaitMs)
         else await entry.lookup
       }
       return {

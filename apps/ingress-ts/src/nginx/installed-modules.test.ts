@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { installedModules, versionOf } from './installed-modules.ts'
+import { coreRulesVersionOf, installedModules } from './installed-modules.ts'
 
 const none = { brotli: false, modsecurity: undefined, geoip2: undefined }
 const city = '/etc/ingress-controller/geoip/GeoLite2-City.mmdb'
@@ -56,9 +56,9 @@ describe('installedModules', () => {
 it('reads the version of the core rule set from its signature, not from the example in a comment', () => {
   const directory = mkdtempSync(`${tmpdir()}/core-rules-`)
   onTestFinished(() => rmSync(directory, { recursive: true }))
-  expect(versionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({})
+  expect(coreRulesVersionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({})
   mkdirSync(`${directory}/rules`)
   const text = '# - Producer: OWASP_CRS/3.1.0.\nSecComponentSignature "OWASP_CRS/4.22.0"\n'
   writeFileSync(`${directory}/rules/REQUEST-901-INITIALIZATION.conf`, text)
-  expect(versionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({ coreRulesVersion: '4.22.0' })
+  expect(coreRulesVersionOf(`${directory}/nginx-modsecurity.conf`)).toEqual({ coreRulesVersion: '4.22.0' })
 })

@@ -31,13 +31,14 @@ export function installedModules(
   const coreRules = coreRuleFiles.find(exists)
   return {
     brotli: has('brotli_filter'),
-    modsecurity: rules === undefined ? undefined : { rules, coreRules, ...(coreRules && versionOf(coreRules)) },
+    modsecurity:
+      rules === undefined ? undefined : { rules, coreRules, ...(coreRules && coreRulesVersionOf(coreRules)) },
     geoip2: has('geoip2') && hasDatabases ? databases : undefined,
   }
 }
 
 /** Reads the version of the OWASP Core Rule Set from the `rules/` directory next to the file `coreRules`. */
-export function versionOf(coreRules: string): { readonly coreRulesVersion?: string } {
+export function coreRulesVersionOf(coreRules: string): { readonly coreRulesVersion?: string } {
   const file = join(dirname(coreRules), 'rules/REQUEST-901-INITIALIZATION.conf')
   const text = existsSync(file) ? readFileSync(file, 'utf8') : ''
   const coreRulesVersion = /^SecComponentSignature "OWASP_CRS\/([^"]+)"/m.exec(text)?.[1]

@@ -7,7 +7,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
 import type { RequestMetrics } from '../metrics/request-metrics.ts'
-import { orphansOf, servedCertificates, servedSeries } from './model-metrics.ts'
+import { orphansOf, servedCertificates, servedSeriesPredicate } from './model-metrics.ts'
 import { isRejectedSetting } from './problem-reporter.ts'
 
 export interface ClusterMetrics {
@@ -45,7 +45,7 @@ export function createClusterMetrics(
         // An orphan is an Ingress with a path that lacks its Service or endpoints. `lastGood` holds the last version of
         // each Ingress that nginx accepted.
         metrics.orphans(() => orphansOf(model, quarantine.lastGood.ingresses.values()))
-        if (requestMetrics !== undefined) isServed = servedSeries(model)
+        if (requestMetrics !== undefined) isServed = servedSeriesPredicate(model)
       }
       isStale = false
       // Remove the request series and the admission webhook's counters (`forgetChecks`) of what is no longer served.

@@ -7,7 +7,7 @@ import type { CertificateDetails, Orphan } from '../metrics/metrics.ts'
 import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Returns a function that reports whether the path and backend of a request metric series still exist. */
-export function servedSeries(model: Model): (labels: SeriesLabels) => boolean {
+export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => boolean {
   const paths = new Set<string>()
   for (const { route } of model.servers.flatMap(({ locations }) => locations))
     paths.add([route.ingress?.namespace, route.ingress?.name, route.serviceName, route.rulePath].join())

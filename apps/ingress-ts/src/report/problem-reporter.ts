@@ -42,7 +42,7 @@ export function createProblemReporter(
   let dueAtNextPoll: Problem[] = []
   const report = (problem: Problem): void => {
     const level = levelOf(problem)
-    const group = groupOf(problem)
+    const group = summaryMessageOf(problem)
     const fix = suggestFix(problem, flags)
     const isLogged = group === undefined || limiter.admits(group, level, printRef(problem.object))
     log[isLogged ? level : 'debug'](printProblem(problem), fix === undefined ? {} : { fix })
@@ -95,7 +95,7 @@ function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
  * Returns the summary message for a problem that can affect thousands of objects at once, or `undefined` if the problem
  * is not rate-limited.
  */
-function groupOf(problem: Problem): string | undefined {
+function summaryMessageOf(problem: Problem): string | undefined {
   if (isAboutBackend(problem)) return 'more backends name a Service or port that does not exist'
   if (problem.code === 'NGX_NO_ENDPOINTS') return 'more Services have no ready endpoint'
   if (problem.reason === 'OtherController') return 'more Ingresses belong to another controller'

@@ -82,18 +82,18 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
       waker = new AbortController()
       // The Ingresses to check now, or `undefined` for all. If the addresses could not be read last time, no Ingress
       // was checked then, so check all of them.
-      const checkedKeys = addresses === undefined ? undefined : keysToCheck
+      const keysToCheckNow = addresses === undefined ? undefined : keysToCheck
       keysToCheck = new Set()
       try {
-        if (checkedKeys === undefined || addresses === undefined) {
+        if (keysToCheckNow === undefined || addresses === undefined) {
           // Clear the addresses first, so that they stay unset if the read fails.
           addresses = undefined
           addresses = await currentAddresses(parts)
           parts.onAddresses?.(addresses)
         }
-        const writes = dueWrites(parts, addresses, written, checkedKeys)
+        const writes = dueWrites(parts, addresses, written, keysToCheckNow)
         // Keep the pending writes of the Ingresses that were not checked this time.
-        queue.replace(writes, ({ namespace, name }) => checkedKeys?.has(objectKey(namespace, name)) ?? true)
+        queue.replace(writes, ({ namespace, name }) => keysToCheckNow?.has(objectKey(namespace, name)) ?? true)
         lastError = undefined
       } catch (error) {
         const level = String(error) === lastError ? 'debug' : 'warn'

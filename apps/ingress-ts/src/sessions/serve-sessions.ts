@@ -56,7 +56,7 @@ export async function serveSessions(
     report.noteResponse(answered)
     return `${JSON.stringify(answered.answer)}\n`
   }
-  const forgetEnded = (): void => {
+  const forgetExitedWorkers = (): void => {
     for (const pid of [...pids].filter((workerPid) => !isRunning(workerPid))) {
       pids.delete(pid)
       answers.forget(pid)
@@ -74,7 +74,7 @@ export async function serveSessions(
     })
   })
   await listenForWorkers(server.unref(), path)
-  const timer = setInterval(forgetEnded, sweepIntervalMs).unref()
+  const timer = setInterval(forgetExitedWorkers, sweepIntervalMs).unref()
   server.on('error', (error) =>
     log.error('failed to accept an nginx worker, which will ask again', { error: `${error}` }),
   )

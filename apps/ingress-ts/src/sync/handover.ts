@@ -55,7 +55,7 @@ export function createHandover(
    * The text of the nginx.conf that the running nginx has loaded, read before the file is overwritten. It is kept after
    * a failed reload, because the file then holds a configuration that nginx did not load.
    */
-  let textBefore: string | undefined
+  let runningConfigText: string | undefined
   const load = async (
     { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
     pending: PendingReload,
@@ -88,12 +88,12 @@ export function createHandover(
       'await-old-workers': () => systemClock.sleep(oldWorkersMs),
       'take-over': () => push.takeOver(),
     }
-    if (nginx.pid === undefined) textBefore = undefined
-    else textBefore ??= readFileSync(files.configFile, 'utf8')
+    if (nginx.pid === undefined) runningConfigText = undefined
+    else runningConfigText ??= readFileSync(files.configFile, 'utf8')
     // `isForeign` means that another controller process started this nginx, so its dynamic data is unknown.
-    const running = textBefore === undefined ? undefined : { text: textBefore, isForeign }
+    const running = runningConfigText === undefined ? undefined : { text: runningConfigText, isForeign }
     for (const step of handoverSteps(text, running)) await steps[step]()
-    textBefore = undefined
+    runningConfigText = undefined
   }
   return {
     reload: async (request) => {

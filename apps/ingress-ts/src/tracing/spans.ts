@@ -51,7 +51,7 @@ export function exportSpans(
   const batchSize = Math.min(settings['otel-max-export-batch-size'], settings['otel-max-queuesize'])
   const queue: SpanRow[] = []
   let timer: NodeJS.Timeout | undefined
-  let running: Promise<void> | undefined
+  let exportInFlight: Promise<void> | undefined
   let isFailing = false
   const send = async (rows: readonly SpanRow[]): Promise<void> => {
     let rejected = 0
@@ -73,15 +73,15 @@ export function exportSpans(
   }
   // Sends a batch if it is full or `isDue` is set. Otherwise starts the timer for a partial batch.
   const sendNextBatch = (isDue: boolean): void => {
-    if (running !== undefined || queue.length === 0) return
+    if (exportInFlight !== undefined || queue.length === 0) return
     if (!isDue && queue.length < batchSize) {
       timer ??= setTimeout(() => sendNextBatch(true), settings['otel-schedule-delay-millis']).unref()
       return
     }
     clearTimeout(timer)
     timer = undefined
-    running = send(queue.splice(0, batchSize)).then(() => {
-      running = undefined
+    exportInFlight = send(queue.splice(0, batchSize)).then(() => {
+      exportInFlight = undefined
       sendNextBatch(false)
     })
   }
@@ -95,8 +95,8 @@ export function exportSpans(
     close: async () => {
       // Send batches until the queue is empty or an export fails.
       sendNextBatch(true)
-      while (running !== undefined && !isFailing) {
-        await running
+      while (exportInFlight !== undefined && !isFailing) {
+        await exportInFlight
         sendNextBatch(true)
       }
       count('dropped', queue.splice(0).length)

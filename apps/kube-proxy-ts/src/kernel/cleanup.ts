@@ -79,17 +79,19 @@ async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<
  * mode
  */
 export async function cleanUpOtherModes(
-  used: UsableFamily,
+  activeFamily: UsableFamily,
   onListed: OnListed,
   mayHaveObsoleteChains = true,
 ): Promise<readonly Leftover[]> {
-  const { family } = used
-  if (used.kind === 'nftables') return cleanUpBothVariants(family, onListed)
-  const other = used.variant === 'nft' ? 'legacy' : 'nft'
+  const { family } = activeFamily
+  if (activeFamily.kind === 'nftables') return cleanUpBothVariants(family, onListed)
+  const otherVariant = activeFamily.variant === 'nft' ? 'legacy' : 'nft'
   return [
     ...(await cleanUpNftables(family, onListed)),
-    ...(await cleanUpIptables(createIptables(family, other), other, 'all', onListed)),
-    ...(mayHaveObsoleteChains ? await cleanUpObsoleteChains(used.iptables, used.variant).catch(failedRemoval) : []),
+    ...(await cleanUpIptables(createIptables(family, otherVariant), otherVariant, 'all', onListed)),
+    ...(mayHaveObsoleteChains
+      ? await cleanUpObsoleteChains(activeFamily.iptables, activeFamily.variant).catch(failedRemoval)
+      : []),
   ]
 }
 

@@ -5,16 +5,17 @@ import type { NftLayout } from '@kubewire/iptables-gen'
 import type { IptablesVersion } from './iptables.ts'
 
 // The first version in which iptables-restore can wait for the xtables lock.
-const oldestVersion = '1.6.2'
+const minIptablesVersion = '1.6.2'
 
 // The oldest version for which one iptables-restore process is kept running across syncs. Older ones are untested, and
 // might cache tables between COMMITs.
-const oldestReusable = '1.8.9'
+const minReusableRestoreVersion = '1.8.9'
 
 /** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */
 export function iptablesSupport({ version, backend }: IptablesVersion): { readonly reusesRestoreProcess: boolean } {
-  if (isOlder(version, oldestVersion)) throw new Error(`${version} is too old, ${oldestVersion} or newer is needed`)
-  return { reusesRestoreProcess: backend === 'nft' && !isOlder(version, oldestReusable) }
+  if (isOlder(version, minIptablesVersion))
+    throw new Error(`${version} is too old, ${minIptablesVersion} or newer is needed`)
+  return { reusesRestoreProcess: backend === 'nft' && !isOlder(version, minReusableRestoreVersion) }
 }
 
 /**

@@ -3,7 +3,7 @@
 
 import { connectCluster, createLog } from '@kubewire/daemon-kit'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
-import { checkStart, untriedChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
+import { checkStart, untestableChanges, whyUnsupported } from '@kubewire/iptables-gen/internal'
 import { type Node, printProblem } from '@kubewire/kube-model'
 import { usableFamilies } from '../kernel/platform.ts'
 import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
@@ -24,7 +24,7 @@ export async function restartObstacles(
   const unsupported = whyUnsupported(configuration)
   if (unsupported !== undefined) return [unsupported]
   // Some settings can be tested only by applying them to the kernel, so a change to one of them is an obstacle.
-  const untried = untriedChanges(running.configuration, configuration)
+  const untried = untestableChanges(running.configuration, configuration)
   if (untried.length > 0) return untried.map((field) => `only a restart can show whether the new ${field} works`)
   // Check that the kubeconfig loads. This sends no request.
   await (await connectCluster(clusterOptions(configuration, running.master))).close()

@@ -16,13 +16,13 @@ interface FlowCleanerOptions {
 }
 
 /**
- * Creates the cleanup loop. `applySettled` must resolve once any sync in progress has finished, so that `tracker` knows
+ * Creates the cleanup loop. `waitForCurrentSync` must resolve once any sync in progress has finished, so that `tracker` knows
  * every rule that the kernel may have.
  */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
   tracker: Pick<UdpFlowTracker, 'beginCleanUp'> & { staleFinder(): ReturnType<UdpFlowTracker['staleFinder']> },
-  applySettled: () => Promise<unknown>,
+  waitForCurrentSync: () => Promise<unknown>,
 ): SyncLoop {
   const ip_family = `IPv${family}`
   const loop = createSyncLoop({
@@ -32,12 +32,12 @@ export function createFlowCleaner(
     // which makes the tracker forget the destinations that were removed before the cleanup began.
     snapshot: () => tracker.beginCleanUp(),
     async plan(forgetRemovedDestinations) {
-      await applySettled()
+      await waitForCurrentSync()
       // The finder returns the name of the Service port for a stale flow, and `undefined` for any other.
       const servicePortBeforeListing = tracker.staleFinder()
       const listed = await conntrack.list(family, (flow) => servicePortBeforeListing(flow) !== undefined)
       // Check the flows again, because a flow to an endpoint that was added during the listing is not stale.
-      await applySettled()
+      await waitForCurrentSync()
       const servicePortOf = tracker.staleFinder()
       return {
         stale: listed.filter((flow) => servicePortOf(flow) !== undefined),

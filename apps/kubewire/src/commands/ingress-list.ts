@@ -47,17 +47,17 @@ export const command: CliCommand = defineModelCommand({
   json: rowsOf,
 })
 
-function rowsOf(model: Model, wanted: string | undefined): readonly Row[] {
+function rowsOf(model: Model, wantedHost: string | undefined): readonly Row[] {
   const rows = [
     ...model.servers.flatMap((server) => rowsOfServer(model, server)),
     ...redirectRows(model),
     ...routeRows(model),
     ...streamRows(model),
   ]
-  const chosen = wanted === undefined ? rows : rows.filter(({ host }) => host === wanted)
-  if (chosen.length > 0 || wanted === undefined) return chosen
+  const chosen = wantedHost === undefined ? rows : rows.filter(({ host }) => host === wantedHost)
+  if (chosen.length > 0 || wantedHost === undefined) return chosen
   const hosts = [...new Set(rows.map(({ host }) => host))]
-  throw new UsageError(`expected one of ${hosts.join(', ')}, found ${JSON.stringify(wanted)}`)
+  throw new UsageError(`expected one of ${hosts.join(', ')}, found ${JSON.stringify(wantedHost)}`)
 }
 
 function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {

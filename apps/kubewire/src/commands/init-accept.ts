@@ -9,7 +9,7 @@ import { type ExitCode, exitCode, InputError } from '../exit-code.ts'
 import { defaultAcceptedFile, writeAcceptedFile } from '../input/accepted-file.ts'
 import { pullRequestSides } from '../input/git-revision.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
-import { writeTextFile, writing } from '../output/write-file.ts'
+import { guardWrite, writeTextFile } from '../output/write-file.ts'
 import { hasTests, workflowIn } from '../starter/ci-files.ts'
 import { type PlannedTests, planTests, type Rendered } from '../starter/plan-tests.ts'
 import { workflowGaps } from '../starter/workflow.ts'
@@ -87,10 +87,10 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
       : []
   if (text === old) return handWrittenNotes
   if (text === undefined) {
-    writing(path, () => rmSync(path))
+    guardWrite(path, () => rmSync(path))
     return [`removed ${path}`, ...handWrittenNotes]
   }
-  writing(path, () => mkdirSync(dirname(path), { recursive: true }))
+  guardWrite(path, () => mkdirSync(dirname(path), { recursive: true }))
   writeTextFile(path, text)
   return [`updated ${path}`, ...handWrittenNotes]
 }

@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
-import { listed } from '@kubewire/analysis/internal'
+import { titledListLines } from '@kubewire/analysis/internal'
 import {
   type Config,
   checkedWhole,
@@ -21,7 +21,7 @@ import {
 import { type CliCommand, defineCommand } from '../command.ts'
 import { exitCode, InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
-import { writing } from '../output/write-file.ts'
+import { guardWrite } from '../output/write-file.ts'
 import { adviceOn, adviceOnVariables, needsSnippetSettings, snippetSettings } from '../starter/advice.ts'
 import { ciFiles, type StarterFile } from '../starter/ci-files.ts'
 import type { Rendered } from '../starter/plan-tests.ts'
@@ -105,7 +105,7 @@ export const command: CliCommand = defineCommand({
     const written = used.map(({ environment }) => environment)
     const commented = broken.map(({ environment }) => environment)
     noteLines(output, [
-      ...listed(
+      ...titledListLines(
         'commented out until they render',
         commented.map(({ name }) => name),
       ),
@@ -166,7 +166,7 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
     .flatMap((environment) => environment.sources.map(nameOf))
     .filter((name) => !sources.has(name))
   return [
-    ...listed('sources that are in no environment', undeclared),
+    ...titledListLines('sources that are in no environment', undeclared),
     ...declared
       .filter(lacksSnippetSettings)
       .map(
@@ -203,7 +203,7 @@ function writeOrPrint(
 }
 
 function writeNewFile(file: string, content: string | Buffer): void {
-  writing(file, () => {
+  guardWrite(file, () => {
     mkdirSync(dirname(file), { recursive: true })
     writeFileSync(file, content, { flag: 'wx' })
   })

@@ -19,7 +19,7 @@ export const command: CliCommand = defineCommand({
 
     const settings = await readProxySettings(values, output)
     return runDiff(invocation, (before, after, environmentValues) => {
-      if (assumesNode(before.snapshot) || assumesNode(after.snapshot))
+      if (needsAssumedNode(before.snapshot) || needsAssumedNode(after.snapshot))
         output.note('no Node among the objects: packets are traced on a node that has no endpoint\n')
       return diffProxy(before, after, { ...settings, clusterCidrs: environmentValues['cluster-cidr'] })
     })
@@ -30,7 +30,7 @@ export const command: CliCommand = defineCommand({
  * Reports whether the input has no Node, although a Service's behaviour depends on the node (a node port, or
  * `internalTrafficPolicy: Local`).
  */
-function assumesNode({ nodes, services }: ClusterSnapshot): boolean {
+function needsAssumedNode({ nodes, services }: ClusterSnapshot): boolean {
   return (
     nodes.size === 0 &&
     [...services].some(

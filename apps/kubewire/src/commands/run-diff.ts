@@ -3,7 +3,7 @@
 // the new side is that cluster with the files applied.
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
-import { isUnreadable, listed } from '@kubewire/analysis/internal'
+import { isUnreadable, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { inEnvironment } from '../input/environment-values.ts'
@@ -89,7 +89,10 @@ export async function compareSides<
   // than as errors.
   const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
   const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
-  const differing = [...listed('what only the old side cannot read', [...new Set(repaired)]), ...unrenderedEdits]
+  const differing = [
+    ...titledListLines('what only the old side cannot read', [...new Set(repaired)]),
+    ...unrenderedEdits,
+  ]
   return {
     format,
     sides,

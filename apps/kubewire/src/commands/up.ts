@@ -76,9 +76,9 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
   try {
     // One check of examples/shop edits the manifest `editedFile`, so input that has this file runs from a copy. Other
     // input is used in place, because it may refer to files outside its directory.
-    const isEdited = existsSync(join(path, editedFile))
-    if (isEdited) await cp(path, copy, { recursive: true })
-    const demo = await start(isEdited ? copy : path, shutdown.signal)
+    const runsFromCopy = existsSync(join(path, editedFile))
+    if (runsFromCopy) await cp(path, copy, { recursive: true })
+    const demo = await start(runsFromCopy ? copy : path, shutdown.signal)
     const stopped = Promise.race([demo.crashed, shutdown.signalled])
     try {
       return await runChecks(await checksFor(demo), demo.context, output, stopped)

@@ -61,13 +61,13 @@ export function acceptedFileOf(
   const name = normalize(configuredPath)
   const newEntries = readEntries(join(after, name))
   const old = entriesOrError(join(before, name))
-  const kept =
+  const existingEntries =
     old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
   return {
     name,
     patterns: name.startsWith('..') ? [] : [`/${name.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
     old: old instanceof InputError ? new InputError(sides[0]?.displayPaths(old.message) ?? '') : old,
-    added: newEntries.filter((entry) => !kept.has(entry)),
+    added: newEntries.filter((entry) => !existingEntries.has(entry)),
     prefixes: [before, after]
       .map((directory, index) => sides[index]?.displayPaths(join(directory, '/')) ?? '')
       .filter((prefix) => prefix !== './'),

@@ -10,14 +10,14 @@ import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 const entrySchema = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
 type Entry = v.InferOutput<typeof entrySchema>
 
-/** The schema of a baseline file. `covers` lists the rules of `laterRules` that had run when the file was written. */
+/** The schema of a baseline file. `covers` lists the rules of `rulesNewerThanFormat` that had run when the file was written. */
 export const baselineSchema = mapping({ findings: sequenceOf(entrySchema) }, { covers: sequenceOf(v.string()) })
 
 /**
  * The lint rules that are newer than the baseline format. An existing baseline cannot list their findings, so those
  * count as known until the baseline's `covers` lists the rule. An upgrade therefore does not break CI.
  */
-const laterRules = [
+const rulesNewerThanFormat = [
   'auth-service-unreachable',
   'auth-signin-loop',
   'cors-credentials-for-any-origin',
@@ -40,14 +40,14 @@ const keyOf = ({ environment, rule, object, path }: Entry): string => JSON.strin
  * the file is not a valid baseline.
  */
 export function updateBaseline(file: string, findings: readonly RuleFinding[], wasChecked: WasChecked): void {
-  const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: laterRules }
+  const old = existsSync(file) ? readYamlFile(baselineSchema, file) : { findings: [], covers: rulesNewerThanFormat }
   const kept = old.findings.filter((entry) => !wasChecked(entry))
-  const covers = laterRules.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
+  const covers = rulesNewerThanFormat.filter((rule) => old.covers?.includes(rule) || wasChecked({ rule }))
   writeEntryFile(file, { findings: sortedEntries([...kept, ...findings.map(entryOf)], keyOf), covers })
 }
 
 /**
- * Returns the `known` findings: those that match a baseline entry, and those of `laterRules` that the baseline does not
+ * Returns the `known` findings: those that match a baseline entry, and those of `rulesNewerThanFormat` that the baseline does not
  * cover yet. Each entry matches at most one finding. `stale` counts the checked entries that no longer match any.
  */
 export function matchBaseline(
@@ -58,6 +58,6 @@ export function matchBaseline(
   const { findings: allEntries, covers = [] } = readYamlFile(baselineSchema, file)
   const entries = allEntries.filter(wasChecked)
   const listed = matchEntries(findings, (finding) => keyOf(entryOf(finding)), entries.map(keyOf))
-  const uncovered = findings.filter(({ rule }) => laterRules.includes(rule) && !covers.includes(rule))
+  const uncovered = findings.filter(({ rule }) => rulesNewerThanFormat.includes(rule) && !covers.includes(rule))
   return { known: new Set([...listed, ...uncovered]), stale: entries.length - listed.size }
 }

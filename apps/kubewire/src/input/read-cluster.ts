@@ -6,9 +6,9 @@ import { clusterInput, type Input } from '@kubewire/analysis'
 import {
   missingSecrets,
   otherPolicyKinds,
-  otherRouteKinds,
   routesOf,
   type SecretName,
+  vendorRouteKinds,
 } from '@kubewire/analysis/internal'
 import { connectCluster } from '@kubewire/daemon-kit'
 import { clientIdentity } from '@kubewire/daemon-kit/internal'
@@ -151,7 +151,7 @@ const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
   namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
 )
 
-const thirdPartyKinds = [...otherPolicyKinds, ...otherRouteKinds]
+const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
 async function servedKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {

@@ -11,9 +11,9 @@ import {
   isReadKind,
   isUnreadable,
   leafDigests,
-  listed,
   overlayObjects,
   selectInputs,
+  titledListLines,
 } from '@kubewire/analysis/internal'
 import { snapshotOf } from '@kubewire/kube-model'
 import { assumeObjects, withApiDefaults } from '@kubewire/kube-model/infer'
@@ -130,7 +130,7 @@ function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly
     throw new InputError(`neither side has a source of the work tree's ${configName}, such as ${absent[0]}`)
   noteLines(output, [
     `no side has a ${configName}, so that of the work tree is used`,
-    ...listed('its sources that neither side has', absent),
+    ...titledListLines('its sources that neither side has', absent),
   ])
   return sides.map(({ path }) => {
     const borrowed = borrowedConfig(current, path)
@@ -149,12 +149,12 @@ async function readOnePair(
   const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
-  const shared = valuesFiles.filter(
+  const commonValuesFiles = valuesFiles.filter(
     (file) => sides.length > 1 && sides.every(({ versionOf }) => versionOf(file) === file),
   )
   noteLines(
     output,
-    shared.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
+    commonValuesFiles.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
   )
   const files: Input[] = []
   // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
@@ -170,10 +170,10 @@ async function readOnePair(
     try {
       files.unshift(await read(() => readFiles(source, output)))
     } catch (error) {
-      const isRendered = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
+      const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
       const [newInput] = files
       const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadable)
-      if (!isRendered || !isNewSideReadable) throw error
+      if (!needsRendering || !isNewSideReadable) throw error
       return {
         pairs: [],
         rest: { differing: [describeRepair(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
@@ -298,7 +298,7 @@ async function readEnvironments(
       ...repaired,
       ...changedValues(...written).differing,
       ...unread.differing,
-      ...listed(
+      ...titledListLines(
         'changes that take effect in no environment',
         masked.map(({ name }) => name),
       ),

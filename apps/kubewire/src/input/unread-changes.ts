@@ -12,9 +12,9 @@ import {
   type EditedField,
   editedValues,
   leafDigests,
-  listed,
   networkingKindsIn,
   parseOrText,
+  titledListLines,
   unrenderedChanges,
 } from '@kubewire/analysis/internal'
 import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
@@ -66,11 +66,11 @@ export function unreadChanges(
   const valueChanges = changedValues(valuesOf(oldSide), valuesOf(newSide), settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
   return {
-    differing: [...templateChanges.differing, ...listed(title, valueChanges.differing)],
+    differing: [...templateChanges.differing, ...titledListLines(title, valueChanges.differing)],
     harmless: [
       ...templateChanges.harmless,
-      ...listed(`${title}, with harmless changes`, valueChanges.harmless),
-      ...listed('removed files that no environment deployed', [...leftovers]),
+      ...titledListLines(`${title}, with harmless changes`, valueChanges.harmless),
+      ...titledListLines('removed files that no environment deployed', [...leftovers]),
     ],
     paths: valueChanges.paths,
     edits: [

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { endOfOutput } from './broken-streams.ts'
+import { exitForWriteError } from './broken-streams.ts'
 
 test.each([
   ['a reader that has gone is no news', 'EPIPE', { exitCode: 141 }],
@@ -14,5 +14,5 @@ test.each([
     { exitCode: 3, message: 'kubewire: standard output cannot be written: EIO\n' },
   ],
 ])('%s', (_name, code, end) => {
-  expect(endOfOutput(Object.assign(new Error(code), { code }))).toEqual(end)
+  expect(exitForWriteError(Object.assign(new Error(code), { code }))).toEqual(end)
 })

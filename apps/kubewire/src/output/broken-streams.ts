@@ -2,7 +2,7 @@
 // the handlers.
 
 /** How the process exits after a write to standard output has failed. */
-export interface StreamEnd {
+export interface WriteErrorExit {
   readonly exitCode: number
   /** The message for standard error. Absent for a silent exit. */
   readonly message?: string
@@ -12,7 +12,7 @@ export interface StreamEnd {
  * Chooses the exit for a write error. A closed pipe (`| head`) exits silently, as SIGPIPE would. Any other error is
  * reported.
  */
-export function endOfOutput({ code = '', message }: NodeJS.ErrnoException): StreamEnd {
+export function exitForWriteError({ code = '', message }: NodeJS.ErrnoException): WriteErrorExit {
   // 141 is 128 + SIGPIPE. Node.js ignores the signal itself.
   if (code === 'EPIPE') return { exitCode: 141 }
   const why = code === 'ENOSPC' ? 'no space left on the device' : message
@@ -22,7 +22,7 @@ export function endOfOutput({ code = '', message }: NodeJS.ErrnoException): Stre
 /** Installs the error handlers on this process's standard output and standard error. */
 export function watchStreams(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    const { exitCode, message = '' } = endOfOutput(error)
+    const { exitCode, message = '' } = exitForWriteError(error)
     if (message === '') process.exit(exitCode)
     process.stderr.write(message, () => process.exit(exitCode))
   })

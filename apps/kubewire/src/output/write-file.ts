@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { InputError } from '../exit-code.ts'
 
 /** Runs a write to `path`, and turns its failure into an InputError. */
-export function writing(path: string, write: () => void): void {
+export function guardWrite(path: string, write: () => void): void {
   try {
     write()
   } catch (cause) {
@@ -13,5 +13,5 @@ export function writing(path: string, write: () => void): void {
 
 /** @throws InputError when the file cannot be written */
 export function writeTextFile(file: string, text: string): void {
-  writing(file, () => writeFileSync(file, text))
+  guardWrite(file, () => writeFileSync(file, text))
 }

@@ -1,7 +1,7 @@
 // The advice that `kubewire init` prints about files and settings that need the user's attention.
 
 import type { Input } from '@kubewire/analysis'
-import { controllersOf, listed, networkingKindsIn } from '@kubewire/analysis/internal'
+import { controllersOf, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy } from '@kubewire/kube-model'
 import {
   type Config,
@@ -34,7 +34,7 @@ export function adviceOn(config: Config, inputs: readonly Input[]): readonly str
   }
   return [
     ...[...groupBy(unread, reasonOf)].flatMap(([reason, files]) =>
-      listed(
+      titledListLines(
         `in no environment, since ${reason}`,
         files.map(({ id }) => id),
       ),

@@ -52,8 +52,8 @@ export function updateTests(
   wanted: GeneratedAssertions,
   old: string | undefined,
 ): UpdatedTests | undefined {
-  const empty = header + new Document({ environment }).toString()
-  let text = old ?? empty
+  const headerOnlyText = header + new Document({ environment }).toString()
+  let text = old ?? headerOnlyText
   let kept = 0
   if (parseDocument(text).get('environment') !== environment) return undefined
   for (const listKey of assertionKeys) {
@@ -62,7 +62,7 @@ export function updateTests(
     text = updated.text
     kept += updated.kept
   }
-  return { text: text === empty ? undefined : text, kept }
+  return { text: text === headerOnlyText ? undefined : text, kept }
 }
 
 function updateList(

@@ -4,7 +4,7 @@
 import type { Environment } from '@kubewire/manifests/internal'
 import { stringify } from 'yaml'
 
-const settings = `
+const diffAndLintDefaults = `
 diff:
   failOn: [exposed, lostProtections, cut, opened, notCompared]
   # In a chart or object that cannot be evaluated, a change of these values does not fail.
@@ -72,7 +72,7 @@ export function printConfig(environments: readonly Environment[], broken: readon
     'environments:\n',
     printEnvironments(environments, '  '),
     printEnvironments(broken, '  # '),
-    settings,
+    diffAndLintDefaults,
   ].join('')
 }
 

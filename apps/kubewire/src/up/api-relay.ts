@@ -11,15 +11,15 @@ import { type DemoPlan, demoNetwork } from './plan.ts'
 /** Starts both halves of the relay to the API server's `port`. Resolves when the helper listens. */
 export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ close(): Promise<void> }> {
   const socketPath = join(plan.stateDirectory, 'api.sock')
-  const unixServer = createServer({ allowHalfOpen: true }, (inner) => {
-    const outer = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
-    inner.pipe(outer)
-    outer.pipe(inner)
+  const unixServer = createServer({ allowHalfOpen: true }, (relaySocket) => {
+    const apiServerSocket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
+    relaySocket.pipe(apiServerSocket)
+    apiServerSocket.pipe(relaySocket)
     const end = (): void => {
-      inner.destroy()
-      outer.destroy()
+      relaySocket.destroy()
+      apiServerSocket.destroy()
     }
-    for (const socket of [inner, outer]) socket.on('error', end).on('close', end)
+    for (const socket of [relaySocket, apiServerSocket]) socket.on('error', end).on('close', end)
   })
   await listenOn(unixServer, socketPath)
   const child = startChild(plan.namespaces.node, ['__relay', String(demoNetwork.apiPort), socketPath])

@@ -110,9 +110,9 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
  * installed package.
  */
 export function bundlePath(name: string): string {
-  const here = dirname(realpathSync(process.argv[1] ?? ''))
-  const inClone = join(here, '..', '..', name, 'dist', 'main.js')
-  const installed = join(here, '..', 'daemons', name, 'main.js')
+  const cliDirectory = dirname(realpathSync(process.argv[1] ?? ''))
+  const inClone = join(cliDirectory, '..', '..', name, 'dist', 'main.js')
+  const installed = join(cliDirectory, '..', 'daemons', name, 'main.js')
   const path = [inClone, installed].find((candidate) => existsSync(candidate))
   if (path === undefined) throw new DemoError(`expected the daemon at ${inClone}; build it with: node tools/bundle.mjs`)
   return path

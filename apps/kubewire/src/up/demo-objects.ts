@@ -2,7 +2,7 @@
 
 import type { Ingress, KubeObject, Pod } from '@kubewire/kube-model'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
-import { servedWorkloads } from './plan-workloads.ts'
+import { demoWorkloadKinds } from './plan-workloads.ts'
 
 interface Workload extends KubeObject {
   readonly spec?: { readonly replicas?: number; readonly template?: Pod; readonly jobTemplate?: Workload }
@@ -37,7 +37,7 @@ function withClass(ingress: Ingress, ingressClassName: string): Ingress {
  */
 function asServedWorkload(object: Workload): KubeObject {
   const { apiVersion = '', kind = '', metadata, spec } = object
-  if (kind === 'Pod' || (apiVersion === 'apps/v1' && servedWorkloads.includes(kind))) return object
+  if (kind === 'Pod' || (apiVersion === 'apps/v1' && demoWorkloadKinds.includes(kind))) return object
   const template = apiVersion.startsWith('batch/')
     ? (spec?.jobTemplate ?? object).spec?.template
     : podTemplateOf(object)

@@ -4,7 +4,7 @@
 import { compareText, type KubeObject, keyOf, type Pod } from '@kubewire/kube-model'
 
 /** The apps/v1 kinds for which the demo creates Pods. */
-export const servedWorkloads: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet']
+export const demoWorkloadKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet']
 
 /** The fields of those kinds that the demo uses. */
 export interface Workload extends KubeObject {
@@ -47,7 +47,7 @@ export function planWorkloads(
   const owners = new Set(active.map((workload) => `${workload.kind} ${keyOf(workload)}`))
   for (const pod of pods) {
     const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
-    const kind = servedWorkloads.find((workloadKind) => ownerLabel(workloadKind) in labels)
+    const kind = demoWorkloadKinds.find((workloadKind) => ownerLabel(workloadKind) in labels)
     if (kind !== undefined && !owners.has(`${kind} ${namespace}/${labels[ownerLabel(kind)]}`))
       steps.push({ kind: 'delete-pod', namespace, name })
   }

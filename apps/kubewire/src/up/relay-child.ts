@@ -9,18 +9,18 @@ import { connect, createServer } from 'node:net'
  * input ends.
  */
 export function runRelayChild(port: number, socketPath: string): void {
-  const server = createServer({ allowHalfOpen: true }, (inner) => {
-    const outer = connect({ path: socketPath, allowHalfOpen: true })
-    inner.pipe(outer)
-    outer.pipe(inner)
+  const server = createServer({ allowHalfOpen: true }, (clientSocket) => {
+    const apiServerSocket = connect({ path: socketPath, allowHalfOpen: true })
+    clientSocket.pipe(apiServerSocket)
+    apiServerSocket.pipe(clientSocket)
     const end = (): void => {
-      inner.destroy()
-      outer.destroy()
+      clientSocket.destroy()
+      apiServerSocket.destroy()
     }
-    inner.on('error', end)
-    outer.on('error', end)
-    inner.on('close', end)
-    outer.on('close', end)
+    clientSocket.on('error', end)
+    apiServerSocket.on('error', end)
+    clientSocket.on('close', end)
+    apiServerSocket.on('close', end)
   })
   server.maxConnections = 512
   server.listen({ port }, () => process.stdout.write('ok\n'))

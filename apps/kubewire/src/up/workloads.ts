@@ -6,7 +6,7 @@ import { type Cluster, createInformer, defineResource } from '@kubewire/informer
 import { Pods } from '@kubewire/informer/resources'
 import { merge } from 'rxjs'
 import { demoNetwork } from './plan.ts'
-import { planWorkloads, servedWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
+import { demoWorkloadKinds, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 import { whenAborted } from './until-signal.ts'
 
 /** Starts the controller. Resolves when the Pods of the initial workloads are running, or when `signal` aborts. */
@@ -15,7 +15,7 @@ export async function startWorkloads(
   note: (text: string) => void,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
-  const workloads = servedWorkloads.map((kind) => {
+  const workloads = demoWorkloadKinds.map((kind) => {
     const resource = defineResource<Workload>({
       group: 'apps',
       version: 'v1',

@@ -7,7 +7,7 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { markdownList } from '../report/escape.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
-import { adviceOf, changesSince, printAdvice, printVersion, runningVersions } from '../versions/running-version.ts'
+import { adviceOf, applicableChanges, printAdvice, printVersion, runningVersions } from '../versions/running-version.ts'
 import type { AuditEntry } from './audit-entry.ts'
 import { proxyConfigurationsOf } from './audit-ipvs.ts'
 
@@ -42,7 +42,7 @@ export function auditVersions(
     const advice =
       program === 'ingress-nginx'
         ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))
-        : changesSince(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
+        : applicableChanges(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
     const lines = advice.map(printAdvice)
     // In an audit entry, `here` is the support status in Kubewire, and `elsewhere` is the equivalent in Gateway API.
     const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const

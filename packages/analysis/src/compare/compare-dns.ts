@@ -24,7 +24,7 @@ import {
   startClusterDns,
 } from '../input/cluster-dns.ts'
 import type { Input } from '../input/input.ts'
-import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
+import { applicableChanges, printVersion, runningVersions } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import {
   assumedCause,
@@ -83,7 +83,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   const [version] = runningVersions('CoreDNS', first.input.objects, runningVersion)
   const files = mountedFiles(first.input.snapshot)
   // The known differences between this CoreDNS version and Kubewire, which may explain a differing reply.
-  const changes = changesSince('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
+  const changes = applicableChanges('CoreDNS', version, [text, ...Object.values(files)].join('\n'))
   const inputNotes = [
     fileName === assumedCorefile
       ? `no Corefile was found, so ${fileName} is assumed; pass --corefile`

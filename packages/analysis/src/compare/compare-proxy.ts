@@ -8,14 +8,14 @@ import { ArgumentError } from '../errors.ts'
 import type { Input } from '../input/input.ts'
 import { nftOptionsOf, usesNftables } from '../input/nft-input.ts'
 import { checkNode, localAddresses, nodeNetworks, nodeOf, type ProxySettings } from '../input/proxy-input.ts'
-import { changesSince, printVersion, runningVersions } from '../versions/running-version.ts'
+import { applicableChanges, printVersion, runningVersions } from '../versions/running-version.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
 import { comparePacket, type PacketResults } from './compare-packet.ts'
 import { assumedServices, type Comparison, comparisonOf, type Dump, type SampleResult } from './comparison.ts'
 import { iptablesSide, nftablesSide, type ProxySide } from './proxy-sides.ts'
 import { readRules } from './read-rules.ts'
 import {
-  clientsAround,
+  clientsAtRangeEnds,
   clientsOf,
   destinationsOf,
   loopback,
@@ -65,7 +65,7 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const [version] = [pods, input.objects].flatMap((objects) =>
     runningVersions('kube-proxy', objects, options.runningVersion),
   )
-  const changes = changesSince('kube-proxy', version, isNftRuleset(options.rules.text) ? 'nftables' : 'iptables')
+  const changes = applicableChanges('kube-proxy', version, isNftRuleset(options.rules.text) ? 'nftables' : 'iptables')
   const inputNotes = [
     options.configFile
       ? `the configuration is from ${options.configFile}`
@@ -149,7 +149,7 @@ function simulateClients(
     ...(result.running?.sourceRanges ?? []),
     ...result.generated.sourceRanges,
   ])
-  return [...results, ...clientsAround(ranges, family).map(simulate)]
+  return [...results, ...clientsAtRangeEnds(ranges, family).map(simulate)]
 }
 
 function servicesWithLocalPolicy({ snapshot }: Input): ReadonlySet<string> {

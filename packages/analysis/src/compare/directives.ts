@@ -130,10 +130,17 @@ export const notSet = 'not set'
  * Returns the directives whose values differ. Values that may contain a secret token, such as headers sent to a backend
  * and the entries of a map, are hidden.
  */
-export function differingDirectives(running: Directives, ours: Directives): readonly DirectiveDifference[] {
-  return [...new Set([...running.keys(), ...ours.keys()])].flatMap((name) => {
-    if (running.get(name) === ours.get(name)) return []
-    return { name, running: printValue(name, running.get(name)), kubewire: printValue(name, ours.get(name)) }
+export function differingDirectives(
+  running: Directives,
+  kubewireDirectives: Directives,
+): readonly DirectiveDifference[] {
+  return [...new Set([...running.keys(), ...kubewireDirectives.keys()])].flatMap((name) => {
+    if (running.get(name) === kubewireDirectives.get(name)) return []
+    return {
+      name,
+      running: printValue(name, running.get(name)),
+      kubewire: printValue(name, kubewireDirectives.get(name)),
+    }
   })
 }
 

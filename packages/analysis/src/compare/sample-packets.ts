@@ -81,7 +81,7 @@ function externalClient(source: Ip, name = source.text): PacketSource {
  * Returns a client at the first and last address of each source range. If one of the two rulesets allows a wider range
  * than the other, they treat one of these clients differently.
  */
-export function clientsAround(ranges: readonly SourceRange[], family: IpFamily): readonly PacketSource[] {
+export function clientsAtRangeEnds(ranges: readonly SourceRange[], family: IpFamily): readonly PacketSource[] {
   const ends = ranges.flatMap(({ first, last }) => [ipOf(family, first), ipOf(family, last)])
   return [...new Map(ends.map((ip) => [ip.text, externalClient(ip)])).values()]
 }

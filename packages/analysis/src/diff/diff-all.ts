@@ -18,9 +18,9 @@ import { completeSides } from './evaluate/sides.ts'
 import { policyEffects, resolverEffects } from './fields/policy-effects.ts'
 import { diffEffects, type EffectChange } from './report/effect.ts'
 import { type NetworkDiff, sectionNames } from './report/network-diff.ts'
-import { onlyUnrendered } from './samples/workloads.ts'
+import { unrenderedOnlyIn } from './samples/workloads.ts'
 import { applicationChanges } from './uncompared/application-settings.ts'
-import { listed } from './uncompared/changed-values.ts'
+import { titledListLines } from './uncompared/changed-values.ts'
 import { uncomparedOf } from './uncompared/uncompared.ts'
 import { unsimulatedChanges } from './uncompared/unsimulated.ts'
 
@@ -62,10 +62,10 @@ export function diff(
   const suggestedValues = [mainResult, ...environments.map(({ result }) => result)].flatMap(
     (one) => one.uncomparedValues ?? [],
   )
-  const shadowed = listed('objects with several definitions that differ', uncoveredObjects)
+  const uncoveredLines = titledListLines('objects with several definitions that differ', uncoveredObjects)
   const overlayUncertainties = environments.flatMap(({ result }) => result.uncertainties)
   const uncomparedChanges = [
-    ...new Set([...shadowed, ...uncertainties, ...uncomparedOf(inputs).differing, ...overlayUncertainties]),
+    ...new Set([...uncoveredLines, ...uncertainties, ...uncomparedOf(inputs).differing, ...overlayUncertainties]),
   ]
   const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
@@ -73,7 +73,7 @@ export function diff(
     ...Object.fromEntries(sections),
     ...(suggestedValues.length > 0 && { uncomparedValues: [...new Set(suggestedValues)] }),
     hasChanges: mainResult.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...new Set([...shadowed, ...mainResult.notCompared, ...overlayUncertainties])],
+    notCompared: [...new Set([...uncoveredLines, ...mainResult.notCompared, ...overlayUncertainties])],
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }
@@ -92,7 +92,7 @@ function compare(
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
   ]
-  const newUnrendered = onlyUnrendered(after, before)
+  const newUnrendered = unrenderedOnlyIn(after, before)
   const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
@@ -107,7 +107,7 @@ function compare(
     uncertainties.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
   }
 
-  const oldUnrendered = onlyUnrendered(before, after)
+  const oldUnrendered = unrenderedOnlyIn(before, after)
   const sections = {
     exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', oldUnrendered)),
     lostProtections: inSection(entries, 'lostProtections'),

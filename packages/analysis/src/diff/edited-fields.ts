@@ -39,7 +39,7 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
     return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
   }
   const [oldByName, newByName] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
-  const ofObjects = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
+  const objectEdits = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
     return editedValues(
@@ -55,7 +55,7 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
     ),
     ...[...origins].map(([id, origin]): NamedDigests => [`origin of ${id}`, { '': origin }]),
   ]
-  return [...ofObjects, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
+  return [...objectEdits, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
 }
 
 /**

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, gateway, ingress, route, service, stream } from '../testing/objects.ts'
+import { app, gateway, ingress, route, service, streamRoute } from '../testing/objects.ts'
 
 const question = { to: 'http://shop.test', isComplete: true }
 const ports = (...list) => service('web', { ports: list })
@@ -74,7 +74,7 @@ describe('the backend of a route', () => {
     ],
     [
       'has other ports for UDP',
-      [edge, ports({ port: 53, protocol: 'UDP' }), stream('UDPRoute', 'web')],
+      [edge, ports({ port: 53, protocol: 'UDP' }), streamRoute('UDPRoute', 'web')],
       'shop.test:53/udp',
       'fails at service: UDPRoute web spec.rules[0].backendRefs[0]',
       { says: /no UDP port 80, only 53$/ },

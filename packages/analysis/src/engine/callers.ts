@@ -51,7 +51,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
   const clients = distinctClients(context)
   return (service) => {
     // A `Callee` is one port of the Service, with its endpoints.
-    const servicePorts = callees.get(printRef(service)) ?? addressCallees(context, service)
+    const servicePorts = callees.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
     const perPort = servicePorts.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
     const pods = servicePorts.flatMap(({ endpoints }) =>
       endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
@@ -70,7 +70,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
 }
 
 /** Returns the ports of a Service whose endpoints are not Pods of the input. */
-function addressCallees(context: ExplainContext, ref: ObjectRef): readonly Callee[] {
+function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonly Callee[] {
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return []
   return (service.spec?.ports ?? []).flatMap((port) => {

@@ -56,8 +56,9 @@ export function clientHops(
     const unmet = credentials && unmetRequirement(access, credentials)
     // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
     // failure. It never replaces a client certificate.
-    const mayBeExempt = access.satisfiesAny && allowed.length > 0 && unmet?.kind !== 'client certificate'
-    return mayBeExempt && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
+    const addressMayReplaceCredentials =
+      access.satisfiesAny && allowed.length > 0 && unmet?.kind !== 'client certificate'
+    return addressMayReplaceCredentials && credentials ? [{ ...unknownHop, needsLogin: true }] : [unknownHop, ...auth]
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`

@@ -98,10 +98,11 @@ export function unmetRequirement(
   const unmet = requirements.filter(
     (requirement) => !credentials.some((credential) => satisfies(credential, requirement)),
   )
-  const isReplaceable = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
+  const isPasswordOrSession = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
   // With `satisfy any`, one satisfied password or session requirement excuses the others.
-  const isAuthenticated = satisfiesAny && unmet.filter(isReplaceable).length < requirements.filter(isReplaceable).length
-  return isAuthenticated ? unmet.find((requirement) => !isReplaceable(requirement)) : unmet[0]
+  const isAuthenticated =
+    satisfiesAny && unmet.filter(isPasswordOrSession).length < requirements.filter(isPasswordOrSession).length
+  return isAuthenticated ? unmet.find((requirement) => !isPasswordOrSession(requirement)) : unmet[0]
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */

@@ -74,16 +74,16 @@ export function policyAccessOf(
   from: Peer,
   { endpoints, protocol }: Callee,
 ): PolicyAccess {
-  const matches = endpoints.map(({ peer: to, port }) => {
+  const endpointDecisions = endpoints.map(({ peer: to, port }) => {
     // The DNS Pod is only assumed, so the policies that select it are not known. Check only the client's egress.
     const isAssumedDnsPod = to.kind === 'pod' && to.pod === typicalDnsPod
     const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
-  if (matches.includes(true) && matches.includes(false)) return 'partly allowed'
+  if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
   // A decision is true, false, or a string that says why it could not be made.
-  if (matches.some((match) => typeof match === 'string')) return 'not known'
-  return matches[0] ? 'allowed' : 'denied'
+  if (endpointDecisions.some((match) => typeof match === 'string')) return 'not known'
+  return endpointDecisions[0] ? 'allowed' : 'denied'
 }
 
 /**

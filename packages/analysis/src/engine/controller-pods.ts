@@ -67,14 +67,14 @@ export function servicesOf(
 /** Returns the Gateway for which a controller created this Service, according to the Service's labels. */
 export function gatewayOfService({ metadata }: Service): ObjectRef | undefined {
   const { labels = {}, namespace = '' } = metadata ?? {}
-  const name = nameLabels.map((key) => labels[key]).find(Boolean)
+  const name = gatewayNameLabels.map((key) => labels[key]).find(Boolean)
   return name === undefined
     ? undefined
     : { kind: 'Gateway', namespace: labels['gateway.envoyproxy.io/owning-gateway-namespace'] ?? namespace, name }
 }
 
 /** The labels whose value is the name of the Gateway that a Service or Pod belongs to. */
-export const nameLabels: readonly string[] = [
+export const gatewayNameLabels: readonly string[] = [
   'gateway.networking.k8s.io/gateway-name',
   'gateway.envoyproxy.io/owning-gateway-name',
 ]

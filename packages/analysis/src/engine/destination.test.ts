@@ -3,7 +3,6 @@ import { explain } from '../index.ts'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  balanced,
   controller,
   deployment,
   front,
@@ -15,8 +14,9 @@ import {
   policy,
   route,
   service,
-  stream,
+  streamRoute,
   to,
+  withLoadBalancerStatus,
   withMetadata,
 } from '../testing/objects.ts'
 
@@ -26,7 +26,7 @@ const udp = { port: 53, targetPort: 8080, protocol: 'UDP' }
 const tcp = { port: 53, targetPort: 8080 }
 const site = (more = {}, key = 'x') => ingress(key, ['/ Prefix web'], {}, { ingressClassName: 'traefik', ...more })
 const exposed = (name, address, ports, metadata = {}) =>
-  balanced(service(name, { type: 'LoadBalancer', selector: { app: 'web' }, ports }, metadata), address)
+  withLoadBalancerStatus(service(name, { type: 'LoadBalancer', selector: { app: 'web' }, ports }, metadata), address)
 const nodePort = (port = {}, name = 'web') =>
   service(name, {
     type: 'NodePort',
@@ -126,7 +126,7 @@ describe('an address', () => {
     ['of a load balancer', [exposed('a', lb, [tcp])], `${lb}:53`, 'reaches a'],
     [
       'of a load balancer, with its source ranges',
-      [balanced(service('web', { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] }), lb)],
+      [withLoadBalancerStatus(service('web', { type: 'LoadBalancer', loadBalancerSourceRanges: ['10.0.0.0/8'] }), lb)],
       { from: '198.51.100.7', to: `${lb}:80` },
       'fails at service: Service web spec.loadBalancerSourceRanges',
     ],
@@ -171,23 +171,29 @@ describe('an address', () => {
       '192.0.2.1:30080',
       'reaches web',
     ],
-    ['in the status of an Ingress', [balanced(site(), lb)], { to: `http://${lb}`, ...host }, 'reaches web', viaRoute],
+    [
+      'in the status of an Ingress',
+      [withLoadBalancerStatus(site(), lb)],
+      { to: `http://${lb}`, ...host },
+      'reaches web',
+      viaRoute,
+    ],
     [
       'in the status of an Ingress, over TLS',
-      [balanced(site(), lb), one],
+      [withLoadBalancerStatus(site(), lb), one],
       { to: `https://${lb}`, ...host },
       'reaches web',
       viaRoute,
     ],
     [
       'in the status of another Ingress',
-      [balanced(site(), '203.0.113.2')],
+      [withLoadBalancerStatus(site(), '203.0.113.2')],
       { to: `http://${lb}`, ...host },
       'unknown at backend',
     ],
     [
       'of an Ingress and of a Service whose Pods are not seen',
-      [balanced(site(), lb), balanced(front('traefik'), lb)],
+      [withLoadBalancerStatus(site(), lb), withLoadBalancerStatus(front('traefik'), lb)],
       { to: `http://${lb}`, ...host },
       'reaches web',
       viaRoute,
@@ -195,8 +201,8 @@ describe('an address', () => {
     [
       'of an Ingress and of a Service whose Pods are',
       [
-        balanced(site(), lb),
-        balanced(front('traefik', { type: 'NodePort', externalIPs: [lb] }), '203.0.113.2'),
+        withLoadBalancerStatus(site(), lb),
+        withLoadBalancerStatus(front('traefik', { type: 'NodePort', externalIPs: [lb] }), '203.0.113.2'),
         controller('traefik'),
         policy('edge/deny', ''),
       ],
@@ -205,43 +211,43 @@ describe('an address', () => {
     ],
     [
       'of an Ingress whose controller has no Service',
-      [balanced(site(), lb), controller('traefik')],
+      [withLoadBalancerStatus(site(), lb), controller('traefik')],
       { to: `http://${lb}`, ...host },
       'reaches web',
     ],
     [
       'of an Ingress and of a Service with another port',
-      [balanced(site(), lb), exposed('a', lb, [tcp])],
+      [withLoadBalancerStatus(site(), lb), exposed('a', lb, [tcp])],
       { to: `http://${lb}:53`, ...host },
       'reaches a',
     ],
     [
       'of an Ingress and of a node, on port 443',
-      [balanced(site(), '192.0.2.1'), one],
+      [withLoadBalancerStatus(site(), '192.0.2.1'), one],
       { to: 'https://192.0.2.1', ...host },
       'reaches web',
     ],
     [
       'of an Ingress and of a node, on port 80',
-      [balanced(site(), '192.0.2.1'), one],
+      [withLoadBalancerStatus(site(), '192.0.2.1'), one],
       { to: 'http://192.0.2.1', ...host },
       'reaches web',
     ],
     [
       'of an Ingress and of a node, on another port',
-      [balanced(site(), '192.0.2.1'), one],
+      [withLoadBalancerStatus(site(), '192.0.2.1'), one],
       { to: 'http://192.0.2.1:81', ...host },
       'unknown at backend',
     ],
     [
       'of an Ingress that is a cluster IP',
-      [balanced(site(), '10.96.0.5'), service('web', { clusterIP: '10.96.0.5' })],
+      [withLoadBalancerStatus(site(), '10.96.0.5'), service('web', { clusterIP: '10.96.0.5' })],
       { to: 'http://10.96.0.5', ...host },
       'fails at service: Service web spec.type',
     ],
     [
       'of an Ingress that is the address of a Pod',
-      [balanced(site(), '10.1.0.5'), pod('db', '10.1.0.5', { container: { ports: [] } })],
+      [withLoadBalancerStatus(site(), '10.1.0.5'), pod('db', '10.1.0.5', { container: { ports: [] } })],
       { to: 'http://10.1.0.5', ...host },
       'reaches db',
     ],
@@ -256,7 +262,7 @@ describe('an address', () => {
       [
         gateway('a', { addresses: [{ value: lb }] }),
         database({ addresses: [{ value: lb }] }),
-        stream('TCPRoute', 'web'),
+        streamRoute('TCPRoute', 'web'),
       ],
       `${lb}:5432`,
       'reaches web',
@@ -337,7 +343,7 @@ describe('a public name', () => {
   const named = published('shop.test')
   const leaves = 'unknown at backend'
   const traefik = object('traefik.io/v1alpha1 IngressRoute', 'r', { routes: [{ match: 'Host(`shop.test`)' }] })
-  const stream5432 = [database(), stream('TCPRoute', 'web')]
+  const stream5432 = [database(), streamRoute('TCPRoute', 'web')]
   const lb = '203.0.113.1'
 
   itAnswers(base, { to: 'http://shop.test', isComplete: true }, [
@@ -348,7 +354,7 @@ describe('a public name', () => {
     ['that only such a rule takes, from a Pod', [site({ host: '' })], { from }, leaves, { says: /shop\.test/ }],
     [
       'in the status of such an Ingress, from a Pod',
-      [balanced(site({ host: '' }), 'shop.test')],
+      [withLoadBalancerStatus(site({ host: '' }), 'shop.test')],
       { from },
       'reaches web',
     ],
@@ -432,7 +438,7 @@ describe('a public name', () => {
     ],
     [
       'that another routing API has too, but that is the address of the Ingress',
-      [balanced(site(), 'shop.test'), traefik],
+      [withLoadBalancerStatus(site(), 'shop.test'), traefik],
       {},
       'reaches web',
     ],

@@ -28,7 +28,7 @@ import { fails, type Hop, unknown } from './hop.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
 import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'
-import { closerClaimHop, entryPointsFor, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
+import { entryPointsFor, possibleExactHostHop, throughBest, unclaimedHost, vendorHop } from './web-hops.ts'
 import { isHttp, type WebRequest } from './web-request.ts'
 
 /**
@@ -215,12 +215,12 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   const owners = [...context.snapshot.services].filter((one) =>
     [...externalAddresses(one), ...publishedNames(one.metadata?.annotations)].includes(name),
   )
-  const published = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
+  const publishingService = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
   const all = entryPointsFor(context, request)
-  const withAddress = atAddress(all, name, port, published !== undefined)
+  const withAddress = atAddress(all, name, port, publishingService !== undefined)
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
-  const allowsRulesWithoutHost = from.kind === 'address' && published === undefined && withAddress.length === 0
+  const allowsRulesWithoutHost = from.kind === 'address' && publishingService === undefined && withAddress.length === 0
   const rankLimit = allowsRulesWithoutHost ? unmatchedRank : anyHostRank
   const entryPoints = all.filter((one) => one.rank < rankLimit || withAddress.includes(one))
   // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points at
@@ -245,11 +245,11 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
     // Without an exact match, an operator or an unrendered chart that names the host may create one, which would win.
     const closerClaim = entryPoints.some(({ rank }) => rank === exactHostRank)
       ? undefined
-      : closerClaimHop(context, request.host)
+      : possibleExactHostHop(context, request.host)
     return closerClaim ? [closerClaim] : plan
   }
-  if (published !== undefined)
-    return toService(context, target, { from, service: published, port, protocol, via: 'loadBalancer' })
+  if (publishingService !== undefined)
+    return toService(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
   const unclaimed = isHttp(request) ? unclaimedHost(context, request.host, from.kind === 'address') : undefined
   // Without a similar host in the input, a Pod's request is taken to be for a host outside the cluster.
   const isMeantForCluster = from.kind === 'address' || unclaimed?.cause?.object !== undefined

@@ -12,7 +12,7 @@ import { lookUp } from './look-up.ts'
 import { next, type PendingStep, type Plan, split } from './plan.ts'
 import { requestTo } from './proxy-service.ts'
 import { followPublished } from './publications.ts'
-import { mostOpen, publishedPaths } from './published-paths.ts'
+import { bestByVerdict, publishedPaths } from './published-paths.ts'
 import { type Question, readClients, readTarget } from './read-question.ts'
 
 /**
@@ -48,7 +48,7 @@ export async function followQuestion(
   const { service } = namedService(context, first, target.host, namespace)
   if (service === undefined) return hops
   // The external client cannot reach the Service directly, so try the Ingresses and routes that publish it.
-  const published = mostOpen(
+  const published = bestByVerdict(
     publishedPaths(context, service, target.port, (request) => followPublished(context, first, request)),
   )
   if (published === undefined || verdictOf(published.hops) === 'fails') return hops

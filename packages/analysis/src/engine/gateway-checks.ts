@@ -14,14 +14,14 @@ import {
 } from '@kubewire/kube-model/gateway'
 import type { Model } from '@kubewire/nginx-gen'
 import { admitsAll, gatewayAccess } from '../input/access.ts'
-import { attachedPolicies, writtenTarget } from '../input/attached-policies.ts'
+import { attachedPolicies, targetManifest } from '../input/attached-policies.ts'
 import { completenessAdvice } from '../input/completeness.ts'
 import { isSpecReason, vendorCertificate } from '../input/spec-gateways.ts'
 import { isVendorNetworking, vendorAnnotations } from '../input/vendor-objects.ts'
 import { isListed } from './client.ts'
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, unknown } from './hop.ts'
-import { settingOf, type WebRequest } from './web-request.ts'
+import { controllerSettingRef, type WebRequest } from './web-request.ts'
 
 /** A Gateway, with the routes that are relevant to one connection. */
 export interface ParentGateway {
@@ -216,7 +216,9 @@ export function authenticationHops({ snapshot }: ExplainContext, { gateway, mode
     ...gatewayAccess(snapshot, gateway.object).authentication.map((key) =>
       unknownHop(`the Gateway's ${key}`, { object: gateway.ref, field: 'spec.infrastructure.parametersRef' }),
     ),
-    ...(model.settings['global-auth-url'] ? [unknownHop('global-auth-url', settingOf(model, 'global-auth-url'))] : []),
+    ...(model.settings['global-auth-url']
+      ? [unknownHop('global-auth-url', controllerSettingRef(model, 'global-auth-url'))]
+      : []),
   ]
 }
 
@@ -322,7 +324,7 @@ export function routeStatusHops(route: GatewayRoute | undefined, gateway: Object
  * control yields an `unknown` hop. Other policies and vendor annotations only add a note.
  */
 export function vendorPolicies(context: ExplainContext, targets: readonly ObjectRef[]): readonly Hop[] {
-  const annotations = targets.flatMap((ref) => vendorAnnotations(writtenTarget(context.snapshot, ref)))
+  const annotations = targets.flatMap((ref) => vendorAnnotations(targetManifest(context.snapshot, ref)))
   if (annotations.length > 0) context.notes.add(`not evaluated: the annotations ${annotations.join(', ')}`)
   return [...new Set(targets.flatMap((ref) => attachedPolicies(context.input, ref)))]
     .filter(isVendorNetworking)

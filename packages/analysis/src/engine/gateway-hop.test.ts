@@ -12,7 +12,7 @@ import {
   policy,
   route,
   service,
-  stream,
+  streamRoute,
   to,
   withMetadata,
 } from '../testing/objects.ts'
@@ -26,7 +26,7 @@ const tcp = { name: 'db', protocol: 'TCP', port: 5432 }
 const listening = (...listeners) => gateway('edge', { listeners })
 const site = route('x', [to('a')])
 const forHosts = (...hostnames) => route('x', [to('a')], { hostnames: hostnames.length > 0 ? hostnames : undefined })
-const passed = (...hostnames) => stream('TLSRoute', 'a', { hostnames })
+const passed = (...hostnames) => streamRoute('TLSRoute', 'a', { hostnames })
 const noListener = 'fails at route: Gateway edge spec.listeners'
 
 describe('a Gateway is found by', () => {
@@ -35,7 +35,7 @@ describe('a Gateway is found by', () => {
   const infrastructure = (annotations) => database({ infrastructure: { annotations } })
   const address = '203.0.113.7:5432'
 
-  itAnswers([...base, stream('TCPRoute', 'a')], { from: 'deploy/client', to: 'db.test:5432' }, [
+  itAnswers([...base, streamRoute('TCPRoute', 'a')], { from: 'deploy/client', to: 'db.test:5432' }, [
     ['the address in its status', [database({}, { addresses: [{ value: '203.0.113.7' }] })], address, 'reaches a'],
     ['the address in its spec', [database({ addresses: [{ value: '203.0.113.7' }] })], address, 'reaches a'],
     [
@@ -52,7 +52,7 @@ describe('a Gateway is found by', () => {
     ],
     ['the name that external-dns gives it', [withMetadata(database(), published)], {}, 'reaches a'],
     ['or its infrastructure', [infrastructure(published.annotations)], {}, 'reaches a'],
-    ['or its TCPRoute', [database(), stream('TCPRoute', 'a', {}, published)], {}, 'reaches a'],
+    ['or its TCPRoute', [database(), streamRoute('TCPRoute', 'a', {}, published)], {}, 'reaches a'],
     ['but not its HTTPRoute', [database(), withMetadata(site, published)], {}, 'unknown at backend'],
   ])
 })
@@ -153,13 +153,13 @@ describe('the listener that takes a connection', () => {
     ],
     [
       'is the HTTPS one for its hostname',
-      [both, forHosts('www.test'), stream('TLSRoute', 'b')],
+      [both, forHosts('www.test'), streamRoute('TLSRoute', 'b')],
       'https://www.test/',
       'reaches a',
     ],
     [
       'is the TLS one for other names',
-      [both, forHosts('www.test'), stream('TLSRoute', 'b')],
+      [both, forHosts('www.test'), streamRoute('TLSRoute', 'b')],
       'https://db.test/',
       'reaches b',
     ],
@@ -171,7 +171,7 @@ describe('the listener that takes a connection', () => {
     ],
     [
       'may be a TCP one that has a hostname',
-      [listening({ ...tcp, hostname: 'other.test' }), stream('TCPRoute', 'a')],
+      [listening({ ...tcp, hostname: 'other.test' }), streamRoute('TCPRoute', 'a')],
       'shop.test:5432',
       'reaches a',
     ],
@@ -230,18 +230,23 @@ describe('the listener that takes a connection', () => {
   itAnswers(base, { to: 'https://shop.test/' }, [
     [
       'is the TLS one, which conflicts, if only that has a route for the name',
-      [listening(https, tls), open, passed('a.test', 'shop.test'), stream('TLSRoute', 'b', { hostnames: ['b.test'] })],
+      [
+        listening(https, tls),
+        open,
+        passed('a.test', 'shop.test'),
+        streamRoute('TLSRoute', 'b', { hostnames: ['b.test'] }),
+      ],
       {},
       'fails at route: Gateway edge spec.listeners[1]',
     ],
-    ['is the HTTPS one if only that has', [listening(tls, https), site, stream('TLSRoute', 'b')], {}, 'reaches a'],
+    ['is the HTTPS one if only that has', [listening(tls, https), site, streamRoute('TLSRoute', 'b')], {}, 'reaches a'],
   ])
 })
 
 describe('a Gateway that is not in the files', () => {
   const absent = 'unknown at route: Gateway edge'
   const [toA, toB] = ['a', 'b'].map((name) => ({ backends: [`Deployment ${name}:8080`] }))
-  const onPort = (port) => stream('TCPRoute', 'a', { parentRefs: [{ name: 'far' }, { name: 'edge', port }] })
+  const onPort = (port) => streamRoute('TCPRoute', 'a', { parentRefs: [{ name: 'far' }, { name: 'edge', port }] })
   const web = route('x', [to('b')])
 
   itAnswers(base, { to: 'http://shop.test/' }, [
@@ -327,7 +332,7 @@ describe('against an Ingress of another controller', () => {
     ],
     [
       'a TCP listener loses to a wildcard',
-      [wildcard, listening({ ...tcp, port: 443 }), stream('TCPRoute', 'a')],
+      [wildcard, listening({ ...tcp, port: 443 }), streamRoute('TCPRoute', 'a')],
       secure,
       'reaches b',
     ],

@@ -17,7 +17,7 @@ import type { Model } from '@kubewire/nginx-gen'
 import { gatewayAccess } from '../input/access.ts'
 import { resolveOtherGateways } from '../input/spec-gateways.ts'
 import type { Peer } from '../policy/network-policy.ts'
-import { gatewayOfService, nameLabels } from './controller-pods.ts'
+import { gatewayNameLabels, gatewayOfService } from './controller-pods.ts'
 import { type ExplainContext, publishedNames } from './explain-context.ts'
 import { noListener, type ParentGateway, sourceRangeHops } from './gateway-checks.ts'
 import { andThen } from './hop.ts'
@@ -92,21 +92,21 @@ function entryPointOf(
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
   // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
   const traefikPorts: Record<number, number> = { 80: 8000, 443: 8443 }
-  const atListener = (sent: WebRequest): WebRequest => {
+  const withListenerPort = (sent: WebRequest): WebRequest => {
     if (!isTraefik || gateway.listeners.some(({ object }) => object.port === sent.port)) return sent
     return { ...sent, port: traefikPorts[sent.port] ?? sent.port, publicPort: sent.port }
   }
   const { status } = (gatewayObject ?? {}) as {
     readonly status?: { readonly addresses?: readonly { value?: string }[] }
   }
-  const streams = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
+  const streamRoutes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
   // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
   // the Gateway's name.
   const sharedPodLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
   const selectors =
-    model !== undefined || isTraefik ? [sharedPodLabels] : nameLabels.map((key) => ({ [key]: gateway.ref.name }))
+    model !== undefined || isTraefik ? [sharedPodLabels] : gatewayNameLabels.map((key) => ({ [key]: gateway.ref.name }))
   const pods = selectors.flatMap((matchLabels) => context.pods.select(undefined, { matchLabels }))
-  const port = portUse(parent, atListener(request))
+  const port = portUse(parent, withListenerPort(request))
   const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
@@ -119,7 +119,7 @@ function entryPointOf(
       ...[
         gatewayObject?.metadata,
         gatewayObject?.spec?.infrastructure,
-        ...streams.map(({ object }) => object.metadata),
+        ...streamRoutes.map(({ object }) => object.metadata),
       ].flatMap((part) => publishedNames(part?.annotations)),
       ...Object.entries(gatewayObject?.spec?.infrastructure?.annotations ?? {})
         .filter(([key]) => addressAnnotation.test(key))
@@ -139,7 +139,7 @@ function entryPointOf(
         currentRequest,
         services.length > 0,
       )
-      const result = throughListener(context, parent, from, atListener(currentRequest))
+      const result = throughListener(context, parent, from, withListenerPort(currentRequest))
       return { ...result, hops: andThen(access, () => result.hops) }
     },
   }

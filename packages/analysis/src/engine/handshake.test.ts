@@ -1,6 +1,16 @@
 import { describe, expect, it } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, balanced, gateway, gatewayClass, ingress, object, route, stream, to } from '../testing/objects.ts'
+import {
+  app,
+  gateway,
+  gatewayClass,
+  ingress,
+  object,
+  route,
+  streamRoute,
+  to,
+  withLoadBalancerStatus,
+} from '../testing/objects.ts'
 import { readTarget } from './read-question.ts'
 
 const byHeader = { to: 'https://203.0.113.7/', headers: ['Host: shop.test'], isComplete: true }
@@ -9,7 +19,8 @@ const byName = { to: 'https://shop.test/', headers: [], resolve: 'shop.test:443:
 
 describe('an Ingress', () => {
   const tls = [{ hosts: ['shop.test'], secretName: 'tls' }]
-  const site = (annotations = {}) => balanced(ingress('x', ['/ Prefix a'], annotations, { tls }), '203.0.113.7')
+  const site = (annotations = {}) =>
+    withLoadBalancerStatus(ingress('x', ['/ Prefix a'], annotations, { tls }), '203.0.113.7')
   const passthrough = site({ 'ssl-passthrough': 'true' })
 
   itAnswers([...app('a'), site()], { ...byHeader, ingress: { sslPassthrough: true } }, [
@@ -33,7 +44,7 @@ describe('a Gateway', () => {
   const named = [edge({ ...https, hostname: 'shop.test' }), route('x', [to('a')])]
   const tls = [
     edge({ protocol: 'TLS', tls: { mode: 'Passthrough' } }),
-    stream('TLSRoute', 'a', { hostnames: ['shop.test'] }),
+    streamRoute('TLSRoute', 'a', { hostnames: ['shop.test'] }),
   ]
 
   itAnswers([...app('a'), gatewayClass('other')], byHeader, [

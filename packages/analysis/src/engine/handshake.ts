@@ -9,7 +9,7 @@ import { hostRank } from './ingress-rules.ts'
 import type { WebRequest } from './web-request.ts'
 
 /** Returns the explanation and fix for a client whose URL has a different host than its Host header. */
-export function otherServerName(serverName: string, host: string, port: number): Pick<HopProblem, 'what' | 'fix'> {
+export function serverNameMismatch(serverName: string, host: string, port: number): Pick<HopProblem, 'what' | 'fix'> {
   const isAddress = parseIp(serverName) !== undefined
   const url = `https://${host}${port === 443 ? '' : `:${port}`}/`
   return {
@@ -24,7 +24,7 @@ export function otherServerName(serverName: string, host: string, port: number):
  */
 export function noteServerName({ notes }: ExplainContext, { serverName, host, port, publicPort }: WebRequest): void {
   if (serverName === undefined) return
-  const { what, fix } = otherServerName(serverName, host, publicPort ?? port)
+  const { what, fix } = serverNameMismatch(serverName, host, publicPort ?? port)
   notes.add(`the TLS server name is taken to be ${host}. With curl, ${what}; ${fix}`)
 }
 

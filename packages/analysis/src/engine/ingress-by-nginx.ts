@@ -13,7 +13,7 @@ import { simulationOf } from './client-hops.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { missingTlsSecret } from './handshake.ts'
 import { decidingHop, fails, type Hop, passes, unknown, verdictOf } from './hop.ts'
-import { hostRank, type IngressPathRule, nginxPrefix, noPath, rulesIn, toBackend } from './ingress-rules.ts'
+import { hostRank, type IngressPathRule, nginxPrefix, noMatchingPathHop, rulesIn, toBackend } from './ingress-rules.ts'
 import { accessHops, problemHop } from './nginx-access.ts'
 import type { RouteResult } from './plan.ts'
 import { next, type Plan, split } from './plan.ts'
@@ -38,8 +38,8 @@ export function throughNginx(
 ): RouteResult {
   const { value: model, problems } = controller.translation
   // Drop the request's port, because the controller's Service maps it to nginx's own.
-  const [simulated, { port: _, ...simulatedRequest }] = simulationOf(model, request)
-  const branch = simulateIngresses(simulated, simulatedRequest, problems)
+  const [simulatedModel, { port: _, ...simulatedRequest }] = simulationOf(model, request)
+  const branch = simulateIngresses(simulatedModel, simulatedRequest, problems)
   const { trace, decision } = branch
   const { targets, location } = decision
   const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
@@ -184,7 +184,11 @@ function noServedPath(
   const rules = rulesIn(served).filter(({ pathType }) => pathType !== 'default')
   const best = rules.reduce((min, rule) => Math.min(min, rank(rule)), Number.POSITIVE_INFINITY)
   const serverRules = rules.filter((rule) => rank(rule) === best)
-  return noPath(served.includes(closestIngress) ? closestIngress : (served[0] ?? closestIngress), serverRules, request)
+  return noMatchingPathHop(
+    served.includes(closestIngress) ? closestIngress : (served[0] ?? closestIngress),
+    serverRules,
+    request,
+  )
 }
 
 /** Returns the model as it would be without `--host-ownership`. */

@@ -2,11 +2,11 @@
 // guarantees. Used by `explain` and `diff`.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
-import { isProtection, vendorAnnotations } from '../input/vendor-objects.ts'
+import { isProtectionKey, vendorAnnotations } from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { andThen, type Hop, passes, unknown } from './hop.ts'
-import { hostRank, type IngressPathRule, noPath, rulesIn, toBackend } from './ingress-rules.ts'
+import { hostRank, type IngressPathRule, noMatchingPathHop, rulesIn, toBackend } from './ingress-rules.ts'
 import type { RouteResult } from './plan.ts'
 import type { WebRequest } from './web-request.ts'
 
@@ -32,7 +32,7 @@ export function bySpecification(
   if (annotations.length > 0)
     context.notes.add(`not evaluated: the annotations ${annotations.join(', ')} of ${printRef(object)}`)
   if (rule === undefined) {
-    const hop = noPath(closestIngress, rules, request)
+    const hop = noMatchingPathHop(closestIngress, rules, request)
     // Some controllers match more than the specification does. Traefik, for example, compares a Prefix path as a string
     // and not by segment.
     const mayMatch =
@@ -42,7 +42,9 @@ export function bySpecification(
     const fix = 'the specification says 404, but this controller may differ; try the request'
     return { hops: [{ ...hop, verdict: 'unknown', fix }] }
   }
-  const decidingAnnotation = annotations.find((key) => isProtection(key) || /actions\.|conditions\.|snippet/.test(key))
+  const decidingAnnotation = annotations.find(
+    (key) => isProtectionKey(key) || /actions\.|conditions\.|snippet/.test(key),
+  )
   const unknownHops: Hop[] = []
   if (mayBePattern(rule, path))
     unknownHops.push(

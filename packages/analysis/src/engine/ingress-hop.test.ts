@@ -1,6 +1,14 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, balanced, controller, deployment, ingress, ingressClass, policy } from '../testing/objects.ts'
+import {
+  app,
+  controller,
+  deployment,
+  ingress,
+  ingressClass,
+  policy,
+  withLoadBalancerStatus,
+} from '../testing/objects.ts'
 
 const question = { to: 'http://shop.test/', isComplete: true }
 const site = (ingressClassName, annotations = {}, more = {}, name = 'x') =>
@@ -199,7 +207,7 @@ describe('on a cluster, an Ingress with', () => {
       { backends: ['Deployment a:8080'] },
     ],
     ['an empty status', [traefik, { ...site('traefik'), status: { loadBalancer: {} } }], {}, `unknown ${unserved}`],
-    ['an address from an unseen controller', [balanced(site('other'), '203.0.113.1')], {}, 'reaches a'],
+    ['an address from an unseen controller', [withLoadBalancerStatus(site('other'), '203.0.113.1')], {}, 'reaches a'],
     [
       'a class that does not exist',
       [nginx, traefik, site('ngnix')],

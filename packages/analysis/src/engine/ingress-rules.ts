@@ -93,7 +93,11 @@ export function toBackend(
 /**
  * Returns the failure that `explain` reports for a request that matches no path, with up to five of the host's paths.
  */
-export function noPath(ingress: Ingress, rules: readonly IngressPathRule[], { path, host }: WebRequest): Hop {
+export function noMatchingPathHop(
+  ingress: Ingress,
+  rules: readonly IngressPathRule[],
+  { path, host }: WebRequest,
+): Hop {
   const hostRules = rules.filter((rule) => hostRank(rule.host, host) !== undefined)
   const paths = [...new Set(hostRules.map((rule) => `${rule.path} (${rule.pathType})`))]
   const what = `no path matches ${path}, so the answer is 404`

@@ -10,7 +10,7 @@ import { clientHops, type FieldLocator, noteReplacedAddress } from './client-hop
 import { type ExplainContext, missingObjectHop } from './explain-context.ts'
 import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
-import { settingOf, type WebRequest } from './web-request.ts'
+import { controllerSettingRef, type WebRequest } from './web-request.ts'
 
 /** Returns the hops at which nginx denies the request or might. Empty if the request continues or is redirected. */
 export function accessHops(
@@ -97,7 +97,7 @@ const credentialKinds = {
  * For each access control, the annotations that configure it (`names`) and the ConfigMap keys that apply without them
  * (`keys`).
  */
-const sources = {
+const accessControlFields = {
   'basic authentication': { names: ['auth-secret'], keys: [] },
   'external authentication': { names: ['auth-url'], keys: ['global-auth-url'] },
   'client certificate': { names: ['auth-tls-secret'], keys: [] },
@@ -127,7 +127,9 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
       fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
   // Manifest files often contain placeholders for credentials or for the URL of the auth service.
-  const isAuthField = Object.values(credentialKinds).some((kind) => field === annotationField(sources[kind].names[0]))
+  const isAuthField = Object.values(credentialKinds).some(
+    (kind) => field === annotationField(accessControlFields[kind].names[0]),
+  )
   const mayBePlaceholder = isAuthField && problem.effect === 'denies' && !context.hasAll('Secret', object.namespace)
   return (mayBePlaceholder ? unknown : fails)('route', { what, object, field, message, fix: 'correct the field' })
 }
@@ -145,12 +147,12 @@ function settingsFor({ path, needsSetting }: Problem): string {
  */
 function fieldLocatorFor(model: Model, ingress: Ingress): FieldLocator {
   return (protection) => {
-    const name = sources[protection].names.find(
+    const name = accessControlFields[protection].names.find(
       (one) => ingress.metadata?.annotations?.[nginxPrefix + one] !== undefined,
     )
     if (name !== undefined) return { object: refOf(ingress), field: annotationField(name) }
-    const key = sources[protection].keys.find((one) => String(model.settings[one] ?? '') !== '')
-    return key === undefined ? { object: refOf(ingress) } : settingOf(model, key)
+    const key = accessControlFields[protection].keys.find((one) => String(model.settings[one] ?? '') !== '')
+    return key === undefined ? { object: refOf(ingress) } : controllerSettingRef(model, key)
   }
 }
 

@@ -29,7 +29,7 @@ export function whyNoBackend(context: ExplainContext, service: Service, port?: S
   }
   if (Object.keys(selector).length === 0) return explainWithoutSelector(subject)
   if (areSlicesUnreadable(subject) && !context.hasAll('Pod', namespace))
-    return notKnown(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
+    return unknownEndpointsHop(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
   const selected = context.pods.select(namespace, { matchLabels: selector })
   const readyPod = selected.find(({ isReady }) => isReady)
   if (readyPod !== undefined) return explainReadyPod(subject, readyPod)
@@ -50,7 +50,7 @@ interface UnservedPort {
 }
 
 /** Returns an `unknown` hop for a Service whose endpoints cannot be determined without the objects of this `kind`. */
-function notKnown({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
+function unknownEndpointsHop({ context, object, namespace }: UnservedPort, kind: string, message: string): Hop {
   return unknown('backend', {
     what: `the endpoints of ${printRef(object)} are not known`,
     object,
@@ -69,7 +69,11 @@ function explainWithoutSelector(subject: UnservedPort): Hop {
   const { context, service, port, object, namespace, what, portField } = subject
   const slices = slicesOf(context.snapshot, service)
   if (slices.length === 0 && !context.hasAll('EndpointSlice', namespace))
-    return notKnown(subject, 'EndpointSlice', 'it has no selector, and its EndpointSlices are not in the input')
+    return unknownEndpointsHop(
+      subject,
+      'EndpointSlice',
+      'it has no selector, and its EndpointSlices are not in the input',
+    )
   return readyEndpoints(slices).length > 0
     ? fails('backend', {
         what,
@@ -110,7 +114,8 @@ function explainReadyPod(subject: UnservedPort, readyPod: KnownPod): Hop {
       })),
     })
   }
-  if (areSlicesUnreadable(subject)) return notKnown(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
+  if (areSlicesUnreadable(subject))
+    return unknownEndpointsHop(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
   // The EndpointSlices do not agree with the Pod or workload, for example because they are out of date.
   const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
   if (readyPod.ref.kind === 'Pod')
@@ -213,7 +218,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       field: 'spec.selector',
       fix: `to see why, ${completenessAdvice(context.input, 'Pod', namespace)}`,
     })
-  return notKnown(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
+  return unknownEndpointsHop(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }
 
 /** Returns the kubectl arguments that name a Pod or workload, such as `deployment tea -n shop`. */

@@ -5,7 +5,7 @@ import { oncePer } from '../input/completeness.ts'
 import type { InferredController } from '../input/find-controller.ts'
 import type { KnownPod } from '../input/pod-index.ts'
 import { withSettings } from '../versions/ingress-changes.ts'
-import { changesSince, runningVersions } from '../versions/running-version.ts'
+import { applicableChanges, runningVersions } from '../versions/running-version.ts'
 import type { ExplainContext } from './explain-context.ts'
 
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
@@ -28,7 +28,7 @@ export function withVersionDefaults(
   // Read the version from the image tag of the first Pod.
   const pod = { kind: 'Pod', spec: pods[0]?.spec }
   const [version] = runningVersions('ingress-nginx', [pod])
-  const defaults = changesSince('ingress-nginx', version, '').filter(({ setting }) =>
+  const defaults = applicableChanges('ingress-nginx', version, '').filter(({ setting }) =>
     snippetKeys.includes(setting?.[0] ?? ''),
   )
   if (version === undefined || defaults.length === 0) return controller

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { findController } from '../input/find-controller.ts'
 import { toInput } from '../input/to-input.ts'
-import { app, gateway, ingress, route, stream, to } from '../testing/objects.ts'
+import { app, gateway, ingress, route, streamRoute, to } from '../testing/objects.ts'
 import { explainOtherController } from './other-controller.ts'
 
 const site = (ingressClassName, host = 'shop.test') =>
@@ -15,7 +15,7 @@ const passthrough = [
     gatewayClassName: 'kubewire',
     listeners: [{ name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }],
   }),
-  stream('TLSRoute', 'web', { hostnames: ['shop.test'] }),
+  streamRoute('TLSRoute', 'web', { hostnames: ['shop.test'] }),
 ]
 const ask = (objects, request = {}, options = {}) => {
   const input = toInput([...app('web'), ...objects])

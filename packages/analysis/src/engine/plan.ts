@@ -189,10 +189,10 @@ export function toEndpoint(flow: Flow, call?: ServiceCall, seenAs?: Peer): Plan 
   // NetworkPolicy cannot block a Pod's connection to itself. Through a cluster IP, that depends on the network plugin,
   // so the policies are still checked.
   const isSelf = from.kind === 'pod' && to.kind === 'pod' && from.pod === to.pod
-  const isExempt = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
+  const skipsPolicies = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
   const policies =
     seenAs === undefined
-      ? [next('policy', { flow, call, directions: isExempt ? [] : ['egress', 'ingress'] })]
+      ? [next('policy', { flow, call, directions: skipsPolicies ? [] : ['egress', 'ingress'] })]
       : [
           next('policy', { flow, call, directions: ['egress'] }),
           next('policy', { flow: { ...flow, from: seenAs }, call, directions: ['ingress'] }),

@@ -45,7 +45,7 @@ export function allowOnly(
   const { podSelector = {} } = policy?.spec ?? {}
   const workloadPods = new Set(context.pods.select(namespace, { matchLabels }))
   const selected = context.pods.select(namespace, podSelector)
-  const isNarrow =
+  const selectsOnlyWorkload =
     Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => workloadPods.has(one))
   const spec = {
     podSelector: { matchLabels },
@@ -60,7 +60,7 @@ export function allowOnly(
     spec,
   }
   const edit =
-    policy !== undefined && isNarrow
+    policy !== undefined && selectsOnlyWorkload
       ? {
           text: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
           object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),

@@ -14,7 +14,7 @@ import {
   type PolicyMatch,
   rulesOf,
 } from '../policy/network-policy.ts'
-import { otherRef, type PolicyDecision } from '../policy/policy-index.ts'
+import { otherApiPolicyRef, type PolicyDecision } from '../policy/policy-index.ts'
 import { type Edit, withField } from './edit.ts'
 import { type ExplainContext, nameOf } from './explain-context.ts'
 import { fails, type Hop, type HopProblem, passes, unknown } from './hop.ts'
@@ -54,7 +54,7 @@ function checkDirection(
     return [
       unknown(direction, {
         what: `${traffic} may be denied: ${isAllowed}`,
-        object: undecidedPolicy && otherRef(undecidedPolicy),
+        object: undecidedPolicy && otherApiPolicyRef(undecidedPolicy),
         fix,
         steps,
       }),

@@ -11,7 +11,7 @@ import {
   pod,
   route,
   service,
-  stream,
+  streamRoute,
   to,
 } from '../testing/objects.ts'
 import { requestTo } from './proxy-service.ts'
@@ -177,7 +177,7 @@ describe('the Service of a Gateway', () => {
     proxy,
     own(80, 5432, 15_021),
     route('x', [to('web')]),
-    stream('TCPRoute', 'web'),
+    streamRoute('TCPRoute', 'web'),
   ]
 
   itAnswers([...base, ...objects], question, [

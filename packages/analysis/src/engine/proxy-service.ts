@@ -112,8 +112,8 @@ function throughController(
         toRoutes(entryPoint, pod, request),
       ),
     ]
-  const namingHost = viaOwnService.find(({ rank }) => rank < anyHostRank)
-  const { ref, services: [service] = [] } = namingHost?.gateway ?? {}
+  const gatewayForHost = viaOwnService.find(({ rank }) => rank < anyHostRank)
+  const { ref, services: [service] = [] } = gatewayForHost?.gateway ?? {}
   if (ref === undefined) return [unclaimedHost(context, request.host, true)]
   return [
     fails('route', {

@@ -146,8 +146,10 @@ function routePublications({ snapshot }: Input): readonly Publication[] {
  * routes' parentRefs.
  */
 function assumedListener({ object, routes }: ServedRule['listener']): { protocol: string; port: number | undefined } {
-  const isNamed = routes.some((route) => route.object.spec?.parentRefs?.some(({ port }) => port === object.port))
-  const port = isNamed ? object.port : undefined
+  const isPortInParentRefs = routes.some((route) =>
+    route.object.spec?.parentRefs?.some(({ port }) => port === object.port),
+  )
+  const port = isPortInParentRefs ? object.port : undefined
   return { protocol: port === 443 || /https|websecure|tls/.test(object.name) ? 'HTTPS' : 'HTTP', port }
 }
 

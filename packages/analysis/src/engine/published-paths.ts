@@ -17,7 +17,7 @@ export interface NetworkPath extends FollowedPath {
 }
 
 /** Returns the path with the best verdict, in the order `reaches`, `partly`, `unknown`, `fails`. */
-export function mostOpen<T extends FollowedPath>(paths: readonly T[]): T | undefined {
+export function bestByVerdict<T extends FollowedPath>(paths: readonly T[]): T | undefined {
   return (['reaches', 'partly', 'unknown', 'fails'] as const)
     .map((verdict) => paths.find(({ hops }) => verdictOf(hops) === verdict))
     .find(Boolean)
@@ -94,7 +94,7 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
     JSON.stringify(object)
       .split(/[^\w.-]+/)
       .some((token) => token === ref.name || `${token}.`.startsWith(`${ref.name}.${ref.namespace}.`))
-  const vendors = otherRoutes(input.objects).filter((one) => 'spec' in one && namesService([one.spec]))
+  const vendorRoutes = otherRoutes(input.objects).filter((one) => 'spec' in one && namesService([one.spec]))
   // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
   const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>
     Object.entries(annotations).some(([key, value]) => {
@@ -109,7 +109,9 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
     ...annotated.map((one) =>
       unknownPath(`an annotation of ${printRef(refOf(one))} sends requests to ${keyOf(service)}`, refOf(one)),
     ),
-    ...vendors.map((one) => unknownPath(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one))),
+    ...vendorRoutes.map((one) =>
+      unknownPath(`${printRef(refOf(one))} names ${ref.name} and is not evaluated`, refOf(one)),
+    ),
     ...(isStream ? [unknownPath(`the controller's tcp-services or udp-services name ${keyOf(service)}`, ref)] : []),
     ...(isBackend
       ? [

@@ -164,11 +164,11 @@ export function readClients(
   }
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
-  const fallback = defaultNamespace || 'default'
-  if (explicitNamespace === undefined && !namespaces.includes(fallback) && namespaces.length > 1)
+  const fallbackNamespace = defaultNamespace || 'default'
+  if (explicitNamespace === undefined && !namespaces.includes(fallbackNamespace) && namespaces.length > 1)
     throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
-  const impliedNamespace = namespaces.includes(fallback) ? fallback : namespaces[0]
-  const namespace = explicitNamespace ?? impliedNamespace ?? fallback
+  const impliedNamespace = namespaces.includes(fallbackNamespace) ? fallbackNamespace : namespaces[0]
+  const namespace = explicitNamespace ?? impliedNamespace ?? fallbackNamespace
   const inNamespace = named.filter((pod) => pod.namespace === namespace)
   const pods = bestClients([...inNamespace, ...livePodsOf(context, namespace, inNamespace)])
   if (pods.length > 0) {
@@ -177,14 +177,14 @@ export function readClients(
     return [...distinct.values()].slice(0, maxClients).map(peerOf)
   }
   // The client may exist outside the input, because RBAC hides Pods or some files were not rendered.
-  const isHidden = context.input.isCluster
+  const mayExistOutsideInput = context.input.isCluster
     ? !context.hasAll('Pod', namespace)
     : !context.hasAll('Pod') && context.input.skipped?.some(({ reason }) => reason !== 'not-manifest')
   const all = [...new Set(context.pods.all.map(({ object }) => object))]
   const ofKind = all.filter((object) => object.kind === kind)
   const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = closest && `; did you mean ${printObjectName(closest)}?`
-  if (isHidden)
+  if (mayExistOutsideInput)
     // `missingObjectHop` builds the hop for an absent object. Overriding `hasAll` makes its verdict `unknown`, for
     // which it supplies its own fix.
     return missingObjectHop({ ...context, hasAll: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)

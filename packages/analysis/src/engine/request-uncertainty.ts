@@ -17,8 +17,8 @@ export function requestUncertainty(
   isServed: boolean,
 ): string | undefined {
   const name = host.replace(/:\d+$/, '').toLowerCase()
-  const vendor = vendorObjectForHost(otherRoutes(objects), name)
-  if (vendor !== undefined) return `${printRef(refOf(vendor))} names ${name} and is not evaluated`
-  const unread = skipped.find(mayHideObjects)
-  return unread && !isServed ? `${unread.name} is not rendered, and may serve ${name}` : undefined
+  const vendorRoute = vendorObjectForHost(otherRoutes(objects), name)
+  if (vendorRoute !== undefined) return `${printRef(refOf(vendorRoute))} names ${name} and is not evaluated`
+  const unrenderedInput = skipped.find(mayHideObjects)
+  return unrenderedInput && !isServed ? `${unrenderedInput.name} is not rendered, and may serve ${name}` : undefined
 }

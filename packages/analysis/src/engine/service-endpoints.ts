@@ -74,7 +74,7 @@ export function endpointsOf(
  * Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. A Pod
  * whose address is only assumed is shown by name.
  */
-export function printBackends(backends: readonly ServiceEndpoint[]): string {
+export function printServiceEndpoints(backends: readonly ServiceEndpoint[]): string {
   const isAssumed = ({ peer }: ServiceEndpoint): boolean => peer.kind === 'pod' && peer.pod.isAddressAssumed
   const examples = backends
     .slice(0, 3)

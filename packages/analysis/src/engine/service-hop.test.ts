@@ -2,7 +2,6 @@ import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
 import {
   app,
-  balanced,
   controller,
   deployment,
   front,
@@ -13,6 +12,7 @@ import {
   peer,
   policy,
   service,
+  withLoadBalancerStatus,
 } from '../testing/objects.ts'
 
 const base = [deployment('client'), ...app('web')]
@@ -108,7 +108,7 @@ describe('a Service', () => {
 
 describe('a load balancer', () => {
   const balancer = (spec = {}, annotations = {}) => service('web', { type: 'LoadBalancer', ...spec }, { annotations })
-  const internal = balanced(
+  const internal = withLoadBalancerStatus(
     balancer({}, { 'service.beta.kubernetes.io/azure-load-balancer-internal': 'true' }),
     '10.0.0.1',
   )
@@ -124,8 +124,8 @@ describe('a load balancer', () => {
     ['has only been asked for an address', [balancer({ loadBalancerIP: '203.0.113.1' })], {}, pending],
     ['is pending, for a Pod', [balancer()], { from }, 'reaches web'],
     ['has no status in files, and needs none', [balancer()], { isCluster: false }, 'reaches web'],
-    ['has an address', [balanced(balancer(), '203.0.113.1')], {}, 'reaches web'],
-    ['has a host name', [balanced(balancer(), 'lb.test')], {}, 'reaches web'],
+    ['has an address', [withLoadBalancerStatus(balancer(), '203.0.113.1')], {}, 'reaches web'],
+    ['has a host name', [withLoadBalancerStatus(balancer(), 'lb.test')], {}, 'reaches web'],
     [
       'is not needed for a name that external-dns gives another type',
       [service('web', {}, { annotations: { 'external-dns.kubernetes.io/hostname': 'a.test' } })],
@@ -155,7 +155,7 @@ describe('a load balancer', () => {
       policy('p', 'web', { ingress: [{ from: cidrs.map((cidr) => ({ ipBlock: { cidr } })) }] })
     const [clients, nodes] = ['198.51.100.0/24', '192.168.0.0/24']
     const doubt = 'unknown at ingress: NetworkPolicy p spec.ingress[0].from'
-    const lb = balanced(balancer(), '203.0.113.1')
+    const lb = withLoadBalancerStatus(balancer(), '203.0.113.1')
 
     itAnswers([...base, node('one', '192.168.0.1'), lb], { from: '198.51.100.7', to: 'svc/web:80' }, [
       [

@@ -11,8 +11,8 @@ import { fails, type Hop, passes, unknown } from './hop.ts'
 import { whyNoBackend } from './no-backend.ts'
 import type { ServiceCall } from './plan.ts'
 import { oneOf, type Plan, split, toEndpoint } from './plan.ts'
-import { endpointsOf, printBackends, type ServiceEndpoint, slicesFor } from './service-endpoints.ts'
-import { nodeIpOf, throughRules } from './service-rules.ts'
+import { endpointsOf, printServiceEndpoints, type ServiceEndpoint, slicesFor } from './service-endpoints.ts'
+import { nodeIpOf, simulateServiceRules } from './service-rules.ts'
 
 /**
  * Follows a connection from a Service to its endpoints. Headless Services, and clients that connect to endpoints
@@ -63,7 +63,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
         fix: 'name a port of that container, or give its number',
       }),
     ]
-  const toEach = (reached: readonly ServiceEndpoint[], seenAs?: Peer): Plan => [
+  const toEachEndpoint = (reached: readonly ServiceEndpoint[], seenAs?: Peer): Plan => [
     split(
       reached.map((backend) =>
         toEndpoint({ from, to: backend.peer, port: backend.port, protocol: call.protocol }, call, seenAs),
@@ -74,8 +74,8 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
   if (via === 'endpoints' || clusterIP === 'None')
     return [
       ...earlierHops,
-      passes('service', `${printRef(object)} port ${port.port} has ${printBackends(backends)}`, [object]),
-      ...toEach(backends),
+      passes('service', `${printRef(object)} port ${port.port} has ${printServiceEndpoints(backends)}`, [object]),
+      ...toEachEndpoint(backends),
     ]
   const proxyName = service.metadata?.labels?.['service.kubernetes.io/service-proxy-name']
   if (proxyName !== undefined)
@@ -86,10 +86,10 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
         field: 'metadata.labels',
         fix: `check ${proxyName}`,
       }),
-      ...toEach(backends),
+      ...toEachEndpoint(backends),
     ]
-  const { hop, reached, isSnat } = throughRules(context, call, port, slices, backends)
-  if (!isSnat) return [...earlierHops, hop, ...toEach(reached)]
+  const { hop, reached, isSnat } = simulateServiceRules(context, call, port, slices, backends)
+  if (!isSnat) return [...earlierHops, hop, ...toEachEndpoint(reached)]
   // After SNAT, some network plugins apply policies to the client's address and others to the forwarding node's. Follow
   // both cases.
   const node: Peer = { kind: 'address', ip: nodeIpOf(context, call, reached), isMasquerade: true }
@@ -97,7 +97,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
     ...earlierHops,
     hop,
     oneOf(
-      [toEach(reached), toEach(reached, node)],
+      [toEachEndpoint(reached), toEachEndpoint(reached, node)],
       "the client's address is replaced by a node's, and network plugins differ in which one policies see",
       'set externalTrafficPolicy: Local, or try the connection',
     ),

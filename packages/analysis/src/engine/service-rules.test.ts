@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { balanced, deployment, node, pod, policy, service, slice } from '../testing/objects.ts'
+import { deployment, node, pod, policy, service, slice, withLoadBalancerStatus } from '../testing/objects.ts'
 
 const nodes = [node('one', '192.168.0.1'), node('two', '192.168.0.2')]
 const on = (nodeName, name, address) => pod(name, address, { spec: { nodeName } })
@@ -9,7 +9,7 @@ const client = on('two', 'client', '10.1.2.2')
 const only = (...names) => ({ backends: names.map((name) => `Pod ${name}:8080`) })
 const lb = '203.0.113.1'
 const balancer = (spec) =>
-  balanced(
+  withLoadBalancerStatus(
     service('web', { type: 'LoadBalancer', ports: [{ port: 80, targetPort: 8080, nodePort: 30_080 }], ...spec }),
     lb,
   )
@@ -192,7 +192,7 @@ describe('the address family', () => {
       'IPv6 has none, for a client that the source ranges admit',
       [
         first,
-        balanced(
+        withLoadBalancerStatus(
           service('web', {
             ...dual.spec,
             type: 'LoadBalancer',

@@ -21,7 +21,7 @@ import { withField } from './edit.ts'
 import type { ExplainContext } from './explain-context.ts'
 import { fails, type Hop, passes, unknown } from './hop.ts'
 import type { ServiceCall } from './plan.ts'
-import { printBackends, type ServiceEndpoint } from './service-endpoints.ts'
+import { printServiceEndpoints, type ServiceEndpoint } from './service-endpoints.ts'
 
 /** The maximum number of nodes whose rules are simulated for one connection. */
 const maxNodes = 20
@@ -30,7 +30,7 @@ const maxNodes = 20
  * Simulates the packet on the first node that it reaches, using the rules of this Service only. If it reaches no
  * endpoint, `reached` lists all of them and `hop` says why.
  */
-export function throughRules(
+export function simulateServiceRules(
   context: ExplainContext,
   call: ServiceCall,
   port: ServicePort,
@@ -48,14 +48,14 @@ export function throughRules(
   // The node that the packet reaches first, if it is known.
   const entryNode = call.node ?? (via === 'nodePort' && addressedNode ? keyOf(addressedNode) : clientNode)
   // An external load balancer chooses the node, so assume one that has an endpoint.
-  const isBalanced = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
-  const node = isBalanced ? backends[0]?.nodeName : entryNode
+  const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
+  const node = isNodeChosenByBalancer ? backends[0]?.nodeName : entryNode
   // A Local traffic policy can be simulated only if the packet's node and the nodes of all endpoints are known.
   const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
   // With the Local policy, the load balancer's health checks select every node that has an endpoint.
-  const reachesAllEndpointNodes = isBalanced && isNodeKnown && spec[policyField] === 'Local'
+  const reachesAllEndpointNodes = isNodeChosenByBalancer && isNodeKnown && spec[policyField] === 'Local'
   const endpointNodes = [...new Set(backends.map(({ nodeName }) => nodeName))]
   const furtherNodes = reachesAllEndpointNodes ? endpointNodes.slice(1, maxNodes) : []
   const traces = [trace, ...furtherNodes.map((name) => traceService(context, call, port, slices, name))]
@@ -67,14 +67,14 @@ export function throughRules(
   const reached = backends.filter(({ ip }) => accepted.some(({ destination }) => destination.text === ip.text))
   const keepsClientIp = via === 'clusterIP' || (spec.externalTrafficPolicy === 'Local' && from.kind !== 'pod')
   const isSnat = !keepsClientIp && accepted.some((packet) => packet.isSnat)
-  const result = (hop: Hop): ReturnType<typeof throughRules> => ({
+  const result = (hop: Hop): ReturnType<typeof simulateServiceRules> => ({
     hop,
     reached: reached.length > 0 ? reached : backends,
     isSnat,
   })
   // `loadBalancerSourceRanges` does not apply to external IPs.
-  const isBalancer = via === 'loadBalancer' && !spec.externalIPs?.includes(call.ip?.text ?? '')
-  const ranges = isBalancer ? (spec.loadBalancerSourceRanges ?? []) : []
+  const isToLoadBalancerIp = via === 'loadBalancer' && !spec.externalIPs?.includes(call.ip?.text ?? '')
+  const ranges = isToLoadBalancerIp ? (spec.loadBalancerSourceRanges ?? []) : []
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
   if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
     const problem = { object, field: 'spec.loadBalancerSourceRanges', ranges, steps }
@@ -130,7 +130,12 @@ export function throughRules(
       }),
     )
   return result(
-    passes('service', `${printRef(object)} port ${port.port} forwards to ${printBackends(reached)}`, [object], steps),
+    passes(
+      'service',
+      `${printRef(object)} port ${port.port} forwards to ${printServiceEndpoints(reached)}`,
+      [object],
+      steps,
+    ),
   )
 }
 
@@ -170,7 +175,7 @@ function traceService(
   const isSourceAssumed = from.kind === 'pod' && from.pod.isAddressAssumed
   const isSourceKnown = from.ip !== undefined && !isSourceAssumed
   // Disable the settings that cannot be simulated: Local policies on an unknown node, and source ranges for an unknown
-  // client or an external IP. `throughRules` reports the unknown cases itself.
+  // client or an external IP. `simulateServiceRules` reports the unknown cases itself.
   const spec = {
     ...service.spec,
     ...(node === undefined ? { internalTrafficPolicy: 'Cluster', externalTrafficPolicy: 'Cluster' } : {}),

@@ -1,6 +1,6 @@
 import { describe } from 'vitest'
 import { itAnswers } from '../testing/it-answers.ts'
-import { app, gateway, object, service, stream } from '../testing/objects.ts'
+import { app, gateway, object, service, streamRoute } from '../testing/objects.ts'
 
 const tls = { name: 'tls', protocol: 'TLS', port: 443, tls: { mode: 'Passthrough' } }
 const edge = (secure = tls, status = undefined) =>
@@ -23,7 +23,7 @@ const on = (parent) => ({ parentRefs: [{ name: 'edge', ...parent }] })
 
 describe('a TCP listener with', () => {
   const tcp = (name, spec = {}, year = undefined) =>
-    stream('TCPRoute', name, spec, year && { creationTimestamp: `${year}-01-01T00:00:00Z` })
+    streamRoute('TCPRoute', name, spec, year && { creationTimestamp: `${year}-01-01T00:00:00Z` })
   const rejected = {
     ...tcp('a'),
     status: {
@@ -48,7 +48,12 @@ describe('a TCP listener with', () => {
       },
     ],
     ['one route, for a URL', [tcp('a')], 'http://203.0.113.7:5432', 'reaches a'],
-    ['one route, beside a TLSRoute', [tcp('a'), stream('TLSRoute', 'b', { hostnames: ['b.test'] })], {}, 'reaches a'],
+    [
+      'one route, beside a TLSRoute',
+      [tcp('a'), streamRoute('TLSRoute', 'b', { hostnames: ['b.test'] })],
+      {},
+      'reaches a',
+    ],
     [
       'no route',
       [],
@@ -85,14 +90,14 @@ describe('a TCP listener with', () => {
     ['a route for a listener that does not exist', [tcp('a', on({ sectionName: 'typo' }))], {}, unattached],
     [
       'a route of another kind, by its name',
-      [stream('UDPRoute', 'a', on({ sectionName: 'db' }))],
+      [streamRoute('UDPRoute', 'a', on({ sectionName: 'db' }))],
       {},
       unattached.replace('TCP', 'UDP'),
     ],
     [
       'a route of another kind, by its port',
       [
-        stream('UDPRoute', 'a', {
+        streamRoute('UDPRoute', 'a', {
           parentRefs: [
             { name: 'edge', port: 5432 },
             { name: 'far', port: 53 },
@@ -110,7 +115,7 @@ describe('a TCP listener with', () => {
     ],
     [
       'a broken route of another kind',
-      [stream('UDPRoute', 'a', on({ sectionName: 'typo' }))],
+      [streamRoute('UDPRoute', 'a', on({ sectionName: 'typo' }))],
       {},
       `fails ${listeners}`,
     ],
@@ -128,12 +133,12 @@ describe('a TCP listener with', () => {
 describe('a UDP listener', () => {
   const udp = service('a', { ports: [{ port: 80, targetPort: 8080, protocol: 'UDP' }] })
   itAnswers(base, { to: '203.0.113.7:53/udp' }, [
-    ['leads to a UDP port', [udp, stream('UDPRoute', 'a')], {}, 'reaches a', { says: /UDP port 8080/ }],
+    ['leads to a UDP port', [udp, streamRoute('UDPRoute', 'a')], {}, 'reaches a', { says: /UDP port 8080/ }],
   ])
 })
 
 describe('a TLS listener', () => {
-  const named = (name, ...hostnames) => stream('TLSRoute', name, { hostnames })
+  const named = (name, ...hostnames) => streamRoute('TLSRoute', name, { hostnames })
   const routes = [named('a', '*.shop.test'), named('b', 'db.shop.test')]
   const serverName = (name) => ({ headers: [`Host: ${name}`] })
   const narrow = edge({ ...tls, hostname: '*.shop.test' })
@@ -167,23 +172,23 @@ describe('a TLS listener', () => {
     ['takes TLS on any port', [edge({ ...tls, port: 8883 }), ...routes], 'db.shop.test:8883', 'reaches b'],
     ['needs a server name', routes, {}, `unknown ${listeners}`, { fix: /Host: \*\.shop\.test/ }],
     ['needs one under a hostname', [narrow], {}, `unknown ${listeners}`, { fix: /Host: NAME/ }],
-    ['needs none for a route without hostnames', [stream('TLSRoute', 'a')], {}, 'reaches a'],
+    ['needs none for a route without hostnames', [streamRoute('TLSRoute', 'a')], {}, 'reaches a'],
     [
       'needs one if another route has hostnames',
-      [stream('TLSRoute', 'a'), routes[1]],
+      [streamRoute('TLSRoute', 'a'), routes[1]],
       {},
       `unknown ${listeners}`,
       { fix: /db\.shop\.test/ },
     ],
     [
       'blames a broken route for that name',
-      [stream('TLSRoute', 'a', { ...on({ sectionName: 'typo' }), hostnames: ['a.test', 'b.test'] })],
+      [streamRoute('TLSRoute', 'a', { ...on({ sectionName: 'typo' }), hostnames: ['a.test', 'b.test'] })],
       serverName('b.test'),
       'fails at route: TLSRoute a spec.parentRefs[0]',
     ],
     [
       'but not one for another name',
-      [stream('TLSRoute', 'a', { ...on({ sectionName: 'typo' }), hostnames: ['a.test'] })],
+      [streamRoute('TLSRoute', 'a', { ...on({ sectionName: 'typo' }), hostnames: ['a.test'] })],
       serverName('b.test'),
       `fails ${listeners}`,
     ],

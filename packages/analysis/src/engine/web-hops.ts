@@ -17,7 +17,13 @@ import { findController } from '../input/find-controller.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import { mayHideObjects } from '../input/input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
-import { hostsIn, isOfOtherApi, otherRouteKinds, otherRoutes, vendorObjectForHost } from '../input/vendor-objects.ts'
+import {
+  hasUnsimulatedEffect,
+  hostsIn,
+  otherRoutes,
+  vendorObjectForHost,
+  vendorRouteKinds,
+} from '../input/vendor-objects.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import { type ExplainContext, isExternalClient, peerOf, portOf } from './explain-context.ts'
 import { gatewayEntryPoints } from './gateway-hop.ts'
@@ -36,9 +42,9 @@ export function entryPointsFor(context: ExplainContext, request: WebRequest): re
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
   const hasRoutingObjects = hasIngresses || snapshot.gateways?.size || routesOf(snapshot).length > 0
   if (!hasRoutingObjects) return []
-  const main = controllerOf(context)
-  const { value: model } = main.translation
-  const ingressClasses = hasIngresses ? ingressEntryPoints(context, main, request.host) : []
+  const mainController = controllerOf(context)
+  const { value: model } = mainController.translation
+  const ingressClasses = hasIngresses ? ingressEntryPoints(context, mainController, request.host) : []
   const gateways = gatewayEntryPoints(context, model, request)
   const usesSharedAddress = ({ sharesAddress }: EntryPoint): boolean => sharesAddress
   if (!ingressClasses.some(usesSharedAddress) || !gateways.some(usesSharedAddress))
@@ -189,11 +195,11 @@ export function vendorHop(
  * Returns an `unknown` hop if a custom resource, or a chart or other input that was not rendered, names the host. It
  * may create an Ingress or route for exactly that host, which would take precedence over a wildcard.
  */
-export function closerClaimHop({ input }: ExplainContext, host: string): Hop | undefined {
+export function possibleExactHostHop({ input }: ExplainContext, host: string): Hop | undefined {
   // In a live cluster, the objects that operators and Helm releases create are already in the input.
   if (input.isCluster) return undefined
   const custom = input.objects
-    .filter(isOfOtherApi)
+    .filter(hasUnsimulatedEffect)
     .find((object) => hostsIn(JSON.stringify((object as { spec?: unknown }).spec ?? '')).includes(host))
   const object = custom && refOf(withDefaultNamespace(custom))
   const name = object ? printRef(object) : input.skipped?.find(({ hosts }) => hosts?.includes(host))?.name
@@ -210,7 +216,9 @@ export function closerClaimHop({ input }: ExplainContext, host: string): Hop | u
 function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
   // Routes of other APIs may match the host by a pattern.
   if (otherRoutes(input.objects).length > 0) return true
-  const hasUnlistedRoutes = otherRouteKinds.some(({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined)
+  const hasUnlistedRoutes = vendorRouteKinds.some(
+    ({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined,
+  )
   if (hasUnlistedRoutes || input.skipped?.some(mayHideObjects)) return true
   const hasOtherController = [...snapshot.ingressClasses].some(({ spec }) => !spec?.controller?.startsWith('k8s.io/'))
   return input.isCluster === true && hasOtherController
@@ -220,10 +228,10 @@ function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
  * Returns the hop for a host that no Ingress or route serves. The hop fails in two cases, and is otherwise `unknown`:
  *
  * - A route names the host but has no Gateway.
- * - The request is meant for this cluster (`isCertain`), and nothing outside the input could serve the host.
+ * - The request is meant for this cluster (`expectsClusterHost`), and nothing outside the input could serve the host.
  */
-export function unclaimedHost(context: ExplainContext, host: string, isCertain: boolean): Hop {
-  const vendor = vendorHop(context, host) ?? closerClaimHop(context, host)
+export function unclaimedHost(context: ExplainContext, host: string, expectsClusterHost: boolean): Hop {
+  const vendor = vendorHop(context, host) ?? possibleExactHostHop(context, host)
   if (vendor !== undefined) return vendor
   const hostRules = [
     ...[...context.snapshot.ingresses].flatMap((object) =>
@@ -249,7 +257,7 @@ export function unclaimedHost(context: ExplainContext, host: string, isCertain: 
   }
   if (!context.hasAll('Ingress'))
     return unknown('route', { ...problem, fix: completenessAdvice(context.input, 'Ingress') })
-  if (isCertain && !mayBeServedElsewhere(context))
+  if (expectsClusterHost && !mayBeServedElsewhere(context))
     return fails('route', { ...problem, fix: 'add a rule for the host, or correct it' })
   return unknown('route', {
     ...problem,

@@ -42,7 +42,10 @@ export function isHttp({ lacksUrl, port, protocol }: WebRequest): boolean {
  * Returns the controller's ConfigMap and the field `data.KEY`, so that a setting can be reported as the cause of a
  * failure.
  */
-export function settingOf({ options }: Model, key: string): { readonly object: ObjectRef; readonly field: string } {
+export function controllerSettingRef(
+  { options }: Model,
+  key: string,
+): { readonly object: ObjectRef; readonly field: string } {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}` }
 }

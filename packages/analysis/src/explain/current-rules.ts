@@ -45,7 +45,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
   // An Ingress rule is listed for both HTTP and HTTPS, and only its main scheme is asserted. `question` is a sample
   // request for the rule.
   const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
-  const listsWithBoundaries = new Set<string>()
+  const boundaryTestedKeys = new Set<string>()
   for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
     const { request } = readTarget(question)
     if (request === undefined) continue
@@ -77,8 +77,8 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
     // first of these URLs.
     const key = JSON.stringify([printRef(owner), lists])
-    if (admitted && !listsWithBoundaries.has(key)) {
-      listsWithBoundaries.add(key)
+    if (admitted && !boundaryTestedKeys.has(key)) {
+      boundaryTestedKeys.add(key)
       for (const answer of await answersAtBoundaries(explainFrom, lists)) {
         const [backend] = routedServices(answer.diagnosis)
         if (isDenied(answer)) addAssertion(answer, { verdict: 'fails' })

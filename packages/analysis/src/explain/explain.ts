@@ -27,9 +27,9 @@ import { withTriedFixes } from './try-fixes.ts'
  */
 export async function explain(source: Source, question: Question, options: ExplainOptions = {}): Promise<Diagnosis> {
   const { context, decidingContext, hops } = await followInEachEnvironment(source, question, options)
-  const tried = await withTriedFixes(decidingContext, question, hops)
+  const hopsWithFixes = await withTriedFixes(decidingContext, question, hops)
   for (const note of lintNotes(decidingContext, hops)) context.notes.add(note)
-  const diagnosis = conclude(context, question, tried)
+  const diagnosis = conclude(context, question, hopsWithFixes)
   if (diagnosis.verdict !== 'reaches') return diagnosis
   return { ...diagnosis, assumptions: assumptionsOf(decidingContext, question, diagnosis) }
 }
@@ -112,10 +112,12 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
     ...hops.flatMap(({ objects }) => objects.map(printRef)),
     ...input.objects.filter(namesHost).map(nameOfObject),
   ]
-  const involved = new Set(names.filter((name) => repeated.has(name)))
-  if (involved.size === 0) return []
-  notes.add(`defined more than once: ${[...involved].join(', ')}; within one directory, the last definition is used`)
-  const definingDirectories = directoriesWith(input, involved)
+  const relevantRepeatedNames = new Set(names.filter((name) => repeated.has(name)))
+  if (relevantRepeatedNames.size === 0) return []
+  notes.add(
+    `defined more than once: ${[...relevantRepeatedNames].join(', ')}; within one directory, the last definition is used`,
+  )
+  const definingDirectories = directoriesWith(input, relevantRepeatedNames)
   if (definingDirectories.length < 2) return []
   const distinct = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
   // Prefers the environments whose Ingresses or routes name the host.
@@ -125,6 +127,6 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
   // Each environment omits the other directories that define the same objects. It keeps unrelated directories, because
   // an Ingress, for example, may be in a directory of its own.
   const conflicting = (one: Input): readonly Input[] =>
-    directoriesWith(input, new Set(one.objects.map(nameOfObject).filter((name) => involved.has(name))))
+    directoriesWith(input, new Set(one.objects.map(nameOfObject).filter((name) => relevantRepeatedNames.has(name))))
   return chosen.map((one) => environmentOf(input, one, conflicting(one)))
 }

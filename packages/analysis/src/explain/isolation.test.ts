@@ -12,7 +12,7 @@ import {
   policy,
   route,
   service,
-  stream,
+  streamRoute,
   to,
 } from '../testing/objects.ts'
 import { explain } from './explain.ts'
@@ -48,7 +48,7 @@ it.each([
   [
     'a TCPRoute',
     '',
-    [gateway('edge', { listeners: [{ name: 't', protocol: 'TCP', port: 5432 }] }), stream('TCPRoute', 'db')],
+    [gateway('edge', { listeners: [{ name: 't', protocol: 'TCP', port: 5432 }] }), streamRoute('TCPRoute', 'db')],
     'reaches',
   ],
   ['a second Service of its Pods', '', [service('debug', { type: 'NodePort', selector: { app: 'db' } })], 'reaches'],

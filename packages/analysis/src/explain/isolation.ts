@@ -17,7 +17,7 @@ import { follow } from '../engine/hops.ts'
 import { next, type Plan } from '../engine/plan.ts'
 import { requestTo } from '../engine/proxy-service.ts'
 import { type FollowedPath, followPublished } from '../engine/publications.ts'
-import { mostOpen, type NetworkPath, publishedPaths, unknownPath } from '../engine/published-paths.ts'
+import { bestByVerdict, type NetworkPath, publishedPaths, unknownPath } from '../engine/published-paths.ts'
 import { type Question, readClients, readTarget } from '../engine/read-question.ts'
 import { endpointsOf, slicesFor } from '../engine/service-endpoints.ts'
 import { entryPointsFor, toRoutes } from '../engine/web-hops.ts'
@@ -52,7 +52,7 @@ export function explainAnyPath(
       ...services.flatMap((service) => servicePaths(context, client, service)),
     ]
   })
-  const open = mostOpen([...paths, ...unreadPaths(context)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
+  const open = bestByVerdict([...paths, ...unreadPaths(context)].filter(({ hops }) => verdictOf(hops) !== 'fails'))
   const description = `${from || 'a client outside'} → ${to}`
   if (open !== undefined)
     return diagnosisOf({ ...context, arrivals: [...open.arrivals] }, `${description} by ${open.name}`, open.hops)
@@ -203,11 +203,11 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
     .flatMap((entryPoint) =>
       (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
         const controller: Peer = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
-        const hops = mostOpen(openPorts(context, from, controller))?.hops ?? []
+        const hops = bestByVerdict(openPorts(context, from, controller))?.hops ?? []
         return followPlan(context, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )
-  return mostOpen(paths) ?? followPublished(context, from, question)
+  return bestByVerdict(paths) ?? followPublished(context, from, question)
 }
 
 /**

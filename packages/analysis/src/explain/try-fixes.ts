@@ -48,7 +48,7 @@ async function objectionTo(
   question: Question,
   hop: Hop,
 ): Promise<string | undefined> {
-  const changed = applied(input, edit.object)
+  const changed = inputWithObject(input, edit.object)
   // Compare the input before and after the edit, as `diff` does: first the endpoints, then what NetworkPolicies allow.
   const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
   // A `doubtful` connection may be cut, but the input does not show whether it is.
@@ -75,7 +75,7 @@ function printExamples(changes: readonly EffectChange[]): string {
  * Returns the input with an object replaced or added. If it is a Service with a selector, its endpoints are inferred
  * from the Pods again.
  */
-function applied(input: Input, object: KubeObject): Input {
+function inputWithObject(input: Input, object: KubeObject): Input {
   const { name, namespace } = object.metadata ?? {}
   const isService = object.kind === 'Service'
   const hasSelector = isService && 'selector' in ((object as { spec?: object }).spec ?? {})

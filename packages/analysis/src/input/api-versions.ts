@@ -19,7 +19,7 @@ const customGroups = byKind({
 })
 
 /** The current apiVersion of the built-in kinds that are not analysed, but whose apiVersion is still checked. */
-const otherVersions = byKind({
+const unanalysedVersions = byKind({
   'admissionregistration.k8s.io/v1': 'MutatingWebhookConfiguration ValidatingWebhookConfiguration',
   'apiextensions.k8s.io/v1': 'CustomResourceDefinition',
   'apiregistration.k8s.io/v1': 'APIService',
@@ -36,7 +36,7 @@ const otherVersions = byKind({
 
 /** The current APIs, both as `GROUP/VERSION` and as `GROUP/VERSION/KIND`. */
 export const currentApis: readonly string[] = [
-  ...new Set([...builtInVersions, ...otherVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`])),
+  ...new Set([...builtInVersions, ...unanalysedVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`])),
 ]
 
 /** Reports whether objects of this group and kind are analysed. A Knative Service, for example, is not. */
@@ -54,7 +54,7 @@ export function typeMetaError({
   apiVersion = '',
   kind = '',
 }: KubeObject): { readonly path: string; readonly message: string } | undefined {
-  const current = builtInVersions.get(kind) ?? otherVersions.get(kind)
+  const current = builtInVersions.get(kind) ?? unanalysedVersions.get(kind)
   // HorizontalPodAutoscaler is also still served as `autoscaling/v1`.
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
@@ -70,7 +70,7 @@ export function typeMetaError({
       path: 'apiVersion',
       message: `${quoteFound(apiVersion)} ${/alpha|beta/.test(apiVersion) ? 'was removed' : 'does not exist'} for ${kind}: use ${current}`,
     }
-  return misspeltKind(kind, [...builtInVersions.keys(), ...otherVersions.keys()])
+  return misspeltKind(kind, [...builtInVersions.keys(), ...unanalysedVersions.keys()])
 }
 
 function misspeltKind(kind: string, kinds: readonly string[]): ReturnType<typeof typeMetaError> {

@@ -20,7 +20,7 @@ interface Target {
   readonly matchLabels?: { readonly [label: string]: string }
 }
 
-const restrictsAccess = /auth|jwt|oidc|oauth|rbac|apikey|security|\biap\b|waf/i
+const accessKeywordPattern = /auth|jwt|oidc|oauth|rbac|apikey|security|\biap\b|waf/i
 
 /**
  * Returns the vendor policies among the objects: those that have a target and are of a kind that kubewire does not
@@ -31,7 +31,7 @@ const policiesIn = oncePer((objects: readonly KubeObject[]) =>
 )
 
 /** Returns the manifest of a route or Gateway, or a stub with only its name if it is not in the input. */
-export function writtenTarget(snapshot: GatewaySnapshot, ref: ObjectRef): KubeObject {
+export function targetManifest(snapshot: GatewaySnapshot, ref: ObjectRef): KubeObject {
   const written = ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
   return { metadata: ref, ...written, kind: ref.kind }
 }
@@ -45,7 +45,7 @@ export function attachedPolicies({ objects, snapshot }: Input, ref: ObjectRef, s
   // A target without `sectionName` applies to every section.
   const isInSection = ({ sectionName = section }: Target): boolean => section === undefined || sectionName === section
   return policiesIn(objects).filter((policy) =>
-    targetsOf(policy).some((target) => isInSection(target) && selects(target, policy, writtenTarget(snapshot, ref))),
+    targetsOf(policy).some((target) => isInSection(target) && selects(target, policy, targetManifest(snapshot, ref))),
   )
 }
 
@@ -65,19 +65,19 @@ export function isAccessPolicy(object: Policy): boolean {
   const fields = JSON.stringify(object.spec).match(/"[^"]+":/g) ?? []
   // A security policy that only configures CORS does not restrict access.
   const isOnlyCors = Object.keys(object.spec ?? {}).every((field) => /^(?:target|cors$)/.test(field))
-  return !isOnlyCors && [object.kind ?? '', ...fields].some((identifier) => restrictsAccess.test(identifier))
+  return !isOnlyCors && [object.kind ?? '', ...fields].some((identifier) => accessKeywordPattern.test(identifier))
 }
 
 /**
  * Reports whether a policy's target selects an object, by name or by labels. `matchExpressions` are assumed to match.
  */
 export function selects(target: Target, policy: Policy, { kind, metadata }: KubeObject): boolean {
-  const isNamed =
+  const matchesNameOrLabels =
     target.name !== undefined
       ? target.name === metadata?.name
       : Object.entries(target.matchLabels ?? {}).every(([label, value]) => metadata?.labels?.[label] === value)
   return (
-    isNamed &&
+    matchesNameOrLabels &&
     target.kind === kind &&
     (target.namespace ?? policy.metadata?.namespace ?? 'default') === metadata?.namespace
   )

@@ -85,11 +85,15 @@ export function unhandledParents(
     if (key === '' || parents.some((one) => one.parentRef === parentRef)) return []
     const gateway = kind === 'Gateway' ? snapshot.gateways?.get(name, namespace) : undefined
     const isMissing = (kind === 'ListenerSet' ? snapshot.listenerSets?.get(name, namespace) : gateway) === undefined
-    const why =
+    const unhandledReason =
       gateway === undefined
         ? 'belongs to no handled Gateway'
         : `has the class ${gateway.spec?.gatewayClassName}, which is not handled (see --gateway-class)`
-    return { path: `spec.parentRefs[${refIndex}]`, message: `${key} ${isMissing ? 'does not exist' : why}`, isMissing }
+    return {
+      path: `spec.parentRefs[${refIndex}]`,
+      message: `${key} ${isMissing ? 'does not exist' : unhandledReason}`,
+      isMissing,
+    }
   })
 }
 

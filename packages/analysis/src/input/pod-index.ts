@@ -117,10 +117,10 @@ export function declaredPorts({ spec }: KnownPod): readonly { name?: string; por
  * Explains why a named targetPort does not resolve on this Pod. The text continues a sentence whose subject is the Pod.
  */
 export function whyNoNamedPort(pod: KnownPod, name: string, protocol: string): string {
-  const other = declaredPorts(pod).find((one) => one.name === name)
-  return other === undefined
+  const portWithName = declaredPorts(pod).find((one) => one.name === name)
+  return portWithName === undefined
     ? `has no port named "${name}"`
-    : `declares its port "${name}" as ${other.protocol}, but the Service's port is ${protocol}`
+    : `declares its port "${name}" as ${portWithName.protocol}, but the Service's port is ${protocol}`
 }
 
 /** Returns the `command` and `args` of a Pod's containers, without init containers, as one list. */
@@ -162,10 +162,12 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
   // A workload with a uid comes from a cluster. If the input also has Pods, it is assumed to list that workload's real
   // Pods, so none are inferred.
-  const isLive = ({ kind, metadata }: KubeObject): boolean =>
+  const isWorkloadFromCluster = ({ kind, metadata }: KubeObject): boolean =>
     kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')
-  const podSources = hasPods ? [...objects.values()].filter((object) => !isLive(object)) : [...objects.values()]
+  const podSources = hasPods
+    ? [...objects.values()].filter((object) => !isWorkloadFromCluster(object))
+    : [...objects.values()]
   const podsByOrigin = groupBy(assumedPods(podSources), ({ origin }) => origin)
   return [...objects].flatMap(([key, object]): readonly KnownPod[] => {
     const template = templateOf(object)

@@ -52,7 +52,7 @@ export function readyEndpoints(slices: readonly EndpointSlice[]): readonly Endpo
  * Returns the fields that determine a Service's endpoints, so that `diff` can compare them when its Pods are not in the
  * input. Returns an empty object if the Service has slices or no selector.
  */
-export function unknownTargets(snapshot: ClusterSnapshot, service: Service | undefined): object {
+export function endpointDeterminingFields(snapshot: ClusterSnapshot, service: Service | undefined): object {
   if (service?.spec?.selector === undefined || slicesOf(snapshot, service).length > 0) return {}
   const { selector, ports = [], publishNotReadyAddresses } = service.spec
   const targetPort = Object.fromEntries(

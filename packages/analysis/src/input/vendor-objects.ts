@@ -30,7 +30,7 @@ const harmlessKinds =
  * Reports whether an object may affect networking in a way that is not simulated. This covers most custom resources,
  * and also IngressClasses and GatewayClasses.
  */
-export function isOfOtherApi(object: KubeObject): boolean {
+export function hasUnsimulatedEffect(object: KubeObject): boolean {
   const { apiVersion = '', kind = '' } = object
   const [group = ''] = apiVersion.split('/')
   if (isVendorNetworking(object) || /^(?:Ingress|Gateway)Class$/.test(kind)) return true
@@ -77,14 +77,14 @@ export function trafficAnnotations(object: KubeObject): { readonly [key: string]
 }
 
 /** Reports whether an annotation's name suggests that it restricts which clients can connect. */
-export function isProtection(key: string): boolean {
+export function isProtectionKey(key: string): boolean {
   return /auth|white-?list|allow-?list|deny-?list|source-range|middleware|inbound-cidrs|security-group|waf|plugins|ip-?filter|allow-?cidr/i.test(
     key,
   )
 }
 
 /** The kinds with which other products publish hosts, with the details needed to list them from the API server. */
-export const otherRouteKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] = [
+export const vendorRouteKinds: readonly { group: string; kind: string; plural: string; isNamespaced: boolean }[] = [
   'networking.istio.io VirtualService virtualservices',
   'traefik.io IngressRoute ingressroutes',
   'traefik.io IngressRouteTCP ingressroutetcps',
@@ -101,11 +101,11 @@ export const otherRouteKinds: readonly { group: string; kind: string; plural: st
   return { group, kind, plural, isNamespaced: true }
 })
 
-/** Returns the objects whose kind is in `otherRouteKinds`. */
+/** Returns the objects whose kind is in `vendorRouteKinds`. */
 export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObject[] = oncePer((objects) =>
   objects
     .filter(({ apiVersion, kind }) =>
-      otherRouteKinds.some((one) => one.kind === kind && apiVersion?.startsWith(`${one.group}/`)),
+      vendorRouteKinds.some((one) => one.kind === kind && apiVersion?.startsWith(`${one.group}/`)),
     )
     .map(withDefaultNamespace),
 )

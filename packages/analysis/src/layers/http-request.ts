@@ -56,8 +56,8 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
 
   const serving = model === undefined ? [] : decideRequest(model, request, trace).backends
   // There is no TLS handshake to describe if nothing listens on the port, or if nginx passes TLS through.
-  const isUnanswered = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
-  const dataPlaneSteps = model === undefined || isUnanswered ? [] : explainDataPlane(model, serving, request)
+  const hasNoHandshake = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
+  const dataPlaneSteps = model === undefined || hasNoHandshake ? [] : explainDataPlane(model, serving, request)
   const { scheme = 'http', method = 'GET', host, path = '/' } = request
   return {
     ...explanation,

@@ -26,8 +26,8 @@ import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 import { isFailing, runLint } from './run-lint.ts'
 import { suppressionProblems } from './suppress-findings.ts'
-import { ofOtherControllers, setTranslation } from './translation-of.ts'
-import { isUnread } from './unread-findings.ts'
+import { otherControllerSnapshots, setTranslation } from './translation-of.ts'
+import { isReportedByLint } from './unread-findings.ts'
 
 /** Options of `lint`. */
 export interface LintOptions {
@@ -87,7 +87,7 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const isDuplicate = ({ code }: Problem): boolean => code === 'CLI_DUPLICATE_OBJECT'
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
   const problems = [
-    ...input.problems.filter((problem) => isUnread(problem) && !isDuplicate(problem)),
+    ...input.problems.filter((problem) => isReportedByLint(problem) && !isDuplicate(problem)),
     // A duplicate counts only within one part, because different environments may define the same object.
     ...parts.flatMap((part) => part.problems.filter((problem) => isDuplicate(problem) && isSelected(problem.object))),
     ...suppressionProblems(
@@ -169,7 +169,7 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
     ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
   const otherSnapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
-  ofOtherControllers.add(otherSnapshot)
+  otherControllerSnapshots.add(otherSnapshot)
   const findings = [
     ...snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, runOptions)),
     ...(otherIngresses.length === 0

@@ -12,7 +12,7 @@ import { finding, type LintFinding } from './lint-rule.ts'
  * note, because the Pods may be defined elsewhere. That does not apply if the Service has EndpointSlices, or if its
  * selector is clearly wrong.
  */
-export function noEndpoints(
+export function noEndpointsFinding(
   snapshot: ClusterSnapshot,
   objects: readonly KubeObject[],
   message: string,

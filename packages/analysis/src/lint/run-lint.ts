@@ -24,7 +24,7 @@ const requiredKinds: { readonly [rule: string]: readonly string[] } = {
 }
 
 /** The rules that report a missing object which may be in another namespace. */
-const acrossNamespaces = ['auth-service-unreachable', 'route-not-attached']
+const crossNamespaceRules = ['auth-service-unreachable', 'route-not-attached']
 
 /** Returns the findings in the order of the rules. Suppressed findings are included and marked. */
 export function runLint(
@@ -56,7 +56,7 @@ export function runLint(
 /** Reports whether the cluster may have objects that the rule looks for, but that could not be listed. */
 function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string | undefined): boolean {
   if (!input.isCluster) return false
-  const namespace = acrossNamespaces.includes(ruleId) ? undefined : findingNamespace
+  const namespace = crossNamespaceRules.includes(ruleId) ? undefined : findingNamespace
   const kinds = requiredKinds[ruleId] ?? ['Service']
   return kinds.some((kind) => !hasAllOfKind(input, false, kind, namespace))
 }

@@ -14,7 +14,7 @@ const translations = new WeakMap<ClusterSnapshot, Translation>()
  * Marks the snapshots whose Ingresses belong to other controllers, so that rules apply only what the Ingress
  * specification guarantees.
  */
-export const ofOtherControllers: WeakSet<ClusterSnapshot> = new WeakSet()
+export const otherControllerSnapshots: WeakSet<ClusterSnapshot> = new WeakSet()
 
 /** Sets the translation that `translationOf` returns for a snapshot. */
 export function setTranslation(snapshot: ClusterSnapshot, translation: Translation): void {

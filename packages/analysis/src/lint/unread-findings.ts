@@ -18,13 +18,13 @@ const ruleNames: { readonly [code: string]: string } = {
  * Reports whether a problem says that input was unreadable, rejected or duplicated, and so belongs in a lint report.
  * Notes about inferred addresses and endpoints (`CLI_ASSUMED_*`) do not.
  */
-export function isUnread({ code }: Problem): boolean {
+export function isReportedByLint({ code }: Problem): boolean {
   return code.startsWith('MODEL_') || code in ruleNames
 }
 
 /** Returns a finding for each document, object or field that was unreadable, rejected or duplicated. */
 export function unreadFindings(problems: readonly Problem[]): readonly RuleFinding[] {
-  return problems.filter(isUnread).map(({ code, severity, object, path, message, fallback, position }) => ({
+  return problems.filter(isReportedByLint).map(({ code, severity, object, path, message, fallback, position }) => ({
     rule: ruleNames[code] ?? 'unreadable-input',
     severity,
     object,

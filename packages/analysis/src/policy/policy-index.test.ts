@@ -1,6 +1,6 @@
 import { parseIp, snapshotOf } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { otherRef, policyIndex } from './policy-index.ts'
+import { otherApiPolicyRef, policyIndex } from './policy-index.ts'
 
 const object = (apiVersion, kind, key, spec, more) => {
   const [name, namespace] = key.split('/').reverse()
@@ -175,7 +175,7 @@ describe('what is not evaluated', () => {
 
   it('refers to a cluster-scoped policy without a namespace', () => {
     const scoped = { ...admin('AdminNetworkPolicy'), metadata: { name: 'admin', namespace: 'default' } }
-    expect(otherRef(scoped)).toEqual({ kind: 'AdminNetworkPolicy', name: 'admin' })
-    expect(otherRef(cilium('shop/c'))).toEqual({ kind: 'CiliumNetworkPolicy', namespace: 'shop', name: 'c' })
+    expect(otherApiPolicyRef(scoped)).toEqual({ kind: 'AdminNetworkPolicy', name: 'admin' })
+    expect(otherApiPolicyRef(cilium('shop/c'))).toEqual({ kind: 'CiliumNetworkPolicy', namespace: 'shop', name: 'c' })
   })
 })

@@ -121,7 +121,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const applicable = otherPolicies.filter(
       (policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment),
     )
-    const names = [...new Set(applicable.map((policy) => printRef(otherRef(policy))))].slice(0, 5)
+    const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
     return [
       ...applicable.slice(0, 1).map((undecidedPolicy) => ({
         undecidedPolicy,
@@ -213,7 +213,7 @@ function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatc
 }
 
 /** Returns the reference to a policy of another API, without a namespace if its kind is cluster-scoped. */
-export function otherRef(policy: KubeObject): ReturnType<typeof refOf> {
+export function otherApiPolicyRef(policy: KubeObject): ReturnType<typeof refOf> {
   const { kind, name } = refOf(policy)
   return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)
 }

@@ -27,12 +27,12 @@ export function diagnoseLimits(
   // If the controller passed the backend's own status on, no limit was hit.
   if (limits === undefined || reply?.status === undefined || reply.status === status) return undefined
   const { headerBytes = 0 } = reply
-  const exceeds = (annotation: string, why: string, value: string): Hop =>
+  const exceeds = (annotation: string, why: string, suggestedValue: string): Hop =>
     fails('route', {
       what: `${controller} ${status ? `answers ${status}` : 'does not answer in time'}: ${why}`,
       object: route,
       field: `metadata.annotations["${nginxPrefix}${annotation}"]`,
-      fix: `set ${annotation} to ${value}`,
+      fix: `set ${annotation} to ${suggestedValue}`,
     })
   if (status === 502 && headerBytes > limits.headerBytes)
     return exceeds(

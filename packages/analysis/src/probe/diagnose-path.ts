@@ -55,8 +55,9 @@ export function diagnosePath(
     hopPerBackend.length === clientPath.backendCount && hopPerBackend.every(({ verdict }) => verdict !== 'reaches')
   // The backend checks may differ from real traffic if a controller is in between, or if they only used port-forwards.
   // If the real request worked although all such checks failed, ignore the checks.
-  const isImitation = clientPath.controller !== undefined || [...direct.values()].every((reply) => reply === undefined)
-  const isOverruled = works && allBackendsFail && isImitation
+  const mayChecksDiffer =
+    clientPath.controller !== undefined || [...direct.values()].every((reply) => reply === undefined)
+  const isOverruled = works && allBackendsFail && mayChecksDiffer
   // If the connection works, count each backend that was not observed as passing (an empty path).
   const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - hopPerBackend.length }, () => []) : []
   const combined = isOverruled ? [] : combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints')
@@ -100,8 +101,8 @@ function confirmsFailure(real: ProbeReply, direct: ProbeReply | undefined, forwa
 export function printCheck({ kind, address, port, host, path }: ProbeCheck): string {
   const hostPort = joinHostPort(address, port)
   if (kind === 'tcp') return `a connection to ${hostPort}`
-  const isNamed = host === hostPort || (host === address && port === (kind === 'https' ? 443 : 80))
-  return `a request for ${kind}://${host}${path}${isNamed ? '' : ` to ${hostPort}`}`
+  const urlShowsAddress = host === hostPort || (host === address && port === (kind === 'https' ? 443 : 80))
+  return `a request for ${kind}://${host}${path}${urlShowsAddress ? '' : ` to ${hostPort}`}`
 }
 
 /**
@@ -300,8 +301,8 @@ function diagnoseProxy({ clientPath, lookup }: PathObservations): Hop | undefine
   if (lookup?.noProxy === undefined || client === 'here') return undefined
   if (destination === undefined || destination.kind === 'tcp') return undefined
   const name = destination.address
-  const isExempt = lookup.noProxy.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
-  if (isExempt) return undefined
+  const isInNoProxy = lookup.noProxy.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
+  if (isInNoProxy) return undefined
   return unknown('client', {
     what: `the container has HTTP_PROXY or HTTPS_PROXY, and NO_PROXY lacks ${name}; the probe did not use the proxy`,
     object: client?.ref,

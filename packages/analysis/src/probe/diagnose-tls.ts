@@ -3,7 +3,7 @@
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
-import { missingTlsSecret, otherServerName } from '../engine/handshake.ts'
+import { missingTlsSecret, serverNameMismatch } from '../engine/handshake.ts'
 import { fails, type Hop, unknown } from '../engine/hop.ts'
 import { hostNameOf } from './commands.ts'
 import type { ProbeExchange } from './observe.ts'
@@ -28,15 +28,15 @@ export function diagnoseCertificate(
   // `serverName` (SNI) is set only if it differs from the Host header. That name then probably selected the wrong
   // certificate.
   if (check.serverName !== undefined) {
-    const mismatch = otherServerName(check.serverName, host, check.port)
+    const mismatch = serverNameMismatch(check.serverName, host, check.port)
     return createHop('client', { what: `${what}; ${mismatch.what}`, fix: `${mismatch.fix}; or pass --insecure` })
   }
   const ingress = route?.kind === 'Ingress' ? context.snapshot.ingresses.get(route.name, route.namespace) : undefined
   const secretProblem = ingress && missingTlsSecret(context, ingress, host.toLowerCase())
   if (secretProblem !== undefined) return createHop(stage, { ...secretProblem, what: `${what}; ${secretProblem.what}` })
-  const isHidden = ingress !== undefined && !context.hasAll('Secret', route?.namespace)
+  const cannotListSecrets = ingress !== undefined && !context.hasAll('Secret', route?.namespace)
   return createHop(stage, {
-    what: `${what}${isHidden ? `; there is no permission to list the Secrets of namespace ${route?.namespace}` : ''}`,
+    what: `${what}${cannotListSecrets ? `; there is no permission to list the Secrets of namespace ${route?.namespace}` : ''}`,
     object: route,
     field: ingress ? 'spec.tls' : '',
     fix: 'serve a valid certificate for that name; if clients have its CA or skip verification, pass --insecure',
@@ -50,6 +50,6 @@ export function diagnoseCertificate(
 export function diagnoseServerName({ check, reply }: ProbeExchange): Hop | undefined {
   const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.peerProtocol ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined
-  const { what, fix } = otherServerName(check.serverName, hostNameOf(check.host), check.port)
+  const { what, fix } = serverNameMismatch(check.serverName, hostNameOf(check.host), check.port)
   return fails('client', { what: `the server ${reply.status ? 'answers 421' : 'closes the connection'}; ${what}`, fix })
 }

@@ -215,18 +215,18 @@ async function followRedirects(
 }
 
 /**
- * Lists a backend's sockets. If they and the replies to the direct connections (`pending`) are inconclusive, sends the
+ * Lists a backend's sockets. If they and the replies to the direct connections (`directReplies`) are inconclusive, sends the
  * request and variants of it through a port-forward. A backend with `skipsRequest`, such as an unready Pod, gets at
  * most the request of its failing readiness probe.
  */
 async function observeBackend(
   session: ProbeSession,
   { pod, check, skipsRequest, readiness }: ProbeBackend,
-  pending: Promise<readonly (ProbeReply | undefined)[]>,
+  directReplies: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
   // List the sockets without adding an ephemeral container. One is added below only if the list is needed.
-  const [knownSockets, direct] = await Promise.all([session.sockets(pod, false), pending])
+  const [knownSockets, direct] = await Promise.all([session.sockets(pod, false), directReplies])
   const isHttp = check.kind !== 'tcp'
   const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
   const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
@@ -238,9 +238,9 @@ async function observeBackend(
   // The socket list decides a plain TCP check, and any check of a port on which nothing listens.
   const isDecidedBySockets = isHttp ? isListening === false : isListening !== undefined
   if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }
-  const answered = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
-  const forwarded = answered ? undefined : await session.forward(pod, check)
-  const { outcome, status = 0, peerProtocol, rejectsHost } = answered ?? forwarded ?? {}
+  const failedHttpReply = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
+  const forwarded = failedHttpReply ? undefined : await session.forward(pod, check)
+  const { outcome, status = 0, peerProtocol, rejectsHost } = failedHttpReply ?? forwarded ?? {}
   // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause. No retry is needed
   // if the reply already shows the server's protocol, or that it rejects the host.
   const mayBeScheme = (outcome === 'closed' || outcome === 'silent' || status === 400) && peerProtocol === undefined

@@ -65,7 +65,7 @@ const failures = [
 const needsClientCertificate = /alert certificate required|alert bad certificate|No required SSL certificate/
 
 /** The messages that reveal which protocol the peer speaks; see `ProbeReply.peerProtocol`. The first match wins. */
-const protocols = [
+const protocolMessages = [
   ['mutual', needsClientCertificate],
   ['plain', /wrong version number|packet length too long|unknown protocol/],
   ['h2', /^HTTP\/2 frame$/m],
@@ -87,8 +87,8 @@ const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is n
 export function parseReply(output: string, kind: string): ProbeReply | undefined {
   const text = output.replaceAll('\r', '')
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
-  const before = text.slice(0, response?.index)
-  const certificate = certificateError(before)
+  const beforeResponse = text.slice(0, response?.index)
+  const certificate = certificateError(beforeResponse)
   if (response !== null) {
     const status = Number(response[1])
     const rest = text.slice(response.index)
@@ -114,7 +114,7 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
   }
   // The script only opens a connection for a TCP check, or if the container has no tool that can send the request.
   if (kind === 'tcp' || lacksTool(text)) return { outcome: 'open' }
-  const [peerProtocol] = protocols.find(([, pattern]) => pattern.test(text)) ?? []
+  const [peerProtocol] = protocolMessages.find(([, pattern]) => pattern.test(text)) ?? []
   return { outcome: timedOut.test(text) ? 'silent' : 'closed', ...(peerProtocol && { peerProtocol }) }
 }
 
@@ -209,7 +209,7 @@ export function isSuccess(reply: ProbeReply | undefined): boolean {
   return reply?.outcome === 'open' || (reply?.status !== undefined && reply.status < 400)
 }
 
-const outcomes = {
+const outcomePhrases = {
   unresolved: 'finds no address',
   refused: 'is refused',
   unreachable: 'has no route, or is rejected',
@@ -221,7 +221,7 @@ const outcomes = {
 
 /** Describes a reply as a verb phrase, such as `is refused` or `gets 302 to /login`. */
 export function printReply({ outcome, status, location }: ProbeReply): string {
-  return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomes[outcome]
+  return outcome === 'answered' ? `gets ${status}${location ? ` to ${location}` : ''}` : outcomePhrases[outcome]
 }
 
 /** Reports whether an address is in 127.0.0.0/8 or is ::1. */

@@ -65,11 +65,11 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   if (port === undefined || host) return undefined
   const isPlainGet = httpGet !== undefined && httpHeaders.every(({ name }) => /^host$/i.test(name))
   const kind = scheme === 'HTTPS' ? 'https' : 'http'
-  const header = httpHeaders[0]?.value ?? joinHostPort(ip.text, port)
+  const hostHeader = httpHeaders[0]?.value ?? joinHostPort(ip.text, port)
   return {
     field: `spec.containers[${index}].readinessProbe`,
     port,
-    check: isPlainGet ? { kind, address: ip.text, port, host: header, path } : undefined,
+    check: isPlainGet ? { kind, address: ip.text, port, host: hostHeader, path } : undefined,
     timeoutSeconds,
     cpuLimit: resources?.limits?.cpu,
   }

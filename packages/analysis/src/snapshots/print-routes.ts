@@ -88,7 +88,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
     ...[...configMaps].map(declaredSection),
     ...objects.filter((one) => isVendorNetworking(one) && !one.kind?.endsWith('NetworkPolicy')).map(declaredSection),
     ...[...services.values()].flatMap(serviceSections),
-    ...hostSections(objects),
+    ...hostPortSections(objects),
     // Input that was not rendered appears as a digest of its content, so that a change to it changes the snapshot.
     ...skipped
       .filter(mayHideObjects)
@@ -227,7 +227,7 @@ function serviceSections(service: Service): readonly Section[] {
 }
 
 /** Returns a section for each workload that uses the host network or host ports. */
-function hostSections(objects: readonly KubeObject[]): readonly Section[] {
+function hostPortSections(objects: readonly KubeObject[]): readonly Section[] {
   const workloads = new Map(podIndex(objects).all.map(({ ref, spec }) => [printRef(ref), spec]))
   return [...workloads].flatMap(([name, spec]): readonly Section[] => {
     const lines = spec.hostNetwork ? ['hostNetwork'] : hostPortsOf(spec)

@@ -171,7 +171,7 @@ export const gatewayClass = (name: string, controllerName = 'x.test/x'): KubeObj
  * Builds a TLSRoute, TCPRoute or UDPRoute on the Gateway `edge` that forwards to port 80 of the Service with the same
  * name.
  */
-export function stream(kind: string, name: string, spec: object = {}, metadata: object = {}): KubeObject {
+export function streamRoute(kind: string, name: string, spec: object = {}, metadata: object = {}): KubeObject {
   const fullSpec = { parentRefs: [{ name: 'edge' }], rules: [to(name)], ...spec }
   return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, fullSpec, metadata)
 }
@@ -189,7 +189,7 @@ export function front(name: string, spec: object = {}): KubeObject {
 }
 
 /** Returns a Service or Ingress with an IP address or host name in its load balancer status. */
-export function balanced(one: KubeObject, address: string): KubeObject {
+export function withLoadBalancerStatus(one: KubeObject, address: string): KubeObject {
   const ingress = [/^[\d.]+$|:/.test(address) ? { ip: address } : { hostname: address }]
   return { ...one, status: { loadBalancer: { ingress } } } as KubeObject
 }

@@ -7,7 +7,7 @@ import { type Corefile, corefileOf, plainListener, startClusterDns } from '../in
 import { type Source, toInput } from '../input/to-input.ts'
 import { assumedAddressNote } from '../layers/connection-end.ts'
 import type { Explained } from './explained.ts'
-import { blockHints } from './hints/block-hints.ts'
+import { serverBlockHints } from './hints/block-hints.ts'
 import { aliasHints, nameHints } from './hints/name-hints.ts'
 import { resolveClientOrDestination } from './resolve-client-or-destination.ts'
 import { explainNameAnswer, simulateLookup } from './simulate-lookup.ts'
@@ -49,7 +49,7 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
         ? []
         : [
             ...aliasHints(last.explanation),
-            ...(await blockHints(listener, snapshot, last.query, last.explanation)),
+            ...(await serverBlockHints(listener, snapshot, last.query, last.explanation)),
             ...(await nameHints(
               createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile }),
               name,

@@ -56,10 +56,10 @@ export function traceOnNode(
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
   // Mention an assumption only if the result changes without it.
-  const differsWith = (names: typeof presumes): boolean =>
+  const resultDiffersAssuming = (names: typeof presumes): boolean =>
     explainPacket(simulatePacket(ruleset, packet, { ...machine, presumes: names })).what !== explanation.what
-  if (differsWith([])) {
-    const needed = presumes.filter((name) => differsWith(presumes.filter((other) => other !== name)))
+  if (resultDiffersAssuming([])) {
+    const needed = presumes.filter((name) => resultDiffersAssuming(presumes.filter((other) => other !== name)))
     const mentioned = needed.length > 0 ? needed : presumes
     parts.push(`assuming ${mentioned.map((name) => presumptions.get(name)).join(' and ')}`)
   }

@@ -8,7 +8,7 @@ import { strictPathError } from '@kubewire/nginx-gen/internal'
 import { configMapNamed, findController, type InferredController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
-import { changesSince, type RunningVersion } from './running-version.ts'
+import { applicableChanges, type RunningVersion } from './running-version.ts'
 import type { VersionChange } from './version-changes.ts'
 
 /**
@@ -33,7 +33,7 @@ export function ingressChanges(
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
-  const unset = changesSince('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
+  const unset = applicableChanges('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
   // A change is testable if it has a `setting` but no `symptoms` (the differences that it explains in a `compare`
   // command). Such a setting makes the controller accept more, so a translation reveals which Ingresses need it. The
   // other changes are always returned, without Ingresses.

@@ -67,7 +67,7 @@ export function isWithin(
  * Returns the changes that apply to a version and whose `appliesIf` pattern, if they have one, matches the
  * configuration. If the version is unknown, only the configuration is checked.
  */
-export function changesSince(
+export function applicableChanges(
   program: Program,
   version: RunningVersion | undefined,
   configuration: string,

@@ -7,7 +7,7 @@
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendPermit, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
-import { evictionKeysOf } from '../kube/eviction-keys.ts'
+import { evictionKeysOfChange } from '../kube/eviction-keys.ts'
 import type { ChangedNames, ZoneIndex } from '../kube/zone-index.ts'
 import { foldName, labelsOf } from '../message/name.ts'
 import type { PeerAddress, Query } from '../message/query.ts'
@@ -18,7 +18,7 @@ import { fragmentBytes } from '../wire/writer.ts'
 import { createResponseEntry, isRotatable } from './create-response-entry.ts'
 import { isClusterReply, isPlainReply, watchedEvictionKeyOf } from './may-store.ts'
 import { hashOfQuestion, type RawQuestion, readRawQuestion } from './raw-question.ts'
-import { type HotGroup, isSameQuestion, type ResponseEntry, writeResponse } from './response-entry.ts'
+import { type HotGroup, matchesQueryQuestion, type ResponseEntry, writeResponse } from './response-entry.ts'
 import { ResponseTable } from './response-table.ts'
 import { SeenNames } from './seen-names.ts'
 
@@ -163,7 +163,7 @@ export class HotAnswers {
   private find(bytes: Uint8Array, hash: number, start: number): ResponseEntry | undefined {
     const isAncestor = start > headerBytes
     for (let entry = this.table.first(hash); entry !== undefined; entry = entry.next) {
-      if (entry.coversSubtree === isAncestor && isSameQuestion(entry, bytes, this.question, start)) return entry
+      if (entry.coversSubtree === isAncestor && matchesQueryQuestion(entry, bytes, this.question, start)) return entry
     }
     return undefined
   }
@@ -267,6 +267,6 @@ export class HotAnswers {
 
   private evictChanged(changed: ChangedNames): void {
     if (changed.isEverything) this.clear()
-    else for (const evictionKey of evictionKeysOf(changed)) this.table.deleteByEvictionKey(evictionKey)
+    else for (const evictionKey of evictionKeysOfChange(changed)) this.table.deleteByEvictionKey(evictionKey)
   }
 }

@@ -91,7 +91,12 @@ export function hasSameQuestion(a: ResponseEntry, b: ResponseEntry): boolean {
 }
 
 /** Reports whether a message's question, starting from the label at offset `start`, matches an entry. */
-export function isSameQuestion(entry: ResponseEntry, bytes: Uint8Array, question: RawQuestion, start: number): boolean {
+export function matchesQueryQuestion(
+  entry: ResponseEntry,
+  bytes: Uint8Array,
+  question: RawQuestion,
+  start: number,
+): boolean {
   const { memory, at, questionLength, isExactCase } = entry
   if (questionLength !== question.end - start) return false
   if (entry.dnssecBits !== anyDnssecBits && entry.dnssecBits !== question.dnssecBits) return false

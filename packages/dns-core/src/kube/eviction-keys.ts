@@ -41,7 +41,7 @@ export function externalEvictionKeyOf(queryName: Name, zones: readonly Name[]): 
 }
 
 /** Returns the eviction keys that a change of one object affects. */
-export function evictionKeysOf({ service, addresses }: ChangedNames): readonly string[] {
+export function evictionKeysOfChange({ service, addresses }: ChangedNames): readonly string[] {
   const keys = service === undefined ? [] : [service]
   for (const address of new Set(addresses)) {
     const name = reverseNameOf(address)

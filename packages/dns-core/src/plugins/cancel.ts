@@ -31,14 +31,16 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
       const outcome = context.next(query)
       if (!(outcome instanceof Promise)) return outcome
       return new Promise<Outcome>((resolve, reject) => {
-        const stop = ports.schedule(timeoutMs, () => resolve(failed(rcode.SERVFAIL, 'context deadline exceeded')))
+        const cancelTimer = ports.schedule(timeoutMs, () =>
+          resolve(failed(rcode.SERVFAIL, 'context deadline exceeded')),
+        )
         outcome.then(
           (value) => {
-            stop()
+            cancelTimer()
             resolve(value)
           },
           (cause: unknown) => {
-            stop()
+            cancelTimer()
             reject(cause)
           },
         )

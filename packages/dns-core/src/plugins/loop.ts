@@ -28,12 +28,12 @@ export const loop: PluginDefinition<null> = definePlugin({
     const probe = joinName(`${label()}.${label()}`, zone)
     let probesSeen = 0
     let isWatching = true
-    let cancel = ports.schedule(watchMs, () => {
+    let cancelWatchTimer = ports.schedule(watchMs, () => {
       isWatching = false
     })
     const stopWatching = (): void => {
       isWatching = false
-      cancel()
+      cancelWatchTimer()
     }
     // Reset the count for each attempt, so that retries after an upstream timeout are not mistaken for a loop.
     const onAttempt = (): void => {
@@ -54,8 +54,8 @@ export const loop: PluginDefinition<null> = definePlugin({
         return next
       },
       close() {
-        cancel()
-        cancel = () => {}
+        cancelWatchTimer()
+        cancelWatchTimer = () => {}
         stopProbing()
       },
       // This plugin never changes a reply, so the server may skip it and answer with pre-encoded responses.

@@ -218,7 +218,7 @@ function createListener(
   const internalLookup = (
     query: Query,
     lookups: readonly Query[],
-    outer: Context['answeredBy'],
+    callerAnsweredBy: Context['answeredBy'],
   ): Eventually<Reply | undefined> => {
     const isLoop = lookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
     if (isLoop || lookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
@@ -228,7 +228,7 @@ function createListener(
     return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
       // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
       // when one of them changes.
-      outer.aliases = [...(outer.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
+      callerAnsweredBy.aliases = [...(callerAnsweredBy.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
       const lookupResult = result.kind === 'reply' ? { reply: result.reply, plugin: result.plugin } : { plugin: '' }
       // `askedItself` counts the internal lookup in the metrics.
       ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)

@@ -57,13 +57,16 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   const failing = new Set<PendingStep>()
   let exceptionMessage: string | undefined
   const observer: ChainObserver = {
-    enter(name, inner) {
+    enter(name, pluginQuery) {
       const step: PendingStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
-      const before = queryStack[queryStack.length - 1]
-      if (before !== undefined && (before.name !== inner.name || before.type !== inner.type)) {
-        step.changed = `query ${questionText(before)} → ${questionText(inner)}`
+      const callerQuery = queryStack[queryStack.length - 1]
+      if (
+        callerQuery !== undefined &&
+        (callerQuery.name !== pluginQuery.name || callerQuery.type !== pluginQuery.type)
+      ) {
+        step.changed = `query ${questionText(callerQuery)} → ${questionText(pluginQuery)}`
       }
-      queryStack.push(inner)
+      queryStack.push(pluginQuery)
       stack[stack.length - 1]?.steps.push(step)
       stack.push(step)
     },

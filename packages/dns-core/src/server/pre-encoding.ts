@@ -24,7 +24,7 @@ export function clusterSourceOf(
   const { options } = source.config
   const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
   if (zones.length === 0) return {}
-  const skipped = combine(bypassed, blockZones)
+  const skipped = combineBypassedPlugins(bypassed, blockZones)
   return { hot: { index: source.index, options, isShuffled: shuffles(bypassed), nowMs, zones, skipped } }
 }
 
@@ -50,7 +50,7 @@ export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts
   const needsCondition = before.at(-1)?.name === 'autopath'
   const bypassed = needsCondition ? before.slice(0, -1) : before
   if (!bypassed.every(mayBypass)) return {}
-  return { cached: { isShuffled: shuffles(bypassed), skipped: combine(bypassed, []), needsCondition } }
+  return { cached: { isShuffled: shuffles(bypassed), skipped: combineBypassedPlugins(bypassed, []), needsCondition } }
 }
 
 function handlersOf(plugins: readonly NamedPlugin[]): readonly NamedPlugin[] {
@@ -78,7 +78,7 @@ function shuffles(bypassed: readonly NamedPlugin[]): boolean {
 /**
  * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin.
  */
-function combine(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
+function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = bypassed.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
   const maxUdpBytes = bypassed.find(({ plugin }) => plugin.maxUdpBytes !== undefined)?.plugin.maxUdpBytes
   return {

@@ -5,7 +5,7 @@ import type { Edns } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
 import { readIpv4, readIpv6 } from './address-bytes.ts'
-import { copyData } from './embedded-names.ts'
+import { decompressRecordData } from './embedded-names.ts'
 import {
   additionalCountOffset,
   answerCountOffset,
@@ -134,7 +134,7 @@ function readData(bytes: Uint8Array, at: number, end: number, type: number): Rec
     case rrType.NAPTR:
       return readNaptr(bytes, at, end)
     default: {
-      const data = copyData(bytes, at, end, type)
+      const data = decompressRecordData(bytes, at, end, type)
       return data && { kind: 'opaque', bytes: data }
     }
   }

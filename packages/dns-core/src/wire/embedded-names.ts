@@ -24,7 +24,12 @@ const layouts: ReadonlyMap<number, { readonly prefixBytes: number; readonly name
 ])
 
 /** Copies the record data from `start` to `end` with its names decompressed. Returns `undefined` if it is malformed. */
-export function copyData(bytes: Uint8Array, start: number, end: number, type: number): Uint8Array | undefined {
+export function decompressRecordData(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  type: number,
+): Uint8Array | undefined {
   const layout = layouts.get(type)
   if (layout === undefined) return bytes.slice(start, end)
   if (start + layout.prefixBytes > end) return undefined

@@ -48,8 +48,8 @@ function readAngle(
       const [degrees, minutes = 0, seconds = 0] = numbers
       if (degrees === undefined || degrees > maxDegrees) return undefined
       if (minutes >= 60 || seconds >= 60) return undefined
-      const milliseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
-      return token.toUpperCase() === hemispheres[0] ? zeroDegrees + milliseconds : zeroDegrees - milliseconds
+      const milliarcseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
+      return token.toUpperCase() === hemispheres[0] ? zeroDegrees + milliarcseconds : zeroDegrees - milliarcseconds
     }
     if (!/^[0-9]+(?:\.[0-9]+)?$/.test(token)) return undefined
     numbers.push(Number(token))

@@ -185,13 +185,13 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return target === undefined ? undefined : { kind: 'naptr', order, preference, flags, service, regexp, target }
     }
     default: {
-      const bytes = otherBytes(type, texts, (text) => resolveName(text, origin))
+      const bytes = parseOpaqueData(type, texts, (text) => resolveName(text, origin))
       return bytes === undefined ? undefined : { kind: 'opaque', bytes }
     }
   }
 }
 
-function otherBytes(
+function parseOpaqueData(
   type: number,
   texts: readonly string[],
   toAbsolute: (text: string) => Name | undefined,

@@ -37,7 +37,7 @@ function printData(type: number, data: RecordData): string {
       return `${data.order} ${data.preference} ${texts} ${data.target}`
     }
     case 'opaque': {
-      const text = otherText(type, data.bytes)
+      const text = printOpaqueData(type, data.bytes)
       if (text !== undefined) return text
       const hex = [...data.bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
       return `\\# ${data.bytes.length}${hex === '' ? '' : ` ${hex}`}`
@@ -46,7 +46,7 @@ function printData(type: number, data: RecordData): string {
 }
 
 /** Formats data that is stored as raw bytes. Returns `undefined` if the type is unknown or the bytes do not decode. */
-function otherText(type: number, bytes: Uint8Array): string | undefined {
+function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
   switch (type) {
     case rrType.SVCB:
     case rrType.HTTPS:

@@ -91,8 +91,8 @@ function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventuall
     }
     // The apex's SOA and NS records are not in `records`. So two more cases are resolved through the whole server: an
     // SOA query whose CNAME target is the apex, and any NS query.
-    const isApexQuery = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
-    if (!zone.records.has(folded) || isApexQuery) return resolveExternally(query, answer, target)
+    const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
+    if (!zone.records.has(folded) || mayNeedApexRecords) return resolveExternally(query, answer, target)
     const cnames = recordsOf(zone, folded, rrType.CNAME)
     if (cnames.length === 0) {
       answer.push(...withSignatures(query, folded, type))
@@ -180,18 +180,19 @@ function dnssecRecords(query: ZoneQuery, owner: Name, type: number): readonly Dn
 
 /** Returns the NSEC record that proves that a name does not exist, if DO is set. */
 function nsecCovering(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const before = query.dnssecOk ? ownerBefore(query.zone, name) : undefined
-  return before === undefined ? [] : withSignatures(query, before, rrType.NSEC)
+  const precedingOwner = query.dnssecOk ? ownerBefore(query.zone, name) : undefined
+  return precedingOwner === undefined ? [] : withSignatures(query, precedingOwner, rrType.NSEC)
 }
 
 /** Returns the NSEC records that prove that neither a name nor a matching wildcard exists (RFC 4035 §3.1.3.2). */
 function nxdomainProof(query: ZoneQuery, name: Name): readonly DnsRecord[] {
-  const before = ownerBefore(query.zone, name)
-  if (!query.dnssecOk || before === undefined) return []
-  const above = ownerAbove(query.zone, name)
-  const wildcard = above === undefined ? undefined : ownerBefore(query.zone, `*.${above}`)
-  const ofWildcard = wildcard === undefined || wildcard === before ? [] : withSignatures(query, wildcard, rrType.NSEC)
-  return [...withSignatures(query, before, rrType.NSEC), ...ofWildcard]
+  const precedingOwner = ownerBefore(query.zone, name)
+  if (!query.dnssecOk || precedingOwner === undefined) return []
+  const enclosingOwner = ownerAbove(query.zone, name)
+  const wildcard = enclosingOwner === undefined ? undefined : ownerBefore(query.zone, `*.${enclosingOwner}`)
+  const noWildcardProof =
+    wildcard === undefined || wildcard === precedingOwner ? [] : withSignatures(query, wildcard, rrType.NSEC)
+  return [...withSignatures(query, precedingOwner, rrType.NSEC), ...noWildcardProof]
 }
 
 /** Returns the closest name at or above `name` that has records. */
@@ -232,8 +233,8 @@ function additionalOf(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord
 function additionalTarget(record: DnsRecord): Name | undefined {
   const { type, data } = record
   if (type === rrType.SRV || type === rrType.MX) return targetOf(record)
-  const isBinding = type === rrType.SVCB || type === rrType.HTTPS
-  return isBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
+  const isServiceBinding = type === rrType.SVCB || type === rrType.HTTPS
+  return isServiceBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
 }
 
 function addressesAt(query: ZoneQuery, name: Name): DnsRecord[] {

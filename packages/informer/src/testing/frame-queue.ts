@@ -16,20 +16,20 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   let isEnded = false
   let failure: Error | undefined
   let wake: (() => void) | undefined
-  let close: () => void = () => undefined
+  let resolveClosed: () => void = () => undefined
   const closed = new Promise<void>((resolve) => {
-    close = resolve
+    resolveClosed = resolve
   })
   const end = (error?: Error): void => {
     isEnded = true
     failure ??= error
     wake?.()
   }
-  let isRead = false
+  let hasStartedReading = false
   signal.addEventListener('abort', () => {
     end()
     // If iteration never started, the generator's `finally` block will not run, so close here.
-    if (!isRead) close()
+    if (!hasStartedReading) resolveClosed()
   })
   return {
     push: (frame) => {
@@ -38,7 +38,7 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
     },
     end,
     frames: async function* () {
-      isRead = true
+      hasStartedReading = true
       try {
         for (;;) {
           while (waiting.length > 0 && !signal.aborted) yield waiting.shift() as F
@@ -49,7 +49,7 @@ export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
         }
         if (failure !== undefined && !signal.aborted) throw failure
       } finally {
-        close()
+        resolveClosed()
       }
     },
     closed,

@@ -37,15 +37,15 @@ export function exponentialBackoff(options: ExponentialBackoffOptions = {}): Bac
   const { initialMs = 800, maxMs = 30_000, factor = 2, jitter = 1, resetAfterMs = 120_000 } = options
   const { random = Math.random, clock = systemClock } = options
   let delayMs = initialMs
-  let lastFailureAtMs = Number.NEGATIVE_INFINITY
+  let lastDelayEndMs = Number.NEGATIVE_INFINITY
   return {
     next() {
       const nowMs = clock.nowMs()
-      if (nowMs - lastFailureAtMs > resetAfterMs) delayMs = initialMs
+      if (nowMs - lastDelayEndMs > resetAfterMs) delayMs = initialMs
       const currentMs = Math.min(delayMs, maxMs)
       delayMs = Math.min(delayMs * factor, maxMs)
       // Count the time without failures from the end of this delay, not from the failure.
-      lastFailureAtMs = nowMs + currentMs
+      lastDelayEndMs = nowMs + currentMs
       return currentMs * (1 + jitter * random())
     },
     reset() {

@@ -37,7 +37,7 @@ export function recover<T>(state: WatchState, ending: RequestEnd, context: Watch
     // `awaitedDeletion` means that the probe did not find the landmark, so the watch was expected to deliver its
     // deletion. It no longer can, because those events have expired.
     if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
-    if (state.hasWaited) return expiredWhileWaiting(state, ending.error, context)
+    if (state.hasWaited) return relistWithoutBackoff(state, ending.error, context)
   }
   switch (state.phase) {
     case 'listing':
@@ -81,7 +81,7 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
 
 // Relists immediately after a 410 that follows a backoff delay (`hasWaited`), as when a restarted server has no
 // history. That delay has already spread out the clients.
-function expiredWhileWaiting<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
+function relistWithoutBackoff<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   const list = beginFullSync<T>(state, context)
   return withDisconnect({ state: list.state, commands: [{ kind: 'report', error }, ...list.commands] })
 }
@@ -102,13 +102,13 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
     // The version is too old or too new. Retry immediately, once, at the most recent version.
     if (listing.version !== '') return withDisconnect(beginList({ ...state, isVersionUnavailable: true }, context))
   }
-  const wait = relistAfterBackoff<T>(state, error)
+  const delayedRelist = relistAfterBackoff<T>(state, error)
   const retries = (listing?.repeats ?? 0) + 1
   // After a transient error, retry the same page instead of the whole list. That needs its continue token, which is
   // cleared once the response starts.
-  if (listing?.continue === undefined) return wait
-  if (!isTransient(error) || retries > maxPageRetries) return wait
-  return { ...wait, state: { ...wait.state, listing: { ...listing, repeats: retries } } }
+  if (listing?.continue === undefined) return delayedRelist
+  if (!isTransient(error) || retries > maxPageRetries) return delayedRelist
+  return { ...delayedRelist, state: { ...delayedRelist.state, listing: { ...listing, repeats: retries } } }
 }
 
 function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {

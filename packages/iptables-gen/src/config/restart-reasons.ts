@@ -50,7 +50,7 @@ export function nodeRestartReason(
  * Returns the changed fields that could make the next start fail and that cannot be tested in advance: the conntrack
  * settings, which the kernel may reject, and the bind addresses if `bindAddressHardFail` makes a failed bind fatal.
  */
-export function untriedChanges(
+export function untestableChanges(
   before: ProxyConfiguration,
   after: ProxyConfiguration,
 ): readonly (keyof ProxyConfiguration)[] {

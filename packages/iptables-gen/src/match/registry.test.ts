@@ -3,7 +3,7 @@
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { enterPacket, type PacketState } from '../packet.ts'
+import { initialPacketState, type PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
@@ -12,7 +12,7 @@ import type { MatchEvaluation } from './define.ts'
 import { type Match, matchDefinition, matches } from './registry.ts'
 
 const state: PacketState = {
-  ...enterPacket(
+  ...initialPacketState(
     {
       entry: 'arriving',
       protocol: 'tcp',

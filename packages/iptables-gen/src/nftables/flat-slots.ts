@@ -6,7 +6,7 @@ import type { EndpointInfo } from '../proxy/endpoint.ts'
 import { exactSlots } from './flat-ladder.ts'
 
 // Caches the order, because all destinations of a Service port share one endpoint list.
-const orders = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
+const slotOrderCache = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
  * Returns the endpoints in slot order. A list of at most `exactSlots` (16) endpoints keeps its order. In a longer list,
@@ -14,7 +14,7 @@ const orders = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
  */
 export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly EndpointInfo[] {
   if (endpoints.length <= exactSlots) return endpoints
-  const cached = orders.get(endpoints)
+  const cached = slotOrderCache.get(endpoints)
   if (cached !== undefined) return cached
   const slots = new Array<EndpointInfo>(endpoints.length)
   for (const endpoint of endpoints) {
@@ -27,7 +27,7 @@ export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly Endpoi
     }
     slots[slot] = endpoint
   }
-  orders.set(endpoints, slots)
+  slotOrderCache.set(endpoints, slots)
   return slots
 }
 

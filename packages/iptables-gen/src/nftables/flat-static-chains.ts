@@ -12,7 +12,7 @@ import type { NftContainer } from './changes.ts'
 import { bitsBelow, classLadder, sizeBits, sizeClasses, smallLadder } from './flat-ladder.ts'
 import type { NftOptions } from './nft-options.ts'
 import { clusterPolicyRules, gotoRule, localPolicyRules } from './service-chains.ts'
-import { jump, nodePort, serviceIpKey, staticChains } from './static-chains.ts'
+import { jump, nodePortKey, serviceIpKey, staticChains } from './static-chains.ts'
 import type { NftChain, NftCondition, NftRule, NftSet, PacketField } from './table.ts'
 
 /** How a packet addresses a Service: by IP and port, or by NodePort. */
@@ -34,7 +34,7 @@ const protocols = ['tcp', 'udp', 'sctp']
  * without endpoints.
  */
 const traits = ['external', 'external-local', 'rejected'] as const
-const keyFields = { ips: serviceIpKey, nodeports: nodePort }
+const keyFields = { ips: serviceIpKey, nodeports: nodePortKey }
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
 /** Returns the name of the set of destinations that have this trait, such as `flat/rejected-ips`. */

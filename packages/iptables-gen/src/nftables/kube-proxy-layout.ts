@@ -5,7 +5,7 @@ import { isLoopback } from '../proxy/node-addresses.ts'
 import type { ElementGroup, TableLayout } from './layout.ts'
 import type { NftOptions } from './nft-options.ts'
 import { firewallChain, natParts, sharedElements, type VerdictMapEntry } from './service-chains.ts'
-import { nodePort, serviceIpKey, staticChains } from './static-chains.ts'
+import { nodePortKey, serviceIpKey, staticChains } from './static-chains.ts'
 import type { NftMap, NftSet } from './table.ts'
 
 /**
@@ -33,10 +33,10 @@ export function elementGroupOf({ map, element }: VerdictMapEntry): ElementGroup 
 
 const mapNames = [
   ['service-ips', serviceIpKey],
-  ['service-nodeports', nodePort],
+  ['service-nodeports', nodePortKey],
   ['firewall-ips', serviceIpKey],
   ['no-endpoint-services', serviceIpKey],
-  ['no-endpoint-nodeports', nodePort],
+  ['no-endpoint-nodeports', nodePortKey],
 ] as const
 
 const sharedMaps: readonly NftMap[] = mapNames.map(([name, fields]) => ({ kind: 'map', name, fields, elements: [] }))

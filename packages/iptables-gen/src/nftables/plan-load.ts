@@ -64,14 +64,14 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
   // before the last transaction.
   const fillsMapsEarly = isNewTable && !replaces
   const isFilledEarly = ({ container, added }: ElementChange): boolean =>
-    fillsMapsEarly && isEndpointMap(container) && added.length > batchSlots
+    fillsMapsEarly && isEndpointMap(container) && added.length > maxElementsPerBatch
 
   const transactions: (() => string)[] = []
   if (createsChainsEarly)
     for (const batch of inBatches(newGroups, batchPorts))
       transactions.push(() => batch.map((make) => printer.newParts(make())).join(''))
   for (const { container, added } of changes.elements.filter(isFilledEarly))
-    for (const batch of inBatches(added, batchSlots))
+    for (const batch of inBatches(added, maxElementsPerBatch))
       transactions.push(() => printer.container(container) + printer.elements(container, batch))
   const finalChanges = {
     ...changes,
@@ -87,7 +87,7 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
 
 // The maximum number of map elements per batch. It bounds the memory of nft, which holds the syntax tree of a whole
 // transaction.
-const batchSlots = 10_000
+const maxElementsPerBatch = 10_000
 
 /** Prints a transaction that deletes chains which an earlier transaction flushed because of `keepsChains`. */
 export function printNftRemoval(chains: readonly string[], family: NftTable['family']): string {

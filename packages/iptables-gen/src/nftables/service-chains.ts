@@ -151,8 +151,8 @@ export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRu
  */
 export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
   if (portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
-  const isNodeAdmitted = nodeIp !== undefined && portInfo.sourceRanges.some((cidr) => contains(cidr, nodeIp))
-  const vips = isNodeAdmitted ? portInfo.vips.map((ip) => cidrOf(ip, familyBits(ip.family))) : []
+  const isNodeAllowed = nodeIp !== undefined && portInfo.sourceRanges.some((cidr) => contains(cidr, nodeIp))
+  const vips = isNodeAllowed ? portInfo.vips.map((ip) => cidrOf(ip, familyBits(ip.family))) : []
   return [...portInfo.sourceRanges, ...vips]
 }
 

@@ -2,7 +2,7 @@
 // it returns every possible path with its probability. walk-chain.ts evaluates the individual chains.
 
 import { oncePer } from '../once-per.ts'
-import { enterPacket, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
+import { initialPacketState, isLocalAddress, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
 import { type NftBranch, runChain } from './walk-chain.ts'
@@ -37,7 +37,7 @@ export function simulateNftPacket(table: TraceableTable, packet: Packet, machine
 /** Like `simulateNftPacket`, but each path also has its steps and assumptions. */
 export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine): readonly NftPath[] {
   const start: NftBranch = {
-    packet: enterPacket(packet, machine),
+    packet: initialPacketState(packet, machine),
     probability: 1,
     entered: undefined,
     steps: [],

@@ -11,7 +11,7 @@ import type { NftChain, NftCondition, NftHook, NftRule, PacketField } from './ta
 /** The lookup key for a Service IP: `address . protocol . port`. */
 export const serviceIpKey: readonly PacketField[] = ['daddr', 'l4proto', 'dport']
 /** The lookup key for a NodePort: `protocol . port`. */
-export const nodePort: readonly PacketField[] = ['l4proto', 'dport']
+export const nodePortKey: readonly PacketField[] = ['l4proto', 'dport']
 
 /** Returns all chains that do not belong to a Service. */
 export function staticChains(options: NftOptions): readonly NftChain[] {
@@ -69,19 +69,19 @@ function checkChains(options: NftOptions): readonly NftChain[] {
     { name: 'service-endpoints-check', rules: [lookUp(serviceIpKey, 'no-endpoint-services')] },
     {
       name: 'nodeport-endpoints-check',
-      rules: [lookUp(nodePort, 'no-endpoint-nodeports', servesNodePorts(options))],
+      rules: [lookUp(nodePortKey, 'no-endpoint-nodeports', toNodePortAddress(options))],
     },
     { name: 'firewall-check', rules: [lookUp(serviceIpKey, 'firewall-ips')] },
   ]
 }
 
 function natChains(options: NftOptions, mark: number): readonly NftChain[] {
-  const isLocal: readonly NftCondition[] =
+  const toLocalAddress: readonly NftCondition[] =
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
   const services = [
     ...clusterIpMasquerade(options, mark),
     lookUp(serviceIpKey, 'service-ips'),
-    lookUp(nodePort, 'service-nodeports', ...isLocal, servesNodePorts(options)),
+    lookUp(nodePortKey, 'service-nodeports', ...toLocalAddress, toNodePortAddress(options)),
   ]
   // A Pod that reaches itself through a Service must be masqueraded, or its reply would bypass the NAT.
   const hairpin: NftCondition = {
@@ -123,7 +123,7 @@ const loopback = { 4: parseCidr('127.0.0.0/8') as Cidr, 6: parseCidr('::1/128') 
  * Returns the condition that the destination is an address on which NodePorts are served. If they are served on all
  * addresses, it only excludes loopback.
  */
-function servesNodePorts({ nodePortAddresses, family }: NftOptions): NftCondition {
+function toNodePortAddress({ nodePortAddresses, family }: NftOptions): NftCondition {
   return nodePortAddresses.kind === 'all'
     ? { kind: 'address', field: 'daddr', isNegated: true, cidr: loopback[family] }
     : { kind: 'in-set', fields: ['daddr'], set: 'nodeport-ips' }

@@ -62,10 +62,10 @@ export function runChain(
   // The paths that are still in this chain, and so reach the next rule.
   let activeBranches: readonly NftBranch[] = [{ ...start, entered }]
   for (const [i, rule] of chain.rules.entries()) {
-    const after = activeBranches.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
-    if (after.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
-    activeBranches = after.filter(({ end }) => end === 'fall-through').map(({ branch }) => branch)
-    for (const result of after) if (result.end !== 'fall-through') results.push(result)
+    const ruleResults = activeBranches.flatMap((branch) => runRule(rule, `${chain.name} rule ${i + 1}`, branch, walk))
+    if (ruleResults.length > maxPaths) throw new LimitError(`the packet can take more than ${maxPaths} paths`)
+    activeBranches = ruleResults.filter(({ end }) => end === 'fall-through').map(({ branch }) => branch)
+    for (const result of ruleResults) if (result.end !== 'fall-through') results.push(result)
   }
   return [
     // For the caller, a chain that returned is the same as one that reached its end.

@@ -24,10 +24,10 @@ import {
   readService,
   type ServiceRules,
   type ServiceRulesDraft,
-  serviceMaker,
+  serviceRuleGenerators,
 } from './service-rules.ts'
 import { buildStaticTables, type StaticTables } from './static-chains.ts'
-import { changedTally, emptyTally, type Tally } from './tally.ts'
+import { emptyTally, type Tally, tallyAfterChanges } from './tally.ts'
 
 /** The cluster objects from which rules are generated. */
 export type ProxySnapshot = Pick<ClusterSnapshot, 'services' | 'endpointSlices'>
@@ -230,12 +230,12 @@ function nextState(
   )
   const tableOf = (name: 'filter' | 'nat'): PartTable<ServiceRules> => {
     const table = before?.tables[name]
-    if (table === undefined) return new PartTable(serviceMaker(name, options), staticTables[name], services)
+    if (table === undefined) return new PartTable(serviceRuleGenerators(name, options), staticTables[name], services)
     if (table.parts === services && table.staticChains === staticTables[name]) return table
     return table.with(staticTables[name], services, changes)
   }
   const tables = { filter: tableOf('filter'), nat: tableOf('nat') }
-  const tally = changedTally(before?.tally ?? emptyTally, changes)
+  const tally = tallyAfterChanges(before?.tally ?? emptyTally, changes)
   return { options, services, endpointCount, isLargeCluster, staticTables, tables, tally }
 }
 

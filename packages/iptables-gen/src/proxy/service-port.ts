@@ -91,10 +91,10 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   }
   const clusterIp = parser.addresses([clusterIpText], 'spec.clusterIP', options.family)[0]
   if (clusterIp === undefined) return withProblems([], parser.problems)
-  const shared = serviceInfo(service, clusterIp, parser, options)
+  const serviceSettings = serviceInfo(service, clusterIp, parser, options)
   const info: ServicePortInfo[] = []
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
-    if (isValidServicePort(port)) info.push(portInfo(port, shared))
+    if (isValidServicePort(port)) info.push(portInfo(port, serviceSettings))
     else
       parser.problem(
         'IPT_SERVICE_PORT',
@@ -117,24 +117,27 @@ type ServiceInfo = Omit<ServicePortInfo, 'id' | 'key' | 'portName' | 'protocol' 
 
 // Fields are copied one by one, because spreading an object with optional fields is slow, and thousands of these are
 // built at startup.
-function portInfo({ name = '', protocol = 'TCP', port, nodePort }: ServicePort, shared: ServiceInfo): ServicePortInfo {
-  const { namespace, serviceName, affinitySeconds, healthCheckNodePort } = shared
+function portInfo(
+  { name = '', protocol = 'TCP', port, nodePort }: ServicePort,
+  serviceSettings: ServiceInfo,
+): ServicePortInfo {
+  const { namespace, serviceName, affinitySeconds, healthCheckNodePort } = serviceSettings
   const id = name === '' ? `${namespace}/${serviceName}` : `${namespace}/${serviceName}:${name}`
   const info: { -readonly [field in keyof ServicePortInfo]: ServicePortInfo[field] } = {
     id,
     key: `${id}/${protocol}`,
-    service: shared.service,
+    service: serviceSettings.service,
     namespace,
     serviceName,
     portName: name,
     protocol: protocol as Protocol,
-    clusterIp: shared.clusterIp,
+    clusterIp: serviceSettings.clusterIp,
     port,
-    externalIps: shared.externalIps,
-    vips: shared.vips,
-    sourceRanges: shared.sourceRanges,
-    isExternalLocal: shared.isExternalLocal,
-    isInternalLocal: shared.isInternalLocal,
+    externalIps: serviceSettings.externalIps,
+    vips: serviceSettings.vips,
+    sourceRanges: serviceSettings.sourceRanges,
+    isExternalLocal: serviceSettings.isExternalLocal,
+    isInternalLocal: serviceSettings.isInternalLocal,
   }
   if (nodePort !== undefined && isPort(nodePort)) info.nodePort = nodePort
   if (affinitySeconds !== undefined) info.affinitySeconds = affinitySeconds

@@ -78,7 +78,7 @@ export function haveSameSlices(a: readonly EndpointSlice[], b: readonly Endpoint
  * Returns the functions that generate a Service's part of one iptables table: its own chains, its rules in the shared
  * chains, and an estimate of its size.
  */
-export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
+export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
   const mark = 2 ** options.masqueradeBit
   const withComments: SectionContext = { options, mark, isLargeCluster: false }
   const withoutComments: SectionContext = { options, mark, isLargeCluster: true }
@@ -86,12 +86,12 @@ export function serviceMaker(table: 'filter' | 'nat', options: ProxyOptions): Pa
   return {
     own: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
     shared: (service) => sharedRules(service, table, contextOf(service)),
-    estimate: (service) => (table === 'nat' ? estimateOwn(service) : 0),
+    estimate: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
   }
 }
 
 // Estimates the rules in a Service's own chains: about three for each endpoint, and two more for each port.
-function estimateOwn({ ports }: ServiceRules): number {
+function estimateOwnRuleCount({ ports }: ServiceRules): number {
   let count = 0
   for (const { endpoints } of ports) if (endpoints.hasEndpoints) count += 3 * endpoints.reachable.length + 2
   return count

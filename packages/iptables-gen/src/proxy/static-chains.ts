@@ -67,7 +67,7 @@ function runSections(sections: readonly StaticSection[], context: SectionContext
 }
 
 // Each jump is inserted at the head of its chain, so the chain has them in the reverse order of `jumpHooks`.
-function hookChains(table: 'filter' | 'nat'): StaticChains {
+function buildBuiltInChains(table: 'filter' | 'nat'): StaticChains {
   const chains = new Map<string, StaticChain>()
   for (const { from, rule } of jumpHooks.filter((hook) => hook.table === table))
     chains.set(from, { name: from, first: [rule, ...(chains.get(from)?.first ?? [])], last: [], policy: 'ACCEPT' })
@@ -75,6 +75,6 @@ function hookChains(table: 'filter' | 'nat'): StaticChains {
 }
 
 const builtInChains = {
-  filter: hookChains('filter'),
-  nat: hookChains('nat'),
+  filter: buildBuiltInChains('filter'),
+  nat: buildBuiltInChains('nat'),
 } as const

@@ -23,7 +23,7 @@ export interface Tally {
 export const emptyTally: Tally = { noLocalEndpoints: { internal: 0, external: 0 }, healthChecks: new Map() }
 
 /** Returns the totals after applying the Service changes to `before`. */
-export function changedTally(before: Tally, changes: readonly PartChange<ServiceRules>[]): Tally {
+export function tallyAfterChanges(before: Tally, changes: readonly PartChange<ServiceRules>[]): Tally {
   const noLocalEndpoints = { ...before.noLocalEndpoints }
   let checks: Map<string, HealthCheck> | undefined
   for (const change of changes) {

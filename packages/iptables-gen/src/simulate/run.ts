@@ -3,7 +3,7 @@
 // netfilter, and knows nothing about Services or kube-proxy's chain names.
 
 import { parseIp } from '@kubewire/kube-model'
-import { enterPacket, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
+import { initialPacketState, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { nothingAssumed } from './assumptions.ts'
 import { forward, type HookStage, input, loopback, output, postrouting, prerouting } from './hooks.ts'
@@ -29,7 +29,7 @@ export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machin
   const limits: WalkLimits = { branchesLeft: maxForks, isCut: false, matches: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
   const start: PacketBranch = {
-    packet: enterPacket(packet, machine),
+    packet: initialPacketState(packet, machine),
     probability: 1,
     steps: undefined,
     assumed: nothingAssumed,

@@ -120,11 +120,11 @@ function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk:
     end: 'fall-through',
   })
   // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
-  const enter = (assumed: Assumed): readonly ChainResult[] => [
+  const pathsIfMatched = (assumed: Assumed): readonly ChainResult[] => [
     ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
     ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, location), walk),
   ]
-  if (match.unknown.length === 0) return enter(branch.assumed)
+  if (match.unknown.length === 0) return pathsIfMatched(branch.assumed)
   const ruleId = `${stage.table} ${stage.hook} ${location.chain.name} ${location.position}`
   const assumptions = match.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
   // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
@@ -132,8 +132,8 @@ function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk:
   const assumedIfMatched = assumeAll(branch.assumed, assumptions)
   const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
   if (assumedIfMatched === undefined) return [skipped({})]
-  if (assumedIfMissed === undefined) return enter(assumedIfMatched)
-  const results = mayBranch(walk.limits) ? enter(assumedIfMatched) : []
+  if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
+  const results = mayBranch(walk.limits) ? pathsIfMatched(assumedIfMatched) : []
   // Do not fork the path for a rule without an effect, such as one that only logs or counts. `results` is empty past
   // the fork limit, which also skips the rule.
   if (results.every((result) => result.end === 'fall-through' && result.branch.packet === branch.packet))
@@ -193,7 +193,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, walk: Walk): readonly Cha
     case 'continue':
       return [{ branch: withPacket(branch, effect.packet), end: 'fall-through' }]
     case 'accept':
-      return [{ branch: withPacket(assuming(branch, effect.assumes), effect.packet), end: 'accept' }]
+      return [{ branch: withPacket(withAssumption(branch, effect.assumes), effect.packet), end: 'accept' }]
     case 'drop':
       return [{ branch, end: 'drop' }]
     case 'reject':
@@ -209,7 +209,7 @@ function applyTarget(rule: Rule, branch: PacketBranch, walk: Walk): readonly Cha
 
 /** Forks the path at a target that is not modelled, because it may either continue with the next rule or accept. */
 function pastUnknownTarget(entered: PacketBranch, name: string): readonly ChainResult[] {
-  const branch = assuming(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
+  const branch = withAssumption(entered, `${unmodelledTarget} ${name} neither changes nor drops the packet`)
   return [
     { branch, end: 'fall-through' },
     { branch, end: 'accept' },
@@ -231,7 +231,7 @@ function jumpTo(
 }
 
 /** Adds an assumption, if there is one, to the branch's last step. */
-function assuming(branch: PacketBranch, text: string | undefined): PacketBranch {
+function withAssumption(branch: PacketBranch, text: string | undefined): PacketBranch {
   const { steps } = branch
   if (text === undefined || steps === undefined) return branch
   return { ...branch, steps: { ...steps, step: { ...steps.step, assumes: [...(steps.step.assumes ?? []), text] } } }

@@ -3,14 +3,14 @@
 
 import { type Ip, parseIp } from '@kubewire/kube-model'
 import { describe, expect, it } from 'vitest'
-import { enterPacket } from '../packet.ts'
+import { initialPacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
 import { parseRuleArguments } from '../text/parse-rule.ts'
 import { printRestoreRule, printSaveRule } from '../text/print-rule.ts'
 import { splitWords } from '../words.ts'
 import { type Target, targetDefinition, targets } from './registry.ts'
 
-const packet = enterPacket(
+const packet = initialPacketState(
   {
     entry: 'local',
     protocol: 'tcp',

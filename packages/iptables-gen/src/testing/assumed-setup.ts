@@ -72,7 +72,7 @@ export function withPlaceholderLoadBalancer(
  * `undefined` if the result is certain. `isExternal` selects `externalTrafficPolicy` instead of
  * `internalTrafficPolicy`.
  */
-export function whyNotKnown(
+export function whyFailureIsInconclusive(
   service: Service,
   { endpointSlices }: ClusterSnapshot,
   problems: readonly Problem[],

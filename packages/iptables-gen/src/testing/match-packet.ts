@@ -31,7 +31,7 @@ import { buildRuleset } from '../proxy/build-ruleset.ts'
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { simulatePacket } from '../simulate/run.ts'
 import type { Outcome } from '../simulate/trace.ts'
-import { isPodAddress, whyNotKnown, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
+import { isPodAddress, whyFailureIsInconclusive, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
 import { defaultNodeAddress, localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
 /**
@@ -69,8 +69,8 @@ function toDeliver(
   landsOn: string,
   options: { readonly isSourceRewritten?: boolean } = {},
 ): MatchResult {
-  const { isSourceRewritten, ...others } = options
-  if (typeof options !== 'object' || Object.keys(others).length > 0)
+  const { isSourceRewritten, ...unknownOptions } = options
+  if (typeof options !== 'object' || Object.keys(unknownOptions).length > 0)
     throw new Error(`expected options such as { isSourceRewritten: true }, found ${quoteFound(options)}`)
   const { pass, message } = matchPacket(setup, { from, to, landsOn, isSourceRewritten })
   return { pass, message: () => `${from} → ${to}: ${message()}` }
@@ -149,25 +149,25 @@ function matchFrom(
     },
     { localAddresses: localPrefixes(withNodeAddresses(setup, snapshot)) },
   )
-  const found = [...new Set(trace.outcomes.map(resultOf))].sort()
+  const actualResults = [...new Set(trace.outcomes.map(resultOf))].sort()
   const isMasqueraded = trace.outcomes.some(({ packet, verdict }) => packet.isSnat && verdict === 'accept')
-  const areAllExpected = found.every((result) => expectedResults.some((matches) => matches(result)))
-  const areAllFound = expectedResults.every((matches) => found.some(matches))
+  const areAllExpected = actualResults.every((result) => expectedResults.some((matches) => matches(result)))
+  const areAllFound = expectedResults.every((matches) => actualResults.some(matches))
   const isSourceAsExpected = isSourceRewritten === undefined || isSourceRewritten === isMasqueraded
   const pass = areAllExpected && areAllFound && isSourceAsExpected
   // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. A test
   // that expects `rejected` and passes is conclusive, because it asserts that the Service has no Pods.
-  const mayBeInconclusive = found.includes('dropped') || (found.includes('rejected') && !pass)
+  const mayBeInconclusive = actualResults.includes('dropped') || (actualResults.includes('rejected') && !pass)
   const inconclusiveReason =
     mayBeInconclusive && rules === undefined && service
-      ? whyNotKnown(service, snapshot, problems, setup, viaLoadBalancer !== undefined)
+      ? whyFailureIsInconclusive(service, snapshot, problems, setup, viaLoadBalancer !== undefined)
       : undefined
   if (inconclusiveReason !== undefined)
     throw new Error(`where ${from} → ${to} lands is not known: ${inconclusiveReason}`)
   const message = (): string => {
     const steps = serviceSteps(explainPacket(trace))
     const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
-    const named = found.map((result) => withPodName(result, snapshot)).join(' ')
+    const named = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
     return [
       `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}\n`,
       ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),

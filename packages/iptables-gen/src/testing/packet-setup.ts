@@ -47,7 +47,7 @@ export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: Pac
 
 /** Returns the rule generator's options for the node under test. */
 export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
-  const detector = podNetworks(setup).find((network) => network.family === family)
+  const podNetwork = podNetworks(setup).find((network) => network.family === family)
   const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as
     | Node
     | undefined
@@ -58,7 +58,7 @@ export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   return proxyOptions({
     family,
     nodeName: setup.node,
-    ...(detector === undefined ? {} : { detector: { kind: 'cidr', cidr: detector } }),
+    ...(podNetwork === undefined ? {} : { detector: { kind: 'cidr', cidr: podNetwork } }),
     ...(zone === undefined ? {} : { zone }),
     ...(nodeIp === undefined ? {} : { nodeIp }),
     ...definedOptions(setup.options),

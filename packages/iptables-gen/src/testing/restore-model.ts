@@ -58,13 +58,13 @@ function applyLine(chains: Map<string, string[]>, line: string): void {
   } else reject(line, 'unknown command')
 }
 
-const verdicts = new Set(['ACCEPT', 'DROP', 'RETURN', 'REJECT', 'DNAT', 'MARK', 'MASQUERADE'])
+const builtInTargets = new Set(['ACCEPT', 'DROP', 'RETURN', 'REJECT', 'DNAT', 'MARK', 'MASQUERADE'])
 
 function checkReferences(chains: ReadonlyMap<string, readonly string[]>): void {
   for (const rules of chains.values()) {
     for (const rule of rules) {
       const target = / ?-[jg] (\S+)/.exec(rule)?.[1]
-      if (target !== undefined && !verdicts.has(target) && !chains.has(target)) reject(rule, 'no such target')
+      if (target !== undefined && !builtInTargets.has(target) && !chains.has(target)) reject(rule, 'no such target')
     }
   }
 }

@@ -28,7 +28,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
   const style = restoreStyles[family]
   let protocol = ''
   let destination = ''
-  let others = ''
+  let sourceAndInterfaces = ''
   // After this loop, `headerCount` is also the index of the first module.
   let headerCount = 0
   for (; headerCount < matches.length; headerCount++) {
@@ -38,11 +38,11 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     const args = ` ${definition.print(match, style)}`
     if (match.kind === 'protocol') protocol += args
     else if (match.kind === 'destination') destination += args
-    else others += args
+    else sourceAndInterfaces += args
   }
   const headerModule = headerCount === 0 ? undefined : headerModuleIndex(matches, headerCount)
   // The header matches are printed with the module at index `headerModule`. Without such a module, they come first.
-  let text = headerModule === undefined ? protocol + destination + others : ''
+  let text = headerModule === undefined ? protocol + destination + sourceAndInterfaces : ''
   for (let i = headerCount; i < matches.length; i++) {
     const match = matches[i] as Match
     const definition = matchDefinition(match)
@@ -51,8 +51,8 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     const options = args === '' ? '' : ` ${args}`
     if (module !== '') text += ` -m ${module}`
     if (i !== headerModule) text += options
-    else if (match.kind === 'ports') text += protocol + destination + options + others
-    else text += options + protocol + destination + others
+    else if (match.kind === 'ports') text += protocol + destination + options + sourceAndInterfaces
+    else text += options + protocol + destination + sourceAndInterfaces
   }
   return target === undefined ? text : text + printTarget(target, style)
 }

@@ -105,16 +105,19 @@ export function resolveCertificate(
   if (grantError !== undefined) return grantError
   const secret = scope.snapshot.secrets.get(to.name, to.namespace)
   if (secret === undefined) return missing(reason, to)
-  const why = scope.options.checkCertificate?.(secret)
-  return why === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${why}` }
+  const errorDetail = scope.options.checkCertificate?.(secret)
+  return errorDetail === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
 }
 
 /** Returns an error if a Secret's latest version is invalid while an earlier version is still being served. */
 export function checkLatestVersion({ options }: ReferenceContext, secret: Secret, reason: string): Fault | undefined {
-  const why = options.checkRenewal?.(secret)
-  if (why === undefined) return undefined
+  const errorDetail = options.checkRenewal?.(secret)
+  if (errorDetail === undefined) return undefined
   const name = printRef(refOf(secret, 'Secret'))
-  return { reason, message: `${name} cannot be used: ${why}; a replica that has its last good version serves that` }
+  return {
+    reason,
+    message: `${name} cannot be used: ${errorDetail}; a replica that has its last good version serves that`,
+  }
 }
 
 /**
@@ -137,8 +140,8 @@ export function resolveCaBundles(
       scope.snapshot.configMaps.get(to.name, to.namespace) ??
       missing(reason, to)
     if (isFault(found)) return found
-    const why = found.data?.['ca.crt'] ? scope.options.checkCaBundle?.(found) : 'it has no ca.crt'
-    return why === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${why}` }
+    const errorDetail = found.data?.['ca.crt'] ? scope.options.checkCaBundle?.(found) : 'it has no ca.crt'
+    return errorDetail === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
   })
   return { caBundles: results.filter((result): result is ConfigMap => !isFault(result)), fault: results.find(isFault) }
 }

@@ -13,7 +13,7 @@ export function service(name: string, spec: object = {}): object {
 }
 
 /** The ConfigMap `vars`. */
-export function settings(data: object): object {
+export function varsConfigMap(data: object): object {
   return object('v1 ConfigMap', 'vars', undefined, { data })
 }
 
@@ -39,8 +39,8 @@ export function remoteRelease(spec: object = {}): object {
 
 /** An Argo CD Application that deploys the directory `apps` to the namespace `shop`. */
 export function argo(source: object = {}, spec: object = {}, name = 'apps'): object {
-  const own = { destination: { namespace: 'shop' }, source: { path: 'apps', ...source }, ...spec }
-  return object('argoproj.io/v1alpha1 Application', name, own)
+  const applicationSpec = { destination: { namespace: 'shop' }, source: { path: 'apps', ...source }, ...spec }
+  return object('argoproj.io/v1alpha1 Application', name, applicationSpec)
 }
 
 /** The files of a chart. By default its Service has the name of the release. */

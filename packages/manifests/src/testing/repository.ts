@@ -11,8 +11,8 @@ export type Files = { readonly [path: string]: string | object | { readonly link
 
 /** Calls `use` with the root of a git work tree that has these files, and removes them afterwards. */
 export function inRepository<T>(files: Files, use: (root: string) => T): T {
-  const outer = realpathSync(mkdtempSync(join(tmpdir(), 'repository-')))
-  const root = join(outer, 'repository')
+  const tempDirectory = realpathSync(mkdtempSync(join(tmpdir(), 'repository-')))
+  const root = join(tempDirectory, 'repository')
   try {
     for (const [name, content] of Object.entries<Files[string]>({ '.git/HEAD': '', ...files })) {
       const path = join(root, name)
@@ -23,7 +23,7 @@ export function inRepository<T>(files: Files, use: (root: string) => T): T {
     }
     return use(root)
   } finally {
-    rmSync(outer, { recursive: true })
+    rmSync(tempDirectory, { recursive: true })
   }
 }
 

@@ -21,7 +21,7 @@ import {
 import { createSelectorIndex, type SelectorIndex, serviceSelector } from './selector-index.ts'
 
 /** After processing this many Pods, the controller yields so that requests can be served. */
-const endpointsPerTurn: number = 200
+const podsPerTurn: number = 200
 
 /** Starts the controller and returns a function that stops it. */
 export function runEndpointSliceController(state: ServerState): () => void {
@@ -41,7 +41,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
       for (const key of dirty) {
         dirty.delete(key)
         endpoints += reconcile(state, indexes, key)
-        if (endpoints >= endpointsPerTurn) break
+        if (endpoints >= podsPerTurn) break
       }
       schedule()
     })

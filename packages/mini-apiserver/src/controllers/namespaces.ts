@@ -10,13 +10,13 @@ const namespaceDelayMs: number = 1000
 
 /** Starts the controller and returns a function that stops it. */
 export function runNamespaceController(state: ServerState): () => void {
-  const timers = new Set<() => void>()
+  const timerCancellers = new Set<() => void>()
   const scheduleFinalize = (name: string): void => {
     const cancel = state.clock.after(namespaceDelayMs, () => {
-      timers.delete(cancel)
+      timerCancellers.delete(cancel)
       if (!finalizeNamespace(state, name)) scheduleFinalize(name)
     })
-    timers.add(cancel)
+    timerCancellers.add(cancel)
   }
   const stop = state.storage.collection('namespaces').subscribe(({ key, before, after }) => {
     const startedTerminating =
@@ -25,7 +25,7 @@ export function runNamespaceController(state: ServerState): () => void {
   })
   return () => {
     stop()
-    for (const cancel of timers) cancel()
+    for (const cancel of timerCancellers) cancel()
   }
 }
 

@@ -25,7 +25,7 @@ export function discoveryResponse(state: ServerState, request: ApiRequest, path:
   if (rest.length === 0) return rootResponse(state, request, false)
   const group = rest[0] ?? ''
   if (!state.kinds.hasGroup(group)) return undefined
-  if (rest.length === 1) return document({ kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(state, group) })
+  if (rest.length === 1) return documentResponse({ kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(state, group) })
   return resourcesOf(state, group, rest[1] ?? '')
 }
 
@@ -33,14 +33,14 @@ function rootResponse(state: ServerState, request: ApiRequest, isCore: boolean):
   const version = aggregatedVersion(request.accept)
   if (version !== undefined) return aggregatedResponse(state, request, isCore, version)
   if (isCore) {
-    return document({
+    return documentResponse({
       kind: 'APIVersions',
       versions: ['v1'],
       serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: String(request.headers['host'] ?? '') }],
     })
   }
   const groups = groupNames(state).map((group) => groupEntry(state, group))
-  return document({ kind: 'APIGroupList', apiVersion: 'v1', groups })
+  return documentResponse({ kind: 'APIGroupList', apiVersion: 'v1', groups })
 }
 
 /**
@@ -112,7 +112,7 @@ function resourcesOf(state: ServerState, group: string, version: string): ApiRes
   const groupVersion = group === '' ? version : `${group}/${version}`
   if (kinds.length === 0) throw resourceNotFound()
   const resources = kinds.flatMap((kind) => [resourceEntry(kind), ...subresourceEntries(kind)])
-  return document({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources })
+  return documentResponse({ kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources })
 }
 
 function resourceEntry(kind: ApiKind): JsonObject {
@@ -183,6 +183,6 @@ function parseVersion(text: string): { readonly stability: number; readonly majo
   return { stability: stabilities[stage] ?? 0, major: Number(major), minor: Number(minor) }
 }
 
-function document(body: JsonObject): ApiResponse {
+function documentResponse(body: JsonObject): ApiResponse {
   return { kind: 'document', status: 200, document: body }
 }

@@ -61,9 +61,9 @@ function forbiddenResource({ user }: ApiRequest, parsedRoute: ResourceRoute, ver
   const { group, plural, name, namespace, subresource } = parsedRoute
   const resource = subresource === '' ? plural : `${plural}/${subresource}`
   const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
-  const why = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${scope}`
+  const explanation = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${scope}`
   const names = { group, plural, kind: '' }
-  const error = forbidden(names, name, why)
+  const error = forbidden(names, name, explanation)
   error.status['details'] = resourceDetails(names, name)
   return error
 }

@@ -109,8 +109,10 @@ async function responseOf({ state, options, message, url, rules }: RequestContex
   const user = userOf(message.headers.authorization, state.tokens, options.trustsAnonymous)
   if (!user) return statusResponse(unauthorized())
   const request = apiRequest(message, url, faultyQuery(rules, url.searchParams), user)
-  const isFault = options.allowsFaults && isFaultPath(url.pathname)
-  return isFault ? handleFaultRequest(request, options.faults).catch(failureResponse) : handleRequest(state, request)
+  const isFaultApiRequest = options.allowsFaults && isFaultPath(url.pathname)
+  return isFaultApiRequest
+    ? handleFaultRequest(request, options.faults).catch(failureResponse)
+    : handleRequest(state, request)
 }
 
 function failureResponse(error: unknown): ApiResponse {

@@ -56,7 +56,7 @@ function renameFields(event: ApiObject, names: ReadonlyMap<string, string>): Api
 /**
  * Checks that an Event is in the namespace of the object that it is about, or in `default` for a cluster-scoped object.
  */
-function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
+function namespaceErrors(event: ApiObject, field: 'involvedObject' | 'regarding'): FieldError[] {
   const objectNamespace = textAt(objectAt(event, field), 'namespace')
   const expectedNamespace = objectNamespace || 'default'
   if (event.metadata.namespace === expectedNamespace) return []
@@ -64,12 +64,12 @@ function namespaceCauses(event: ApiObject, field: 'involvedObject' | 'regarding'
 }
 
 function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
-  return old ? [] : namespaceCauses(event, 'involvedObject')
+  return old ? [] : namespaceErrors(event, 'involvedObject')
 }
 
 function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
-  const causes = namespaceCauses(event, 'regarding')
+  const causes = namespaceErrors(event, 'regarding')
   if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
   else {
     const controller = textAt(event, 'reportingController')

@@ -12,7 +12,7 @@ export interface KindRegistry {
   ofObject(apiVersion: string, kind: string): ApiKind | undefined
   hasGroup(group: string): boolean
   /** Replaces the kinds that the named CRD defines. An empty list removes them. */
-  setCustom(definition: string, kinds: readonly ApiKind[]): void
+  setCustom(crdName: string, kinds: readonly ApiKind[]): void
   /** Increases whenever the custom kinds change, which invalidates the cached OpenAPI hashes. */
   readonly revision: number
 }
@@ -35,9 +35,9 @@ export function createKindRegistry(builtIn: readonly ApiKind[]): KindRegistry {
     find: (group, version, plural) => byPath.get(`${group}/${version}/${plural}`),
     ofObject: (apiVersion, kind) => byKind.get(`${apiVersion}/${kind}`),
     hasGroup: (group) => allKinds.some((kind) => kind.group === group),
-    setCustom: (definition, kinds) => {
-      if (kinds.length === 0) custom.delete(definition)
-      else custom.set(definition, kinds)
+    setCustom: (crdName, kinds) => {
+      if (kinds.length === 0) custom.delete(crdName)
+      else custom.set(crdName, kinds)
       rebuildIndexes()
     },
     get revision() {

@@ -136,7 +136,7 @@ function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): FieldE
   if (old) return changedSpecCauses(spec, objectAt(old, 'spec'))
   const containers = objectsAt(spec, 'containers')
   if (containers.length === 0) return [required('spec.containers')]
-  return [...containerCauses(containers), ...policyCauses(spec)]
+  return [...containerCauses(containers), ...restartAndDnsPolicyCauses(spec)]
 }
 
 function containerCauses(containers: readonly JsonObject[]): FieldError[] {
@@ -157,7 +157,7 @@ function containerCauses(containers: readonly JsonObject[]): FieldError[] {
 const restartPolicies = ['Always', 'OnFailure', 'Never']
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
 
-function policyCauses(spec: JsonObject): FieldError[] {
+function restartAndDnsPolicyCauses(spec: JsonObject): FieldError[] {
   return [...enumCauses(spec, 'restartPolicy', restartPolicies), ...enumCauses(spec, 'dnsPolicy', dnsPolicies)]
 }
 

@@ -33,7 +33,7 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   if (type === 'ExternalName')
     dropUnchanged(spec, oldSpec, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
   else if (!wasExternalName) {
-    followChangedAddress(spec, oldSpec)
+    normalizeClusterIps(spec, oldSpec)
     spec['clusterIP'] ??= oldSpec['clusterIP']
     if (spec['clusterIPs'] === undefined && spec['clusterIP'] === oldSpec['clusterIP'])
       spec['clusterIPs'] = oldSpec['clusterIPs']
@@ -59,11 +59,11 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
 
 // If an update changes `clusterIP` and leaves `clusterIPs` unchanged or unset, derives `clusterIPs` from the new
 // `clusterIP` (upstream's `NormalizeClusterIPs`).
-function followChangedAddress(spec: JsonObject, oldSpec: JsonObject): void {
+function normalizeClusterIps(spec: JsonObject, oldSpec: JsonObject): void {
   if (spec['clusterIP'] === oldSpec['clusterIP']) return
-  const changesList =
+  const changesClusterIps =
     spec['clusterIPs'] !== undefined && JSON.stringify(spec['clusterIPs']) !== JSON.stringify(oldSpec['clusterIPs'])
-  if (changesList) return
+  if (changesClusterIps) return
   if (spec['clusterIP'] === undefined) delete spec['clusterIPs']
   else spec['clusterIPs'] = [spec['clusterIP']]
 }
@@ -255,9 +255,9 @@ function assignNodePort(
       other['protocol'] !== port['protocol'] &&
       other['nodePort'] !== undefined,
   )
-  const shared = sibling && numberAt(sibling, 'nodePort')
-  if (shared && !pools.isPortTaken(shared, textAt(port, 'protocol'))) {
-    port['nodePort'] = shared
+  const siblingNodePort = sibling && numberAt(sibling, 'nodePort')
+  if (siblingNodePort && !pools.isPortTaken(siblingNodePort, textAt(port, 'protocol'))) {
+    port['nodePort'] = siblingNodePort
     return
   }
   const free = pools.freePort(chosen)

@@ -48,9 +48,9 @@ export function childPath(path: ManagedFieldPath, element: string): ManagedField
   return path === '' ? element : `${path}${separator}${element}`
 }
 
-/** Reports whether `path` is a descendant of `above`. */
-export function isBelow(path: ManagedFieldPath, above: ManagedFieldPath): boolean {
-  return path.startsWith(`${above}${separator}`)
+/** Reports whether `path` is a descendant of `ancestor`. */
+export function isBelow(path: ManagedFieldPath, ancestor: ManagedFieldPath): boolean {
+  return path.startsWith(`${ancestor}${separator}`)
 }
 
 /** Returns the field table entry for a key, if `type` is a struct that has this field. */

@@ -55,7 +55,7 @@ function isWithin(path: ManagedFieldPath, above: ManagedFieldPath): boolean {
  * Returns the managed fields after an update. The writer takes over the added and changed fields, and removed fields
  * lose their owners.
  */
-export function ownChangedFields(
+export function managedFieldsAfterUpdate(
   next: ApiObject,
   old: ApiObject,
   kind: ApiKind,

@@ -112,10 +112,12 @@ function checkKind(raw: JsonObject, kind: ApiKind): void {
   throw cannotHandle(kind, foundKind || kind.kind, foundVersion || version)
 }
 
-function cannotHandle(kind: ApiKind, foundKind: string, foundVersion: string, why: string = ''): ApiStatusError {
+function cannotHandle(kind: ApiKind, foundKind: string, foundVersion: string, errorText: string = ''): ApiStatusError {
   const version = foundVersion.includes('/') ? foundVersion.slice(foundVersion.indexOf('/') + 1) : foundVersion
   const reason =
-    why === '' ? `no kind "${foundKind}" is registered for version "${foundVersion}" in scheme "mini-apiserver"` : why
+    errorText === ''
+      ? `no kind "${foundKind}" is registered for version "${foundVersion}" in scheme "mini-apiserver"`
+      : errorText
   return badRequest(`${foundKind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
 }
 
@@ -150,9 +152,9 @@ function decodeProtobufBody(body: Uint8Array, kind: ApiKind): JsonObject {
   )
 }
 
-function unrecognized(kind: ApiKind, why: string, text: string): ApiStatusError {
+function unrecognized(kind: ApiKind, errorText: string, text: string): ApiStatusError {
   const hex = text === '' ? '<empty>' : `${Buffer.from(text.slice(0, 60)).toString('hex')} ...`
   return badRequest(
-    `the object provided is unrecognized (must be of type ${kind.kind}): couldn't get version/kind; json parse error: ${why} (${hex})`,
+    `the object provided is unrecognized (must be of type ${kind.kind}): couldn't get version/kind; json parse error: ${errorText} (${hex})`,
   )
 }

@@ -26,7 +26,7 @@ export interface ListQuery {
  * @param isLegacyWatch - true for the deprecated form of a watch, with `/watch/` in the path
  */
 export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean): ListQuery {
-  const initial = query.get('sendInitialEvents')
+  const initialEventsParameter = query.get('sendInitialEvents')
   const timeout = query.get('timeoutSeconds')
   const options: ListQuery = {
     labelSelector: query.get('labelSelector') ?? '',
@@ -37,7 +37,8 @@ export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean)
     resourceVersionMatch: query.get('resourceVersionMatch') ?? '',
     isWatch: isLegacyWatch || isTrue(query.get('watch')),
     allowsBookmarks: isTrue(query.get('allowWatchBookmarks')),
-    sendsInitialEvents: initial === null || initial === '' ? undefined : isTrue(initial),
+    sendsInitialEvents:
+      initialEventsParameter === null || initialEventsParameter === '' ? undefined : isTrue(initialEventsParameter),
     timeoutSeconds: timeout === null ? undefined : integer(timeout),
   }
   const causes = options.isWatch ? watchCauses(options) : listCauses(options)

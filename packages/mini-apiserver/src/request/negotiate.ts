@@ -11,14 +11,14 @@ export interface ResponseFormat {
   readonly version: string
 }
 
-interface Accepted {
+interface AcceptClause {
   readonly type: string
   readonly parameters: ReadonlyMap<string, string>
 }
 
-const plain: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
+const defaultFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
-const available = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
+const advertisedMediaTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
 /**
  * Returns the first format in the `Accept` header that the server supports.
@@ -27,20 +27,20 @@ const available = ['application/json', 'application/yaml', 'application/vnd.kube
  * @throws ApiStatusError 406
  */
 export function negotiate(accept: string | undefined, isWatch: boolean): ResponseFormat {
-  if (accept === undefined || accept.trim() === '') return plain
+  if (accept === undefined || accept.trim() === '') return defaultFormat
   const clauses = accept.split(',').map(parseClause)
   for (const clause of clauses) {
     const format = formatOf(clause, isWatch)
     if (format) return format
   }
   if (clauses.some(({ parameters }) => parameters.has('as'))) {
-    throw notAcceptable(`only the following media types are accepted: ${available.join(', ')}`)
+    throw notAcceptable(`only the following media types are accepted: ${advertisedMediaTypes.join(', ')}`)
   }
-  throw notAcceptable(`406: Not Acceptable\n\nAvailable representations: ${available.join(', ')}`)
+  throw notAcceptable(`406: Not Acceptable\n\nAvailable representations: ${advertisedMediaTypes.join(', ')}`)
 }
 
 /** Parses one clause of an `Accept` header into its media type and parameters. */
-export function parseClause(text: string): Accepted {
+export function parseClause(text: string): AcceptClause {
   const [type = '', ...rest] = text.split(';').map((part) => part.trim())
   const parameters = new Map(
     rest.map((part) => {
@@ -51,11 +51,11 @@ export function parseClause(text: string): Accepted {
   return { type: type.toLowerCase(), parameters }
 }
 
-function formatOf({ type, parameters }: Accepted, isWatch: boolean): ResponseFormat | undefined {
+function formatOf({ type, parameters }: AcceptClause, isWatch: boolean): ResponseFormat | undefined {
   const mediaType = mediaTypeFor(type)
   if (mediaType === undefined || (mediaType === 'application/yaml' && isWatch)) return undefined
   const as = parameters.get('as')
-  if (as === undefined) return { ...plain, mediaType }
+  if (as === undefined) return { ...defaultFormat, mediaType }
   const version = parameters.get('v') ?? ''
   const isKnown = parameters.get('g') === 'meta.k8s.io' && (version === 'v1' || version === 'v1beta1')
   if (!isKnown) return undefined

@@ -26,13 +26,13 @@ export const scaleWorkload: SubresourceHandler = async (state, request, route, k
   if (request.method === 'GET') return { kind: 'document', status: 200, document: scaleOf(object) }
   const optionsKind = request.method === 'PUT' ? 'UpdateOptions' : 'PatchOptions'
   const { manager, isDryRun } = parseWriteOptions(request.query, optionsKind, request.userAgent)
-  const wanted =
+  const requestedScale =
     request.method === 'PUT'
       ? await readJsonBody(request, 'autoscaling.Scale')
       : patchScale(scaleOf(object), decodeText(await request.body()))
   const next = copyJson(object)
-  next['spec'] = { ...objectAt(next, 'spec'), replicas: numberAt(objectAt(wanted, 'spec'), 'replicas') ?? 0 }
-  const version = objectAt(wanted, 'metadata')['resourceVersion']
+  next['spec'] = { ...objectAt(next, 'spec'), replicas: numberAt(objectAt(requestedScale, 'spec'), 'replicas') ?? 0 }
+  const version = objectAt(requestedScale, 'metadata')['resourceVersion']
   if (typeof version === 'string') next.metadata.resourceVersion = version
   const write = { namespace: route.namespace, name: route.name, user: request.user.name, manager, isDryRun }
   const updated = updateObject(state, kind, object, next, write, { subresource: '', isPatch: true })

@@ -18,7 +18,7 @@ import type { ServerState } from '../server-state.ts'
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)
   if (kind.storage === 'namespaces') return deleteNamespace(state, kind, object, options)
-  const graceSeconds = graceOf(kind, object, options)
+  const graceSeconds = graceSecondsOf(kind, object, options)
   const finalizers = finalizersFor(object, options.propagationPolicy)
   if (graceSeconds > 0 || finalizers.length > 0) {
     // A repeated delete writes again only if it shortens the grace period or changes the finalizers.
@@ -99,7 +99,7 @@ function isOnNode(kind: ApiKind, object: ApiObject): boolean {
 }
 
 /** Returns the grace period in seconds. Only a Pod that is scheduled and has not finished gets one. */
-function graceOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }: DeleteOptions): number {
+function graceSecondsOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }: DeleteOptions): number {
   if (!isOnNode(kind, object)) return 0
   const status = object['status'] as JsonObject | undefined
   if (status?.['phase'] === 'Failed' || status?.['phase'] === 'Succeeded') return 0
@@ -140,12 +140,12 @@ function checkPreconditions(kind: ApiKind, { metadata }: ApiObject, { uid, resou
 }
 
 // Creates the 409 error for a failed precondition. COMPAT: kube-apiserver names the kind here, instead of the resource.
-function preconditionFailed(kind: ApiKind, name: string, why: string): ApiStatusError {
-  const named = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`
+function preconditionFailed(kind: ApiKind, name: string, detail: string): ApiStatusError {
+  const qualifiedKind = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`
   return new ApiStatusError({
     code: 409,
     reason: 'Conflict',
-    message: `Operation cannot be fulfilled on ${named} "${name}": ${why}`,
+    message: `Operation cannot be fulfilled on ${qualifiedKind} "${name}": ${detail}`,
     details: { name, ...(kind.group === '' ? {} : { group: kind.group }), kind: kind.kind },
   })
 }

@@ -60,8 +60,8 @@ export function parseApplyBody(body: Uint8Array): JsonObject {
   if ('error' in parsed) throw badRequest(`error encoding patch: yaml: ${parsed.error}`)
   if (!isObject(parsed.value)) {
     const found = Array.isArray(parsed.value) ? 'array' : typeof parsed.value
-    const why = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
-    throw badRequest(`error decoding patch: error unmarshaling JSON: while decoding JSON: ${why}`)
+    const decodeMessage = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
+    throw badRequest(`error decoding patch: error unmarshaling JSON: while decoding JSON: ${decodeMessage}`)
   }
   return parsed.value
 }
@@ -76,8 +76,8 @@ function parsePatch(text: string, type: string): Json {
   if (type === 'application/json-patch+json') checkOperations(value)
   else if (!isObject(value)) {
     const found = Array.isArray(value) ? 'array' : typeof value
-    const why = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
-    throw badRequest(type === strategicType ? why : `error decoding patch: ${why}`)
+    const decodeMessage = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
+    throw badRequest(type === strategicType ? decodeMessage : `error decoding patch: ${decodeMessage}`)
   }
   return value
 }
@@ -114,10 +114,10 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
 // merge, it instead quotes the patch as Go prints it.
 function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
-  const why = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]
-  if (why === undefined) return error
+  const decodeMessage = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]
+  if (decodeMessage === undefined) return error
   const found = JSON.stringify(type === strategicType ? printGoValue(patch) : JSON.stringify(goOrder(patched)))
-  const cause = { reason: 'FieldValueInvalid', message: `Invalid value: ${found}: ${why}`, field: 'patch' }
+  const cause = { reason: 'FieldValueInvalid', message: `Invalid value: ${found}: ${decodeMessage}`, field: 'patch' }
   return invalid({ group: '', kind: '' }, '', [cause])
 }
 

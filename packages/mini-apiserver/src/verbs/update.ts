@@ -12,7 +12,7 @@ import {
 import { ApiStatusError, conflict, internalError, invalid, missingVersion } from '../api-status.ts'
 import { createCustomKinds } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
-import { type FieldOwner, ownChangedFields, parseOwners } from '../patch/managed-fields.ts'
+import { type FieldOwner, managedFieldsAfterUpdate, parseOwners } from '../patch/managed-fields.ts'
 import { type ServerState, writeContext } from '../server-state.ts'
 import { inGoFieldOrder, namespaceMismatch, type WriteRequest } from './create.ts'
 
@@ -54,7 +54,8 @@ export function updateObject(
   // Compute the managed fields now, so that the fields that later steps copy or drop do not affect ownership.
   const writer = { manager: request.manager, subresource: options.subresource }
   const managedFields =
-    options.managedFields ?? ownChangedFields(next, old, kind, writer, ownersSent(body, old), context.nowMs)
+    options.managedFields ??
+    managedFieldsAfterUpdate(next, old, kind, writer, sentOrStoredOwners(body, old), context.nowMs)
   if (isStatus) kind.rules.prepareStatus?.(next, old, context, object)
   else {
     kind.rules.prepareUpdate?.(next, old, context)
@@ -78,7 +79,7 @@ export function updateObject(
 
 // Returns the managed fields to start from. A client can transfer ownership by sending its own entries; if it sends
 // none, the stored ones apply.
-function ownersSent(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
+function sentOrStoredOwners(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
   const sent = (body['metadata'] as ApiObject['metadata'] | undefined)?.managedFields
   return parseOwners(sent !== undefined && sent.length > 0 ? sent : old.metadata.managedFields)
 }

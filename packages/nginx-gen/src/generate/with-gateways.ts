@@ -19,7 +19,7 @@ import {
   gatewayProblem,
   hasIngressHost,
   ingressHosts,
-  withAllConflicts,
+  withAllAccessConflicts,
   withShadowedHosts,
 } from './routing/gateway-problems.ts'
 import { withAllLostTies } from './routing/grpc-ties.ts'
@@ -41,7 +41,7 @@ export function withGateways<T extends WithProblems<Model>>(
   const { value: model } = translation
   const lostListeners = rejectedListeners(rejected)
   // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
-  const unrestricted =
+  const withUnrestrictedRoutes =
     lostListeners.length === 0
       ? initialResolution
       : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
@@ -50,7 +50,7 @@ export function withGateways<T extends WithProblems<Model>>(
   // may answer challenges for those hosts.
   const attachments = new Set(claimants.flatMap(attachmentKeys))
   // The valid listeners on the HTTP port that Gateways share with Ingresses.
-  const sharedHttp = unrestricted.gateways
+  const sharedHttpListeners = withUnrestrictedRoutes.gateways
     .flatMap((gateway) => listenersBySocket(gateway).get('http') ?? [])
     .filter(({ fault: error }) => error === undefined)
   // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
@@ -63,15 +63,15 @@ export function withGateways<T extends WithProblems<Model>>(
       hosts: ingressHosts(model),
       isAttached: (attachment) => attachments.has(attachment),
       listeners: () =>
-        sharedHttp
+        sharedHttpListeners
           .filter(({ routes }) => routes.some(({ ref }) => printRef(ref) === key))
           .map(({ hostname }) => hostname),
     })
   })
   const resolved = {
-    ...unrestricted,
-    routes: unrestricted.routes.map(restrictRoute),
-    gateways: unrestricted.gateways.map((gateway) => ({
+    ...withUnrestrictedRoutes,
+    routes: withUnrestrictedRoutes.routes.map(restrictRoute),
+    gateways: withUnrestrictedRoutes.gateways.map((gateway) => ({
       ...gateway,
       listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(restrictRoute) })),
     })),
@@ -84,7 +84,7 @@ export function withGateways<T extends WithProblems<Model>>(
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
   // Adds the route conditions: hosts that an Ingress serves, incompatible access rules, and ties that a GRPCRoute
   // loses.
-  const withConflictConditions = withAllConflicts(
+  const withConflictConditions = withAllAccessConflicts(
     withShadowedHosts(resolved, ports, model),
     ports,
     features,

@@ -88,7 +88,7 @@ export function planRouteChange(
   if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
   // Keys that start with `S` hold values that routes share. A large entry is also split into parts, which have their
   // own keys.
-  const shared = Object.keys(data.routes).filter((key) => key.startsWith('S'))
+  const sharedValueKeys = Object.keys(data.routes).filter((key) => key.startsWith('S'))
   const parts = keys
     .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))
     .filter((key) => key in data.routes || key in running.data.routes)
@@ -97,7 +97,7 @@ export function planRouteChange(
   )
   return {
     backends: backendTexts(added),
-    routes: Object.fromEntries([...keys, ...parts, ...shared].map((key) => [key, data.routes[key] ?? null])),
+    routes: Object.fromEntries([...keys, ...parts, ...sharedValueKeys].map((key) => [key, data.routes[key] ?? null])),
     servers: {},
     certificates: {},
   }

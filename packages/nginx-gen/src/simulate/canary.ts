@@ -53,10 +53,10 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
 }
 
 /** The probability that the canary gets the request, with the reason. */
-type Share = Omit<ServingBackend, 'backend'>
+type CanaryShare = Omit<ServingBackend, 'backend'>
 
 /** Decides by the affinity cookie. Its value has the form `ENDPOINT|BACKEND`, and keeps a client on that backend. */
-function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): Share | undefined {
+function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): CanaryShare | undefined {
   const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
   const pinnedBackend = [main, canaryBackend].find(({ name, affinity, endpoints }) => {
     if (endpoints.length === 0) return false
@@ -77,7 +77,7 @@ function affinityShare(main: Backend, canaryBackend: Backend, request: Simulated
  * Returns the probability that the canary gets the request. `canary-by-header` takes precedence over
  * `canary-by-cookie`, and that over the weight.
  */
-function canaryShare({ canary }: Backend, request: SimulatedRequest): Share | undefined {
+function canaryShare({ canary }: Backend, request: SimulatedRequest): CanaryShare | undefined {
   if (canary === undefined) return undefined
   const { headers } = fullRequest(request)
   const header = canary.header === undefined ? undefined : headers.get(canary.header.toLowerCase().replaceAll('_', '-'))

@@ -120,7 +120,7 @@ function isLeftToIngresses(
   if (aliases.some((alias) => matchesHost(alias, host))) return true
   // An Ingress that has only ACME challenge paths does not own the rest of its host. Look such a request up on the
   // catch-all host instead.
-  const hasSolverIngress = hasRoutes && solversOf(model).get(host) !== undefined
+  const hasSolverIngress = hasRoutes && solverPathsByHost(model).get(host) !== undefined
   const ingressMatch = matchRoute(lookupIn(table), {
     ...request,
     host: hasSolverIngress ? catchAllHost : host,
@@ -189,12 +189,12 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
 }
 
 /** Maps each Ingress host to its ACME challenge paths, or to `undefined` unless those are its only paths. */
-const solversOf = oncePerObject(
+const solverPathsByHost = oncePerObject(
   ({ servers }: Model) => new Map(servers.map((server) => [server.host, solverPaths(server)])),
 )
 
 function isForIngress(model: Model, host: string, uri: string): boolean {
-  return hasIngressHost(model, host) || (solversOf(model).get(host)?.includes(uri) ?? false)
+  return hasIngressHost(model, host) || (solverPathsByHost(model).get(host)?.includes(uri) ?? false)
 }
 
 /**

@@ -47,7 +47,7 @@ export function hostBlock(model: Model, host: string, routeHost: string = hostNa
  * Returns the first argument of a directive in the location that served the traced request, including an inherited one.
  */
 export function effectiveArgument(model: Model, { server, location }: Trace, name: string): string | undefined {
-  const outer = [httpLevel(runningConfig(model).nodes), hostBlocks(model).inherited]
-  const inner = [server, ...location].map((node) => node?.children ?? [])
-  return effectiveDirectives([...outer, ...inner], name).at(-1)?.args[0]
+  const httpLevels = [httpLevel(runningConfig(model).nodes), hostBlocks(model).inherited]
+  const serverAndLocationLevels = [server, ...location].map((node) => node?.children ?? [])
+  return effectiveDirectives([...httpLevels, ...serverAndLocationLevels], name).at(-1)?.args[0]
 }

@@ -80,6 +80,6 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
     steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
   }
   const [outermost] = trace.location
-  const isShared = callsRouter(outermost) || outermost?.args[0]?.startsWith('@class-')
-  return { ...trace, steps, location: isShared ? location : trace.location }
+  const isSharedLocation = callsRouter(outermost) || outermost?.args[0]?.startsWith('@class-')
+  return { ...trace, steps, location: isSharedLocation ? location : trace.location }
 }

@@ -19,8 +19,8 @@ export interface SelectedLocation {
  * Selects a location among the nodes of one block for a normalized URI. Returns `undefined` if none matches, in which
  * case the enclosing block serves the request.
  */
-export function matchLocation(level: readonly SourceNode[], uri: string): SelectedLocation | undefined {
-  const locations = locationsOf(level)
+export function matchLocation(blockChildren: readonly SourceNode[], uri: string): SelectedLocation | undefined {
+  const locations = locationsOf(blockChildren)
   const exact = locations.find((location) => location.modifier === '=' && location.text === uri)
   if (exact !== undefined) return selection([exact.node], `= ${exact.text} is the URI`)
   const withSlash = locations.find((location) => redirectsWithSlash(location, uri))
@@ -41,11 +41,11 @@ export function matchLocation(level: readonly SourceNode[], uri: string): Select
 
 const locationCache = new WeakMap<readonly SourceNode[], readonly ParsedLocation[]>()
 
-function locationsOf(level: readonly SourceNode[]): readonly ParsedLocation[] {
-  const cached = locationCache.get(level)
+function locationsOf(blockChildren: readonly SourceNode[]): readonly ParsedLocation[] {
+  const cached = locationCache.get(blockChildren)
   if (cached !== undefined) return cached
-  const parsed = childrenNamed(level, 'location').map(readLocation)
-  locationCache.set(level, parsed)
+  const parsed = childrenNamed(blockChildren, 'location').map(readLocation)
+  locationCache.set(blockChildren, parsed)
   return parsed
 }
 

@@ -20,7 +20,7 @@ export function modelLua(model: Model): LuaPort {
 }
 
 /** Like `modelLua`, but for a configuration with dynamic routing and this routing table. The result is not cached. */
-export function routedLua(model: Model, routes: RouteLookup): LuaPort {
+export function dynamicRoutingLua(model: Model, routes: RouteLookup): LuaPort {
   return createLua(model, routes)
 }
 

@@ -25,9 +25,13 @@ export type RecordStep = (node: SourceNode, what: string) => void
  * Runs the rewrite directives of one block, and updates `state`. If the result has `uriChanged`, the caller must select
  * a location again.
  */
-export function runRewrite(level: readonly SourceNode[], state: RequestState, recordStep: RecordStep): RewriteResult {
+export function runRewrite(
+  directiveNodes: readonly SourceNode[],
+  state: RequestState,
+  recordStep: RecordStep,
+): RewriteResult {
   const progress: Progress = { uriChanged: false, stopped: false, ifBlocks: [] }
-  const response = runLevel(level, state, recordStep, progress)
+  const response = runDirectives(directiveNodes, state, recordStep, progress)
   const { ifBlocks, uriChanged } = progress
   return response === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...response, ifBlocks }
 }
@@ -38,21 +42,21 @@ interface Progress {
   readonly ifBlocks: SourceNode[]
 }
 
-type Returned = Omit<Extract<RewriteResult, { kind: 'return' }>, 'ifBlocks'>
+type RewriteResponse = Omit<Extract<RewriteResult, { kind: 'return' }>, 'ifBlocks'>
 
-function runLevel(
-  level: readonly SourceNode[],
+function runDirectives(
+  directiveNodes: readonly SourceNode[],
   state: RequestState,
   recordStep: RecordStep,
   progress: Progress,
-): Returned | undefined {
-  for (const node of level) {
+): RewriteResponse | undefined {
+  for (const node of directiveNodes) {
     if (progress.stopped) return undefined
     if (node.name === 'if') {
       if (!isConditionTrue(node, state)) continue
       recordStep(node, 'the condition holds')
       progress.ifBlocks.push(node)
-      const response = runLevel(node.children, state, recordStep, progress)
+      const response = runDirectives(node.children, state, recordStep, progress)
       if (response !== undefined) return response
     } else if (node.name === 'set') {
       state.values.set((node.args[0] ?? '').slice(1), expand(node.args[1] ?? '', state))
@@ -68,7 +72,7 @@ function runLevel(
   return undefined
 }
 
-function returnOf(node: SourceNode, state: RequestState): Returned {
+function returnOf(node: SourceNode, state: RequestState): RewriteResponse {
   const [first = '', second] = node.args
   // `return URL;` without a status is a 302 redirect.
   if (!/^\d+$/.test(first)) return { kind: 'return', status: 302, text: expand(first, state), node }
@@ -81,7 +85,7 @@ function rewriteUri(
   state: RequestState,
   recordStep: RecordStep,
   progress: Progress,
-): Returned | undefined {
+): RewriteResponse | undefined {
   const [pattern = '', replacement = '', flag] = node.args
   const match = compilePattern(pattern, false)?.exec(state.uri)
   if (!match) return undefined

@@ -54,32 +54,32 @@ export function simulateSource(
     return emptyTrace([{ phase: 'listen', node: preread.node, what, fact: 'passthrough' }], outcome)
   }
   const http = httpLevel(nodes)
-  const full = preread === undefined ? original : afterPreread(http, original, preread.port)
+  const httpRequest = preread === undefined ? original : afterPreread(http, original, preread.port)
   const steps: TraceStep[] = []
-  if (full.clientAddress !== original.clientAddress)
+  if (httpRequest.clientAddress !== original.clientAddress)
     steps.push({
       phase: 'listen',
       node: preread?.node,
-      what: `behind the stream server, the client is ${full.clientAddress}`,
+      what: `behind the stream server, the client is ${httpRequest.clientAddress}`,
     })
-  const matched = matchServer(http, full)
+  const matched = matchServer(http, httpRequest)
   if (matched === undefined) {
-    steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${full.port}` })
+    steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${httpRequest.port}` })
     return emptyTrace(steps, { kind: 'refused' })
   }
   const { server } = matched
   steps.push({ phase: 'server', node: server, what: `server ${matched.serverName || '""'}`, why: matched.why })
   const [rejection] = effectiveDirectives([http, server.children], 'ssl_reject_handshake')
-  if (full.scheme === 'https' && rejection?.args[0] === 'on') {
+  if (httpRequest.scheme === 'https' && rejection?.args[0] === 'on') {
     steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
     return emptyTrace(steps, { kind: 'refused' })
   }
-  steps.push(...unknownPatternSteps(server, full.target.split('?')[0] ?? ''))
+  steps.push(...unknownPatternSteps(server, httpRequest.target.split('?')[0] ?? ''))
   const mergesSlashes = effectiveDirectives([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
-  const target = normalizeTarget(full.target, mergesSlashes)
+  const target = normalizeTarget(httpRequest.target, mergesSlashes)
   if (target === undefined) return emptyTrace(steps, { kind: 'answer', status: 400 })
   const state: RequestState = {
-    request: full,
+    request: httpRequest,
     http,
     serverName: matched.serverName,
     uri: target.uri,
@@ -140,7 +140,7 @@ function runLocations(run: Run): RequestOutcome {
       return runContent(run, undefined)
     }
     const node = match.path.at(-1) as SourceNode
-    enter(run, match.path)
+    enterLocation(run, match.path)
     run.steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
     const internal = childrenNamed(node.children, 'internal')[0]
     if (internal !== undefined && !run.state.wasRewritten) {
@@ -162,7 +162,7 @@ function runLocations(run: Run): RequestOutcome {
   return { kind: 'answer', status: 500 }
 }
 
-function enter(run: Run, path: readonly SourceNode[]): void {
+function enterLocation(run: Run, path: readonly SourceNode[]): void {
   run.location = path
   run.levels = [run.http, run.server.children, ...path.map((node) => node.children)]
 }
@@ -179,7 +179,7 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
     const fact = traceTagOf(effect)
     steps.push({ phase: 'rewrite', node: script, what: effect.what, ...(fact && { fact }) })
     if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationOf(effect.location) }
-    if (effect.kind === 'enter') return enterNamed(run, effect.location)
+    if (effect.kind === 'enter') return enterNamedLocation(run, effect.location)
   }
   const access = checkAccess(levels, state)
   for (const { node, what, result, fact } of access.checks)
@@ -228,7 +228,7 @@ function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
 }
 
 function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): RequestOutcome {
-  if (target.startsWith('@')) return enterNamed(run, target)
+  if (target.startsWith('@')) return enterNamedLocation(run, target)
   if (!target.startsWith('/')) return { kind: 'answer', status: 302, location: target }
   run.state.uri = target.split('?')[0] ?? target
   run.state.wasRewritten = true
@@ -236,10 +236,10 @@ function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): Re
   return pageOutcome.kind === 'answer' && pageOutcome.status === 404 ? outcome : pageOutcome
 }
 
-function enterNamed(run: Run, name: string): RequestOutcome {
+function enterNamedLocation(run: Run, name: string): RequestOutcome {
   const named = childrenNamed(run.server.children, 'location').find((node) => node.args[0] === name)
   if (named === undefined) return { kind: 'answer', status: 500 }
-  enter(run, [named])
+  enterLocation(run, [named])
   const result = rewriteLevel(run, named.children)
   if (result.kind === 'return') return responseOf(run, result)
   return runContent(run, named)

@@ -9,7 +9,7 @@ import { withRouteData } from '../read/flags/form.ts'
 import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
 import type { LuaPort } from './lua-port.ts'
-import { routedLua } from './model-lua.ts'
+import { dynamicRoutingLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'
 
 /** The nodes of nginx.conf, the routing table, and the model of the Lua code that reads the table. */
@@ -25,7 +25,7 @@ export interface SimulatedConfig {
  */
 export const runningConfig: (model: Model) => SimulatedConfig = oncePerObject((model: Model) => {
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
-  return { nodes: sourceTree(tree), table, lua: routedLua(model, cachedLookup(table)) }
+  return { nodes: sourceTree(tree), table, lua: dynamicRoutingLua(model, cachedLookup(table)) }
 })
 
 /**

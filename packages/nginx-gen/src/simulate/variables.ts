@@ -146,10 +146,10 @@ function mapValue(map: SourceNode, state: RequestState): string {
     const captures = capturesOf(match)
     for (const [group, text] of captures) if (!/^\d/.test(group)) state.values.set(group, text)
     // The numbered groups of a map's regex are visible only in that entry's value.
-    const outer = state.captures
+    const savedCaptures = state.captures
     state.captures = captures
     const value = expand(entry.args[0] ?? '', state)
-    state.captures = outer
+    state.captures = savedCaptures
     return value
   }
   const fallback = entries.find((entry) => entry.name === 'default')

@@ -10,7 +10,7 @@ import {
   type Problem,
   quoteFound,
 } from '@kubewire/kube-model'
-import { keptOptions } from '@kubewire/kube-model/internal'
+import { copyKnownOptions } from '@kubewire/kube-model/internal'
 import { completeProblems, indexObjects, type ReadObjects, readObjects } from '@kubewire/kube-model/internal/input'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
 import { createRenderer, type Renderer } from '../generate/nginx-conf/render.ts'
@@ -21,7 +21,7 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { ConfigFile } from '../read/model/tls.ts'
 import { followEndpoints } from './follow-endpoints.ts'
 import { blankAccessRules, misspeltAnnotations, optionNames, optionProblems } from './misspelt.ts'
-import { protectionsUnder } from './protections.ts'
+import { createProtectionFinder } from './protections.ts'
 import { inputProblems, readInput, type StockInput } from './read-input.ts'
 import { withoutHeadersMore } from './response-headers.ts'
 import { standalone } from './standalone.ts'
@@ -138,7 +138,7 @@ const cachedResults = new WeakMap<GeneratedNginx, CachedResult>()
  */
 export function generateNginx(objects: ObjectSource, options: GenerateNginxOptions = {}): GeneratedNginx {
   const { previous, ...rest } = options
-  const { resolvers = [], ...flags } = keptOptions(rest, optionNames)
+  const { resolvers = [], ...flags } = copyKnownOptions(rest, optionNames)
   for (const [name, port] of Object.entries(flags).filter(([name]) => name.endsWith('Port')))
     if (!isPortNumber(port)) throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const cached = previous && cachedResults.get(previous)
@@ -147,7 +147,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   const parsed = readObjects(
     objects,
     flags,
-    { findProtections: protectionsUnder(flags.annotationsPrefix) },
+    { findProtections: createProtectionFinder(flags.annotationsPrefix) },
     before?.parsed,
   )
   const indexed = indexObjects(parsed.objects, before?.indexed)

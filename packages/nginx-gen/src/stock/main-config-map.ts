@@ -75,7 +75,7 @@ function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly 
     ({ code, path }) => code === 'NGX_SETTING_VALUE' && failOpenKeys.some((key) => path === `data["${key}"]`),
   )
   if (failOpenProblems.length > 0) return denyAllFor(object, [...problems, ...failOpenProblems])
-  const blank = Object.entries(data ?? {})
+  const blankValueWarnings = Object.entries(data ?? {})
     .filter(([key, text]) => isAccessRule(key) && decidesAccess(key) && text.trim() === '')
     .map(
       ([key]): Problem => ({
@@ -88,7 +88,7 @@ function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly 
         effect: 'ignored',
       }),
     )
-  return { configMap: configMapOf(object, data ?? {}), problems: [...problems, ...blank] }
+  return { configMap: configMapOf(object, data ?? {}), problems: [...problems, ...blankValueWarnings] }
 }
 
 function missingConfigMap(object: ObjectRef, message: string): MainConfigMap {
@@ -98,16 +98,16 @@ function missingConfigMap(object: ObjectRef, message: string): MainConfigMap {
 /** Returns a ConfigMap that denies every request, and reports `causes` as the reasons. */
 function denyAllFor(object: ObjectRef, causes: readonly Problem[]): MainConfigMap {
   return {
-    configMap: denyingAll(object),
+    configMap: denyAllConfigMap(object),
     problems: causes.map((cause) => ({ ...cause, severity: 'error', effect: 'denies', fallback: allDenied })),
   }
 }
 
-/** Describes the effect of `denyingAll`, for messages. */
+/** Describes the effect of `denyAllConfigMap`, for messages. */
 export const allDenied = 'every request gets 503'
 
 /** Returns a replacement for an unusable main ConfigMap, which makes every server return 503. */
-export function denyingAll(object: ObjectRef): ConfigMap {
+export function denyAllConfigMap(object: ObjectRef): ConfigMap {
   return configMapOf(object, { 'server-snippet': 'return 503;' })
 }
 

@@ -21,9 +21,9 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
       const name = key.slice(key.lastIndexOf('/') + 1)
       const isKnownName = known.includes(name) || retiredAnnotations.includes(name)
       const isUnknown = key.startsWith(`${prefix}/`) && !isKnownName
-      const isLostProtection = protections.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
+      const isIneffectiveProtection = protections.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
       const keyPrefix = key.slice(0, -name.length - 1)
-      const hasWrongPrefix = isLostProtection && isLikePrefix(keyPrefix, prefix)
+      const hasWrongPrefix = isIneffectiveProtection && isLikePrefix(keyPrefix, prefix)
       if (!isUnknown && !hasWrongPrefix) return []
       const suggestion = nearestWord(name, known, 3)
       return {

@@ -22,7 +22,7 @@ import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
  * Returns the callback with which `readObjects` checks each object. It reports whether the object has access rules,
  * which of them are misplaced, and which other mistakes would weaken them.
  */
-export function protectionsUnder(
+export function createProtectionFinder(
   annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
 ): FindProtections {
   const prefix = `${annotationsPrefix}/`
@@ -37,15 +37,15 @@ export function protectionsUnder(
     // The field where access rules belong. In the results, `steps` is the path to a field.
     const expectedPath = isIngress ? ['metadata', 'annotations'] : ['data']
     const entries = (isIngress ? object.metadata?.annotations : object.data) ?? {}
-    const isOwnRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
+    const isPrefixedAccessRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
     const inLabels = Object.keys(object.metadata?.labels ?? {})
-      .filter((key) => isOwnRule(key) && !entries[key])
+      .filter((key) => isPrefixedAccessRule(key) && !entries[key])
       .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
     const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, keys)
     // An access rule whose value is `undefined`, such as an unset variable in the caller's code, would be dropped
     // silently.
     const rawEntries = entriesOf(expectedPath.reduce<unknown>(fieldOf, rawObject))
-    const isRuleKey = isIngress ? isOwnRule : isAccessRule
+    const isRuleKey = isIngress ? isPrefixedAccessRule : isAccessRule
     const undefinedValues = rawEntries
       .filter(([key, value]) => value === undefined && isRuleKey(key))
       .map(([key]) => ({ steps: [...expectedPath, key], message: 'expected string, got undefined' }))

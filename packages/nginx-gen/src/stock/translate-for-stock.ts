@@ -18,7 +18,7 @@ import { nestedDirectives, snippetDirectives } from '../language/syntax/snippet.
 import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import type { Model } from '../read/model/model.ts'
 import { denialOf, effectOfDenial, hostGuardOf, strictDenialOf } from '../read/translate/denial.ts'
-import { allDenied, denyingAll } from './main-config-map.ts'
+import { allDenied, denyAllConfigMap } from './main-config-map.ts'
 import { hasStockForm } from './response-headers.ts'
 
 const addedModuleDirective =
@@ -39,7 +39,7 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
     const denial = ingress && denyingReplacement(ingress, objectErrors, translation.value)
     // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
-    if (ingress === undefined) configMaps.push(denyingAll(object))
+    if (ingress === undefined) configMaps.push(denyAllConfigMap(object))
     else if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
     problems.push(

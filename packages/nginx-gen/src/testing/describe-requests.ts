@@ -5,7 +5,7 @@ import { printExplanation } from '@kubewire/kube-model'
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { explainRequest } from '../simulate/explain.ts'
 import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
-import { answersOf, readRequest } from './read-request.ts'
+import { expectationTextsOf, readRequest } from './read-request.ts'
 import type { RequestRow } from './request-row.ts'
 
 /** A configuration tree, or a function that returns one when each test runs. */
@@ -31,7 +31,7 @@ export function describeRequests(
     for (const [request, answer, title] of rows) {
       test(title, () => {
         const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
-        const found = answersOf(trace.outcome)
+        const found = expectationTextsOf(trace.outcome)
         if (found.includes(answer)) return
         throw new Error(`expected ${answer}, found ${found[0]}\n${printExplanation(explainRequest(trace))}`)
       })

@@ -10,7 +10,7 @@ import type { SimulatedRequest } from '../simulate/request.ts'
 import { type RequestBranch, simulateController } from '../simulate/simulate-controller.ts'
 import type { Trace } from '../simulate/trace.ts'
 import type { IngressUnderTest } from './ingress-of.ts'
-import { answersOf, readRequest } from './read-request.ts'
+import { expectationTextsOf, readRequest } from './read-request.ts'
 import type { ExpectedAnswer } from './request-row.ts'
 
 /** The `toServe` matcher, to pass to `expect.extend` in Jest or Vitest. */
@@ -125,7 +125,7 @@ function matchingExpectations(
 ): readonly (readonly string[])[] {
   const { outcome } = trace
   const { backends: serving } = decision
-  if (outcome.kind !== 'proxy' || serving.length === 0) return [answersOf(outcome)]
+  if (outcome.kind !== 'proxy' || serving.length === 0) return [expectationTextsOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
 

@@ -21,7 +21,7 @@ export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
  * Returns every text with which a test may expect this outcome, the most specific first. For a redirect, these are `302
  * /login` and `302`.
  */
-export function answersOf(outcome: RequestOutcome): readonly string[] {
+export function expectationTextsOf(outcome: RequestOutcome): readonly string[] {
   switch (outcome.kind) {
     case 'refused':
       return ['refused']

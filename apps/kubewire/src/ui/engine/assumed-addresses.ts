@@ -35,7 +35,7 @@ export function assumedAddresses(
 }
 
 /** Returns a copy of JSON data in which the assumed addresses are replaced by their placeholders. */
-export function withoutAddresses<T>(value: T, placeholders: ReadonlyMap<string, string>): T {
+export function withAddressPlaceholders<T>(value: T, placeholders: ReadonlyMap<string, string>): T {
   if (placeholders.size === 0) return value
   const replace = (text: string): string =>
     text.replaceAll(

@@ -11,7 +11,7 @@ import {
   explainOtherController,
   explainVerdict,
   findController,
-  isUnread,
+  isReportedByLint,
   localAddresses,
   nodeForPacket,
   nodeOf,
@@ -54,7 +54,7 @@ import { namePath } from '../path/name-path.ts'
 import { createObjectIndex } from '../path/object-index.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
-import { assumedAddresses, withoutAddresses } from './assumed-addresses.ts'
+import { assumedAddresses, withAddressPlaceholders } from './assumed-addresses.ts'
 import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
 import { type ServiceSurvey, surveyService } from './survey-service.ts'
 import {
@@ -100,7 +100,7 @@ export function createEngine(document: ClusterDocument): Engine {
     skipped: document.skipped ?? [],
     ...(document.partial ? { partial: document.partial } : {}),
   }
-  const inputProblems = [...document.problems.filter((problem) => !isUnread(problem)), ...assumptions]
+  const inputProblems = [...document.problems.filter((problem) => !isReportedByLint(problem)), ...assumptions]
   const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
   const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
   const ingress = once(() => findController(input, flags.ingressOptions).translation)
@@ -181,7 +181,7 @@ export function createEngine(document: ClusterDocument): Engine {
   const paths = sortedObjects(snapshot.ingresses).flatMap(servedPaths(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
   // Maps each IP address that was invented for the simulation to a placeholder such as `‹IP of shop/tea›`.
-  // `withoutAddresses` substitutes the placeholders, so that the page never shows an invented address.
+  // `withAddressPlaceholders` substitutes the placeholders, so that the page never shows an invented address.
   const assumed = isCluster ? new Map<string, string>() : assumedAddresses(input.objects, snapshot)
   const callersOf = once(() => callersOfServices(input))
   const { rules, streams } = gatewayRoutes()
@@ -190,7 +190,7 @@ export function createEngine(document: ClusterDocument): Engine {
       clients: [...new Set(clients)],
       ...summarizeCluster(document, snapshot, assumed, paths, rules, streams),
     },
-    trace: async (traceRequest) => withoutAddresses(await traceByKind(traceRequest), assumed),
+    trace: async (traceRequest) => withAddressPlaceholders(await traceByKind(traceRequest), assumed),
     survey: async (service) => {
       const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
         const found = await explainVerdict(input, { from: '', to }, options)
@@ -202,7 +202,7 @@ export function createEngine(document: ClusterDocument): Engine {
         const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
         return isRestricted ? { ...found, verdict: 'restricted' } : found
       }
-      return withoutAddresses(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
+      return withAddressPlaceholders(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
     },
     problems: () => uniqueProblems([...inputProblems, ...generatorProblems(snapshot, flags, dns, ingress)]),
     findings: () => document.findings ?? [],
@@ -211,7 +211,7 @@ export function createEngine(document: ClusterDocument): Engine {
       const isWanted = (object: KubeObject): boolean =>
         object.kind === kind && object.metadata?.name === name && (object.metadata.namespace ?? namespace) === namespace
       const found = input.objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
-      return found && withoutAddresses(found, assumed)
+      return found && withAddressPlaceholders(found, assumed)
     },
   }
 }

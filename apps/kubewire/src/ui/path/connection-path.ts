@@ -19,7 +19,7 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
   const ends = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
-  const dim = dimChains(ruleset, walk)
+  const dim = dimmedChains(ruleset, walk)
   const drafts: readonly CardDraft[] = [
     packetCard(trace, index),
     ...[...walk.visits.values()].map((visit) =>
@@ -94,7 +94,7 @@ function jumpComment(
 }
 
 /** Returns dimmed cards and wires for the chains that visited chains could have jumped to. */
-function dimChains(
+function dimmedChains(
   ruleset: Ruleset,
   { visits }: ChainWalk,
 ): { readonly cards: readonly CardDraft[]; readonly wires: readonly Wire[] } {
@@ -159,10 +159,12 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
         .map(({ packet }) => index.endpoint(packet.destination.text, packet.destinationPort).name),
     ),
   ]
-  const others = [...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated))]
+  const untranslatedOutcomes = [
+    ...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated)),
+  ]
   const reaches =
     endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
-  const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...others].join(', or ')
+  const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...untranslatedOutcomes].join(', or ')
   const assumptions = [...new Set(outcomes.flatMap((outcome) => outcome.assumptions))]
   const acceptedTone = endpointNames.length > 0 ? 'good' : 'plain'
   return {

@@ -71,9 +71,9 @@ function publicOnlyKey(base64: string): string {
 
 // Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.
 function bitStringOf(info: Buffer): Buffer {
-  const outer = content(info)
-  const algorithmLength = lengthOf(outer)
-  return content(outer.subarray(algorithmLength)).subarray(1)
+  const algorithmAndKey = content(info)
+  const algorithmLength = lengthOf(algorithmAndKey)
+  return content(algorithmAndKey.subarray(algorithmLength)).subarray(1)
 }
 
 // Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.

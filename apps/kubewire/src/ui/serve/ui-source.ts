@@ -29,7 +29,7 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
   let isStale = false
   // True until the first `read()`, which can use the document that was just read.
   let isFresh = true
-  const renewed = new Subject<number>()
+  const newGenerations = new Subject<number>()
   const readAgain = async (): Promise<void> => {
     const generation = document.generation + 1
     try {
@@ -37,10 +37,10 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
     } catch (error) {
       document = { ...document, generation, failure: error instanceof Error ? error.message : String(error) }
     }
-    renewed.next(generation)
+    newGenerations.next(generation)
   }
   // Any number of changes during a read cause exactly one more read.
-  const renew = async (): Promise<void> => {
+  const requestReread = async (): Promise<void> => {
     isStale = true
     reading ??= (async () => {
       while (isStale) {
@@ -51,10 +51,10 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
     })()
     await reading
   }
-  const subscription: Subscription = changes.subscribe(() => void renew())
+  const subscription: Subscription = changes.subscribe(() => void requestReread())
   return {
     read: async () => {
-      if (isAlwaysRead && !isFresh) await renew()
+      if (isAlwaysRead && !isFresh) await requestReread()
       isFresh = false
       return document
     },
@@ -68,12 +68,12 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
         }
         const timer = setTimeout(end, waitMs)
         const waiting = new Subscription()
-        waiting.add(renewed.subscribe({ next: end, complete: end }))
+        waiting.add(newGenerations.subscribe({ next: end, complete: end }))
       })
     },
     close: () => {
       subscription.unsubscribe()
-      renewed.complete()
+      newGenerations.complete()
     },
   }
 }

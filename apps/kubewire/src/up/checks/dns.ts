@@ -6,7 +6,7 @@ import { type DemoCheck, sortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
 
 const zone = 'cluster.local'
-const status = { showsStatus: true }
+const comparesResponseCode = { showsStatus: true }
 
 export const dnsChecks: readonly DemoCheck[] = [
   dnsCheck('a Service resolves to its cluster IP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { isInTour: true }),
@@ -15,7 +15,7 @@ export const dnsChecks: readonly DemoCheck[] = [
     'a single-stack Service has no records of the other IP family',
     [`tea.shop.svc.${zone}`, 'AAAA'],
     'NOERROR',
-    status,
+    comparesResponseCode,
   ),
   dnsCheck(
     'a named port has an SRV record',
@@ -44,13 +44,18 @@ export const dnsChecks: readonly DemoCheck[] = [
     isInTour: true,
   }),
   dnsCheck('an endpoint of a headless Service has its own record', [`db-1.db.data.svc.${zone}`], '10.244.2.91'),
-  dnsCheck('an endpoint that is not ready has no record', [`db-2.db.data.svc.${zone}`], 'NXDOMAIN', status),
+  dnsCheck(
+    'an endpoint that is not ready has no record',
+    [`db-2.db.data.svc.${zone}`],
+    'NXDOMAIN',
+    comparesResponseCode,
+  ),
   dnsCheck(
     'publishNotReadyAddresses publishes endpoints that are not ready',
     [`db-2.db-peers.data.svc.${zone}`],
     '10.244.1.92',
   ),
-  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', status),
+  dnsCheck('a Service that does not exist is NXDOMAIN', [`nobody.shop.svc.${zone}`], 'NXDOMAIN', comparesResponseCode),
   dnsCheck('queries work over TCP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { usesTcp: true }),
   dnsCheck('an IP-based Pod name resolves', [`10-244-1-200.shop.pod.${zone}`], '10.244.1.200'),
 ]

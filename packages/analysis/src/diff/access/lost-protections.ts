@@ -49,7 +49,7 @@ export function lostOnRule(
     .map(({ name, text = 'applies' }) => ({ ...entryNamed(name), before: text, after: 'none' }))
   // The protection gets no entry of its own if a removed annotation or filter, or `lostOnRequest`, already reports the
   // loss.
-  const isReportedElsewhere = removedGuardEntries.length > 0 || isOfSimulatedRoute(requestFinding)
+  const isReportedElsewhere = removedGuardEntries.length > 0 || matchesSimulatedRoute(requestFinding)
   return isReportedElsewhere && !alwaysReported.includes(protection)
     ? removedGuardEntries
     : [entryNamed(protection), ...removedGuardEntries]
@@ -59,7 +59,7 @@ export function lostOnRule(
  * Reports whether the request matches a Gateway API route on at least one side, and is simulated on both. A rule with
  * `isBySpecification` is not simulated, but evaluated from the API specification alone.
  */
-export function isOfSimulatedRoute({ oldAnswer, newAnswer }: RequestFinding): boolean {
+export function matchesSimulatedRoute({ oldAnswer, newAnswer }: RequestFinding): boolean {
   const rules = [oldAnswer.rule, newAnswer.rule]
   return rules.some((rule) => rule?.isRoute) && !rules.some((rule) => rule?.isBySpecification)
 }

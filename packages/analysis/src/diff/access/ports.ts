@@ -12,7 +12,7 @@ import { portsOfWorkloads } from '../evaluate/backends.ts'
 import { type PortPath, portPaths } from '../evaluate/port-paths.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { firstOfEach } from '../samples/clients.ts'
-import { onlyUnrendered } from '../samples/workloads.ts'
+import { unrenderedOnlyIn } from '../samples/workloads.ts'
 import type { AccessEntry } from './entry.ts'
 
 const closed: AccessAnswer = { outcome: 'not-admitted', text: 'is not open' }
@@ -28,7 +28,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
   const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before.input),
-    mayBeServedUnseen: () => onlyUnrendered(after.input, before.input).length > 0,
+    mayBeServedUnseen: () => unrenderedOnlyIn(after.input, before.input).length > 0,
   } as const
   // Reports whether `explain` could reach a `svc/…` target by a path other than this port, such as the cluster IP if
   // the client has a private address. The `explain` command would then not demonstrate this change, so none is

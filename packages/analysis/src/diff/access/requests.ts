@@ -7,7 +7,7 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { Server } from '@kubewire/nginx-gen'
 import { printClient, printCredentials } from '../../engine/client.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
-import { closerClaimHop, vendorHop } from '../../engine/web-hops.ts'
+import { possibleExactHostHop, vendorHop } from '../../engine/web-hops.ts'
 import { oncePer } from '../../input/completeness.ts'
 import { controllerConfigMaps } from '../../input/find-controller.ts'
 import { servedRules } from '../../input/gateway-input.ts'
@@ -35,12 +35,12 @@ import {
   routeSamples,
   type Sample,
   sampleRequests,
+  samplesFromSpec,
   serverSamples,
-  writtenSamples,
 } from '../samples/sample-requests.ts'
-import { differingObjects, onlyUnrendered, workloadsOf } from '../samples/workloads.ts'
+import { differingObjects, unrenderedOnlyIn, workloadsOf } from '../samples/workloads.ts'
 import type { AccessEntry } from './entry.ts'
-import { isOfSimulatedRoute, lostOnRequest, lostOnRule, pathOf, sourcesOf } from './lost-protections.ts'
+import { lostOnRequest, lostOnRule, matchesSimulatedRoute, pathOf, sourcesOf } from './lost-protections.ts'
 
 type Sides = readonly [before: DiffSide, after: DiffSide]
 
@@ -109,8 +109,8 @@ export function compareRequests(
     const mayBeServedUnseen = (): boolean => {
       const { context } = workloadsOf(after.input)
       isServedElsewhere ??=
-        onlyUnrendered(after.input, before.input).length > 0 ||
-        (vendorHop(context, host) ?? closerClaimHop(context, host)) !== undefined
+        unrenderedOnlyIn(after.input, before.input).length > 0 ||
+        (vendorHop(context, host) ?? possibleExactHostHop(context, host)) !== undefined
       return isServedElsewhere
     }
     return firstOfEach(
@@ -161,7 +161,7 @@ function sampledIngresses(side: DiffSide): readonly Sample[] {
   const unserved = [...side.snapshot.ingresses].filter(({ metadata }) =>
     unservedObjects(side).has(`Ingress ${metadata?.namespace}/${metadata?.name}`),
   )
-  return [...foreignIngresses(side), ...unserved].flatMap(writtenSamples)
+  return [...foreignIngresses(side), ...unserved].flatMap(samplesFromSpec)
 }
 
 /**
@@ -185,7 +185,7 @@ export function requestEntries(
     const witness = requestWitness(inputs, requestFinding)
     // `lostOnRule` gives entries of the form `PATH: PROTECTION`, and `lostOnRequest` one of the form `PROTECTION on
     // REQUEST`.
-    if (!isOfSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
+    if (!matchesSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.
     return [lostOnRequest(requestFinding, witness), ...(isMigration ? [] : lostOnRule(inputs, requestFinding, witness))]

@@ -97,15 +97,15 @@ function compareRequest(
   context: ClassifyContext,
 ): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
-  const otherAnswer = (side: 'before' | 'after'): AccessAnswer =>
+  const answerOnOtherScheme = (side: 'before' | 'after'): AccessAnswer =>
     answerFor(
       ofOtherScheme.flatMap((one) => pathsOf(one[side])),
       client,
     )
   const schemes = {
     isSecure: request.scheme === 'https',
-    oldOtherScheme: otherAnswer('before'),
-    newOtherScheme: otherAnswer('after'),
+    oldOtherScheme: answerOnOtherScheme('before'),
+    newOtherScheme: answerOnOtherScheme('after'),
   }
   // A client can choose its entry point, so each is compared separately. Otherwise an open one would hide a change at
   // another.

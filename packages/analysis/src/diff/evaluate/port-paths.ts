@@ -40,7 +40,7 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
 }
 
 /** Returns the result for a client that can connect. `guards` are the protections that still apply to it. */
-function openAnswer(
+function admittedAnswer(
   servedBy: string,
   fields: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>,
 ): AccessAnswer {
@@ -70,7 +70,7 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         target,
         isInternal,
         filters: [{ allowed: balancerRanges(service) }],
-        answer: openAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
+        answer: admittedAnswer(isInternal ? 'an internal load balancer' : 'a public load balancer', {
           ...backendFields,
           guards,
         }),
@@ -82,7 +82,7 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         subject,
         portLabel: `${name} on a node port`,
         target: type === 'NodePort' ? target : undefined,
-        answer: openAnswer('every node', {
+        answer: admittedAnswer('every node', {
           ...backendFields,
           nodePort: portOf(written, port, protocol)?.nodePort || undefined,
         }),
@@ -92,7 +92,7 @@ function servicePaths(input: Input, service: Service): readonly PortPath[] {
         subject,
         portLabel: `${name} on ${ip}`,
         target: `${ip.includes(':') ? `[${ip}]` : ip}:${port}${suffix}`,
-        answer: openAnswer('an external IP', backendFields),
+        answer: admittedAnswer('an external IP', backendFields),
       })
   }
   return paths
@@ -126,7 +126,7 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
     (spec.hostNetwork ? ['every port, by hostNetwork'] : hostPortsOf(spec)).map((portLabel) => ({
       subject: printRef(ref),
       portLabel,
-      answer: openAnswer('the nodes that run it', { objects: [ref] }),
+      answer: admittedAnswer('the nodes that run it', { objects: [ref] }),
     })),
   )
 }
@@ -148,7 +148,7 @@ function routeStreams(input: Input): readonly PortPath[] {
           portLabel: `${listenerText}${hostname === anyHostname ? '' : ` for ${hostname}`} to ${printRef(backend)}:${backend.port}`,
           isInternal,
           filters: [...filters, { allowed, denied }],
-          answer: openAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
+          answer: admittedAnswer(`${printRef(route)}${isInternal ? ' (internal)' : ''}`, {
             backends: [backendAt(input, backend, backend.port, protocol === 'UDP' ? 'UDP' : 'TCP')],
             objects: [...objects, route],
           }),
@@ -167,7 +167,7 @@ function configMapStreams({ input, model, otherControllers }: DiffSide): readonl
       return {
         subject: `the controller of class ${options.ingressClass}`,
         portLabel: `port ${port}/${protocol}`,
-        answer: openAnswer(`ConfigMap ${namespace}/${name}`, {
+        answer: admittedAnswer(`ConfigMap ${namespace}/${name}`, {
           backends: [backendAt(input, service, servicePort, protocol)],
           objects: [{ kind: 'ConfigMap', namespace, name }, service],
         }),

@@ -21,7 +21,7 @@ import { attachedPolicies, isAccessPolicy } from '../../input/attached-policies.
 import { oncePer } from '../../input/completeness.ts'
 import { weighted, writtenRoute } from '../../input/gateway-input.ts'
 import type { Input } from '../../input/input.ts'
-import { isProtection, vendorAnnotations } from '../../input/vendor-objects.ts'
+import { isProtectionKey, vendorAnnotations } from '../../input/vendor-objects.ts'
 import type { AccessAnswer, AccessPath, Guard, ReachedBackend } from './answer.ts'
 import { backendAt, printBackend } from './backends.ts'
 
@@ -40,7 +40,7 @@ export interface AnnotatedProtections {
 }
 
 // These annotations only tune authentication and do not enable it.
-const onlyConfigures = /auth-(?:realm|signin|cache|response|method|snippet|keepalive|proxy|request)/
+const authTuningAnnotation = /auth-(?:realm|signin|cache|response|method|snippet|keepalive|proxy|request)/
 const turnedOff = /^(?:none|off|false|disabled?|)$/i
 
 /**
@@ -48,7 +48,8 @@ const turnedOff = /^(?:none|off|false|disabled?|)$/i
  * name, and gives no guard if its value is `off`, `false` or similar.
  */
 export const annotatedProtections: (object: KubeObject) => AnnotatedProtections = oncePer((object: KubeObject) => {
-  const enablesProtection = (key: string): boolean => isProtection(key) && !isRangeKey(key) && !onlyConfigures.test(key)
+  const enablesProtection = (key: string): boolean =>
+    isProtectionKey(key) && !isRangeKey(key) && !authTuningAnnotation.test(key)
   const entries = vendorAnnotations(object).map((key) => [key, String(object.metadata?.annotations?.[key])] as const)
   const guards = entries
     .filter(([key, value]) => enablesProtection(key) && !turnedOff.test(value))
@@ -76,9 +77,11 @@ export const ingressExposure: (ingress: Ingress) => Exposure = oncePer((ingress:
  * input.
  */
 export function gatewayExposure({ snapshot }: Input, ref: ObjectRef): Exposure & ReturnType<typeof gatewayAccess> {
-  const written: Gateway = (snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace) ?? { metadata: ref }
-  const access = gatewayAccess(snapshot, written)
-  const parameters = written.spec?.infrastructure?.parametersRef
+  const gatewayManifest: Gateway = (snapshot as GatewaySnapshot).gateways?.get(ref.name, ref.namespace) ?? {
+    metadata: ref,
+  }
+  const access = gatewayAccess(snapshot, gatewayManifest)
+  const parameters = gatewayManifest.spec?.infrastructure?.parametersRef
   const objects = parameters ? [ref, { ...ref, kind: parameters.kind ?? '', name: parameters.name }] : [ref]
   return { ...access, filters: [{ allowed: access.ranges }], objects }
 }

@@ -14,11 +14,11 @@ import { withSortedKeys } from '../report/flatten-value.ts'
  * - Ingresses that have an error or a canary problem. They may work in the cluster, if the cause is a Secret or setting
  *   that the input lacks.
  * - TLS Secrets that are not in the input.
- * - The Ingresses and ConfigMaps of other controllers, if `includesOthers` is set.
+ * - The Ingresses and ConfigMaps of other controllers, if `includesOtherControllers` is set.
  */
 export function foreignEffects(
   { snapshot, translation, ignoredIngresses }: InferredController,
-  includesOthers: boolean,
+  includesOtherControllers: boolean,
 ): readonly ObservedEffect[] {
   const errors = translation.problems.filter(
     ({ object, severity, code }) => object.kind === 'Ingress' && (severity === 'error' || code === 'NGX_CANARY'),
@@ -33,7 +33,7 @@ export function foreignEffects(
       .filter((ingress) => !foreign.has(ingress))
       .flatMap((ingress) => missingSecretEffects(snapshot, ingress)),
   ]
-  if (!includesOthers) return ownEffects
+  if (!includesOtherControllers) return ownEffects
   const configMaps = controllerConfigMaps(snapshot).filter((one) => keyOf(one) !== translation.value.options.configMap)
   return [
     ...ownEffects,

@@ -59,14 +59,14 @@ export function errorEffects(
   )
   // Another controller may support what ingress-ts does not. So ignore `unsupportedReasons` on its Gateways, and
   // unknown kinds of filter or backend (`InvalidKind`) on routes that ingress-ts does not serve.
-  const isOnlyUnsupported = (error: (typeof errors)[number]): boolean => {
+  const mayWorkOnOtherController = (error: (typeof errors)[number]): boolean => {
     if (!('reason' in error) || foreignGateways.size === 0) return false
     const name = printRef(error.object)
     if (error.object.kind.endsWith('Route')) return error.reason === 'InvalidKind' && !managedRoutes.has(name)
     return foreignGateways.has(name) && unsupportedReasons.includes(error.reason ?? '')
   }
   return errors
-    .filter((error) => !isOnlyUnsupported(error))
+    .filter((error) => !mayWorkOnOtherController(error))
     .map(({ object, path, message, fallback }) => ({
       subject: printRef(object),
       question: path,

@@ -28,9 +28,9 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
           return answer instanceof Promise || answer.kind !== 'reply' ? [] : answer.reply.answer
         })
         // The fifth column is the address.
-        const data = new Set(records.map((record) => printRecord(record, '\t').split('\t')[4]))
-        const answer = [...data].sort().join(', ') || 'no address'
-        if (isInZone || data.size > 0) effects.set(subject, { subject, question: 'k8s_gateway', answer })
+        const addresses = new Set(records.map((record) => printRecord(record, '\t').split('\t')[4]))
+        const answer = [...addresses].sort().join(', ') || 'no address'
+        if (isInZone || addresses.size > 0) effects.set(subject, { subject, question: 'k8s_gateway', answer })
       }
   }
   return [...effects.values()]

@@ -7,7 +7,7 @@ import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
 import { backendsByName, type Model, type Server } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { InferredController } from '../../input/find-controller.ts'
-import { unknownTargets } from '../../input/slices-of.ts'
+import { endpointDeterminingFields } from '../../input/slices-of.ts'
 import { printAnswer } from '../../layers/http-request.ts'
 import { explainDataPlane } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
@@ -41,9 +41,9 @@ function effectsAgainst(
       leafEffects(`backend ${name}`, {
         ...rest,
         endpoints: endpoints.map(({ address, port }) => joinHostPort(address, port)).sort(),
-        // If the input has no EndpointSlices for the Service, `unknownTargets` adds the fields that decide its
+        // If the input has no EndpointSlices for the Service, `endpointDeterminingFields` adds the fields that decide its
         // endpoints, such as its selector.
-        ...unknownTargets(snapshot, service && snapshot.services.get(service.name, service.namespace)),
+        ...endpointDeterminingFields(snapshot, service && snapshot.services.get(service.name, service.namespace)),
       }),
     ),
   ]

@@ -29,10 +29,10 @@ export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
  * diff.
  */
 export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
-  const shared = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
+  const workloadsInOther = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))
   const workloads = podIndex(objects).all
   return workloads
-    .filter(({ ref }) => shared.has(printRef(ref)))
+    .filter(({ ref }) => workloadsInOther.has(printRef(ref)))
     .flatMap(({ ref, spec }) =>
       Object.entries(spec)
         .filter(([key]) => key === 'dnsConfig' || key === 'hostAliases')

@@ -19,7 +19,7 @@ import {
   snapshotOf,
 } from '@kubewire/kube-model'
 import { localAddresses, nodeNetworks, nodeOf, type ProxySettings, proxyOptionsOf } from '../../input/proxy-input.ts'
-import { slicesOf, unknownTargets } from '../../input/slices-of.ts'
+import { endpointDeterminingFields, slicesOf } from '../../input/slices-of.ts'
 import { summarizeOutcomes } from '../../layers/packet-summary.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { diffEffects, type EffectChange, leafEffects } from '../report/effect.ts'
@@ -37,7 +37,7 @@ export function proxyChanges(
   settings: ProxySettings,
 ): readonly EffectChange[] {
   const nodeChanges = diffEffects(nodeEffects(before, settings), nodeEffects(after, settings))
-  const changed = (own: ClusterSnapshot, other: ClusterSnapshot): readonly Service[] =>
+  const changedServices = (own: ClusterSnapshot, other: ClusterSnapshot): readonly Service[] =>
     [...own.services].filter((service) => {
       const counterpart = other.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
       return (
@@ -49,8 +49,8 @@ export function proxyChanges(
   return [
     ...nodeChanges,
     ...diffEffects(
-      proxyEffects(before, settings, changed(before, after)),
-      proxyEffects(after, settings, changed(after, before)),
+      proxyEffects(before, settings, changedServices(before, after)),
+      proxyEffects(after, settings, changedServices(after, before)),
     ),
   ]
 }
@@ -87,9 +87,12 @@ function proxyEffects(
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
     const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
-    // If the Service's Pods are not in the input, `unknownTargets` returns the fields that determine its endpoints,
+    // If the Service's Pods are not in the input, `endpointDeterminingFields` returns the fields that determine its endpoints,
     // such as the selector, so that those are compared instead.
-    const spec = { trafficDistribution: service.spec?.trafficDistribution, ...unknownTargets(snapshot, service) }
+    const spec = {
+      trafficDistribution: service.spec?.trafficDistribution,
+      ...endpointDeterminingFields(snapshot, service),
+    }
     return [
       ...families.flatMap(({ options, node }) => familyEffects(serviceSnapshot, options, node)),
       ...balancerEffects(service),

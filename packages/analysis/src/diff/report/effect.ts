@@ -113,17 +113,18 @@ interface ChangeInParts {
 
 /** Merges the changes of a group of settings that is enabled or disabled as a whole into one change. */
 function mergeSettingGroups(groups: readonly ChangeInParts[]): readonly ChangeInParts[] {
-  const folded = new Map<string, ChangeInParts[]>()
+  const byMergeKey = new Map<string, ChangeInParts[]>()
   for (const group of groups) {
     const { change, parts: subjectParts, settingGroup } = group
-    const isSwitched = settingGroup !== undefined && (change.before === undefined || change.after === undefined)
+    const isAddedOrRemovedSetting =
+      settingGroup !== undefined && (change.before === undefined || change.after === undefined)
     const direction = change.before === undefined ? 'on' : 'off'
-    const key = isSwitched
+    const key = isAddedOrRemovedSetting
       ? JSON.stringify([change.subject, subjectParts, settingGroup, direction, change.because])
       : JSON.stringify(change)
-    folded.set(key, [...(folded.get(key) ?? []), group])
+    byMergeKey.set(key, [...(byMergeKey.get(key) ?? []), group])
   }
-  return [...folded.values()].map(([first, ...others]) => {
+  return [...byMergeKey.values()].map(([first, ...others]) => {
     if (first === undefined || first.settingGroup === undefined || others.length === 0) return first as ChangeInParts
     const side = first.change.before === undefined ? 'after' : 'before'
     const prefix = `${first.settingGroup}.`

@@ -134,8 +134,8 @@ function printWitness(change: LabelledChange): string {
 
 /** Merges the changes that are the same in several environments into one that names all of them. */
 function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
-  const plain = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
-  const groups = groupBy(plain, ({ environment: _, ...change }) => JSON.stringify(change))
+  const withoutWitnesses = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
+  const groups = groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
   return [...groups.values()].map((group) => {
     const first = group[0] as EffectChange
     return first.environment ? { ...first, environment: environmentsOf(group) } : first

@@ -170,12 +170,12 @@ function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<Polic
       const to = added.find(({ name, protocol }) => name === from.name && protocol === from.protocol)
       return to === undefined ? [] : { from, to }
     })
-  const involved = renumbered.flatMap(({ from, to }) => [from, to])
+  const renumberedPorts = renumbered.flatMap(({ from, to }) => [from, to])
   const others = firstOfEach([...newPorts, ...oldPorts, ...listed], ({ protocol, port }) => [protocol, port])
   return [
     ...renumbered.map(({ from, to }) => ({ protocol: to.protocol, ports: [from.port, to.port] as const })),
     ...others
-      .filter((one) => !isIn(involved, one))
+      .filter((one) => !isIn(renumberedPorts, one))
       .map(({ protocol, port }) => ({ protocol, ports: [port, port] as const })),
   ]
 }

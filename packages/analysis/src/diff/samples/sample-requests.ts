@@ -100,7 +100,7 @@ export function hostnameOf(name: string): string {
 }
 
 /** Returns samples for the rules of an Ingress from its spec alone, regardless of which controller serves it. */
-export function writtenSamples(ingress: Ingress): readonly Sample[] {
+export function samplesFromSpec(ingress: Ingress): readonly Sample[] {
   const hasTls = (ingress.spec?.tls ?? []).length > 0
   return rulesIn([ingress]).map(({ host, path }) =>
     // The controller is unknown, so any path with regex syntax is treated as a regex. The `*` of a trailing `/*` is

@@ -47,7 +47,7 @@ export function servicePairs(
   const clientNamespace = (clientName: string): string => namespaceOf(clientIn(after, clientName))
   const calleeNamespace = (calleeKey: string): string => namespaceOf(after.callees.get(calleeKey)?.endpoints[0]?.peer)
   const [clientsIn, calleesIn] = [groupBy(clientNames, clientNamespace), groupBy(calleeKeys, calleeNamespace)]
-  const nearest = (all: readonly string[], sameNamespace: readonly string[] = []): readonly string[] => {
+  const samplePartners = (all: readonly string[], sameNamespace: readonly string[] = []): readonly string[] => {
     if (all.length <= limit) return all
     const candidates = new Set([...sameNamespace.slice(0, limit), ...all.slice(0, limit)])
     return [...candidates].slice(0, limit)
@@ -55,13 +55,13 @@ export function servicePairs(
   const pairs = [
     ...changedCallees.flatMap((calleeKey) =>
       [
-        ...nearest(clientNames, clientsIn.get(calleeNamespace(calleeKey))),
+        ...samplePartners(clientNames, clientsIn.get(calleeNamespace(calleeKey))),
         after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient,
       ].map((clientName): ServiceClientPair => [calleeKey, clientName]),
     ),
     ...changedClients.flatMap((clientName) =>
       // Every changed client is also paired with `commonCallees`: the cluster DNS and the internet.
-      [...nearest(calleeKeys, calleesIn.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
+      [...samplePartners(calleeKeys, calleesIn.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
         (calleeKey): ServiceClientPair => [calleeKey, clientName],
       ),
     ),

@@ -63,13 +63,13 @@ export function differingObjects([before, after]: readonly [Input, Input]): Read
  * Returns the IDs of the unrendered parts, such as remote charts, that `input` has and `other` does not. They may
  * contain Services and routes.
  */
-export function onlyUnrendered({ skipped = [] }: Input, other: Input): readonly string[] {
-  const shared = new Set(other.skipped?.map(({ name, id = name }) => id))
+export function unrenderedOnlyIn({ skipped = [] }: Input, other: Input): readonly string[] {
+  const idsInOther = new Set(other.skipped?.map(({ name, id = name }) => id))
   // Parts that were skipped for these reasons hide no Service or route. `field` means that only some fields of an
   // object were not rendered. A part without a `digest` cannot affect networking.
   const reasonsHidingNoObject = ['encrypted', 'not-manifest', 'field']
   return skipped
     .filter(({ reason, digest }) => digest !== undefined && !reasonsHidingNoObject.includes(reason))
     .map(({ name, id = name }) => id)
-    .filter((id) => !shared.has(id))
+    .filter((id) => !idsInOther.has(id))
 }

@@ -7,7 +7,7 @@ import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, parseOrText } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
+import { type ChangedValues, changedValues, type NamedDigests, titledListLines } from './changed-values.ts'
 import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
 import { contentOf } from './not-modelled.ts'
 import { configMapName, configuresProxy } from './uncompared.ts'
@@ -31,17 +31,20 @@ export function applicationChanges(
   const { differing } = changedValues(
     [
       ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
-      ...sharedWorkloadSettings(before, after),
+      ...settingsOfWorkloadsInBoth(before, after),
     ],
     [
       ...changed.map(({ name, newMap }): NamedDigests => [name, accessSettings(newMap)]),
-      ...sharedWorkloadSettings(after, before),
+      ...settingsOfWorkloadsInBoth(after, before),
     ],
     before.harmlessValues,
   )
   return {
-    differing: listed('settings of applications that may decide who gets in', differing),
-    harmless: listed('the effect of changed ConfigMaps on their applications', changed.map(({ name }) => name).sort()),
+    differing: titledListLines('settings of applications that may decide who gets in', differing),
+    harmless: titledListLines(
+      'the effect of changed ConfigMaps on their applications',
+      changed.map(({ name }) => name).sort(),
+    ),
     paths: [],
   }
 }
@@ -51,11 +54,11 @@ function configMapsOf({ objects }: Input): ReadonlyMap<string, ConfigMap> {
 }
 
 /** Returns the access-related container settings of each workload that `other` also contains. */
-function sharedWorkloadSettings({ objects }: Input, other: Input): readonly NamedDigests[] {
+function settingsOfWorkloadsInBoth({ objects }: Input, other: Input): readonly NamedDigests[] {
   const isWorkload = (object: KubeObject): boolean => podTemplateOf(object) !== undefined
-  const kept = new Set(other.objects.filter(isWorkload).map(nameOfObject))
+  const namesInOtherInput = new Set(other.objects.filter(isWorkload).map(nameOfObject))
   return [...groupBy(objects.filter(isWorkload), nameOfObject)]
-    .filter(([name]) => kept.has(name))
+    .filter(([name]) => namesInOtherInput.has(name))
     .map(([name, definitions]) => [name, containerSettings(definitions)])
 }
 

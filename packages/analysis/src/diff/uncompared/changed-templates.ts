@@ -2,7 +2,7 @@
 // compared. They may not parse, so they are classified by matching their text.
 import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
-import { isOfOtherApi } from '../../input/vendor-objects.ts'
+import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
 import type { ChangedValues } from './changed-values.ts'
 import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
 
@@ -29,7 +29,7 @@ function unmodelledKind(text: string): string | undefined {
   if (kind === undefined || name === undefined) return undefined
   const mayHoldSettings = ['ConfigMap', 'Deployment', 'DaemonSet', 'StatefulSet'].includes(kind)
   const isOfProxy = mayHoldSettings && (proxyNamePattern.test(name) || proxyDirective.test(document))
-  return isOfProxy || isOfOtherApi({ apiVersion, kind, metadata: { name } }) ? kind : undefined
+  return isOfProxy || hasUnsimulatedEffect({ apiVersion, kind, metadata: { name } }) ? kind : undefined
 }
 
 /**

@@ -25,7 +25,7 @@ export interface ChangedValues {
 const maxPaths = 10
 
 /** Returns one report line with the title, the count and all names, or no line if there are no names. */
-export function listed(title: string, names: readonly string[]): readonly string[] {
+export function titledListLines(title: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${title}: ${names.length} (${names.join(', ')})`]
 }
 

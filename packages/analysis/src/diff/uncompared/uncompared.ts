@@ -8,9 +8,9 @@ import { oncePer } from '../../input/completeness.ts'
 import { leafDigests } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { isOfOtherApi, isVendorNetworking } from '../../input/vendor-objects.ts'
+import { hasUnsimulatedEffect, isVendorNetworking } from '../../input/vendor-objects.ts'
 import { changedTemplates } from './changed-templates.ts'
-import { type ChangedValues, changedValues, listed, type NamedDigests } from './changed-values.ts'
+import { type ChangedValues, changedValues, type NamedDigests, titledListLines } from './changed-values.ts'
 import { proxyDirective, proxyNamePattern } from './known-proxies.ts'
 import { asOneValue, contentOf, type NamedContent } from './not-modelled.ts'
 import { foreignAnnotationChanges } from './object-values.ts'
@@ -26,7 +26,7 @@ const parts: {
 } = {
   'objects of other APIs': ({ objects }) =>
     objects
-      .filter(isOfOtherApi)
+      .filter(hasUnsimulatedEffect)
       .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap((one): readonly NamedDigests[] =>
@@ -79,16 +79,19 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
   )
   return {
     differing: [
-      ...changes.flatMap(({ title, differing }) => listed(`${title} that differ`, differing)),
+      ...changes.flatMap(({ title, differing }) => titledListLines(`${title} that differ`, differing)),
       ...templates.differing,
-      ...listed(
+      ...titledListLines(
         'what is deployed in another way',
         changedOrigins.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
       ),
-      ...listed('what may differ from the cluster, which was not asked for it', [...new Set(unlistedNames)].sort()),
+      ...titledListLines(
+        'what may differ from the cluster, which was not asked for it',
+        [...new Set(unlistedNames)].sort(),
+      ),
     ],
     harmless: [
-      ...listed(
+      ...titledListLines(
         'values that are declared harmless',
         changes.flatMap(({ harmless }) => harmless),
       ),
@@ -102,8 +105,8 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
 export function unrenderedChanges([before, after]: readonly [Input['templates'], Input['templates']]): ChangedValues {
   const { differing, harmless } = changedTemplates(before, after)
   return {
-    differing: listed('changed files that nothing renders', differing),
-    harmless: listed('changed files that nothing renders, in which no networking object changed', harmless),
+    differing: titledListLines('changed files that nothing renders', differing),
+    harmless: titledListLines('changed files that nothing renders, in which no networking object changed', harmless),
     paths: [],
   }
 }

@@ -15,7 +15,7 @@ import type { Input } from '../../input/input.ts'
 import { foreignIngresses, unservedObjects } from '../evaluate/entry-points.ts'
 import type { DiffSide } from '../evaluate/sides.ts'
 import { differingObjects, objectsByName } from '../samples/workloads.ts'
-import { type ChangedValues, listed } from './changed-values.ts'
+import { type ChangedValues, titledListLines } from './changed-values.ts'
 import { changedObjectValues, type ObjectValues } from './object-values.ts'
 
 const annotationAccess = new Map(
@@ -82,8 +82,8 @@ export function unsimulatedChanges(
   ]
   const { differing, harmless } = changedObjectValues(valuesOf(sides[0]), valuesOf(sides[1]), inputs[0].harmlessValues)
   return {
-    differing: listed('settings that can affect access, and whose effect is not simulated', differing),
-    harmless: listed('settings that are declared harmless', harmless),
+    differing: titledListLines('settings that can affect access, and whose effect is not simulated', differing),
+    harmless: titledListLines('settings that are declared harmless', harmless),
     // `paths` would suggest entries for `diff.harmlessValues`. It is empty, because every value here can affect access.
     paths: [],
   }

@@ -38,24 +38,24 @@ export const canaryReachesElsewhere: LintRule = {
       locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
     )
     const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
-    const canariesOf = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
+    const canaryBackendsByService = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
     const pairs = backends
       .filter(({ name }) => name !== defaultBackendName)
       .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
-    const mainsOf = groupBy(pairs, ({ canary }) => canary)
+    const pairsByCanary = groupBy(pairs, ({ canary }) => canary)
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
         // Goes from the canary's Services to its backends, then to the main backends that they are attached to, and
         // then to every host and path of those main backends.
         const declared = hostPathsOf(ingress)
-        const alternatives = [...declared.services].flatMap((service) => canariesOf.get(service) ?? [])
-        const mains = alternatives.flatMap(({ name }) => mainsOf.get(name) ?? [])
-        const others = mains
+        const alternatives = [...declared.services].flatMap((service) => canaryBackendsByService.get(service) ?? [])
+        const mains = alternatives.flatMap(({ name }) => pairsByCanary.get(name) ?? [])
+        const undeclaredHostPaths = mains
           .flatMap(({ main }) => hostPathsOfBackend.get(main) ?? [])
           .map(({ hostPath }) => hostPath)
           .filter((hostPath) => !declared.hostPaths.has(hostPath))
-        const served = [...new Set(others)].filter((hostPath) => isServed(snapshot, hostPath)).sort()
+        const served = [...new Set(undeclaredHostPaths)].filter((hostPath) => isServed(snapshot, hostPath)).sort()
         if (served.length === 0) return []
         const message = `requests for ${served.join(', ')} also go to this canary: they use the same Service port`
         return [finding(ingress, 'spec.rules', message)]

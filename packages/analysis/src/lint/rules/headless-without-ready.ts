@@ -4,7 +4,7 @@
 import { sortedObjects } from '@kubewire/kube-model'
 import { readyEndpoints, slicesOf } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
-import { noEndpoints } from '../no-endpoints.ts'
+import { noEndpointsFinding } from '../no-endpoints.ts'
 
 export const headlessWithoutReady: LintRule = {
   id: 'headless-without-ready',
@@ -22,5 +22,5 @@ spec: {clusterIP: None, selector: {app: db}, ports: [{port: 5432}]}
     sortedObjects(snapshot.services)
       .filter(({ spec }) => spec?.clusterIP === 'None' && spec.type !== 'ExternalName')
       .filter((service) => readyEndpoints(slicesOf(snapshot, service)).length === 0)
-      .map(noEndpoints(snapshot, objects, 'no endpoint is ready: its name does not resolve')),
+      .map(noEndpointsFinding(snapshot, objects, 'no endpoint is ready: its name does not resolve')),
 }

@@ -4,7 +4,7 @@
 import { type ClusterSnapshot, groupBy, type IngressBackend, isOneEditAway, sortedObjects } from '@kubewire/kube-model'
 import { findServicePort } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
-import { ofOtherControllers } from '../translation-of.ts'
+import { otherControllerSnapshots } from '../translation-of.ts'
 
 export const ingressBackendMissing: LintRule = {
   id: 'ingress-backend-missing',
@@ -36,8 +36,8 @@ spec:
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
-        // `ofOtherControllers` marks a snapshot whose Ingresses are not served by ingress-nginx or ingress-ts.
-        const message = `${missing}: requests ${ofOtherControllers.has(snapshot) ? 'fail' : 'return 503'}`
+        // `otherControllerSnapshots` marks a snapshot whose Ingresses are not served by ingress-nginx or ingress-ts.
+        const message = `${missing}: requests ${otherControllerSnapshots.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const intended = similar(namespace, name)
         if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
@@ -89,7 +89,7 @@ function whatIsMissing(
   // For an ExternalName Service, a port number that the Service does not list is used as it is (ingress-nginx
   // externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
-  const hasPort = ofOtherControllers.has(snapshot)
+  const hasPort = otherControllerSnapshots.has(snapshot)
     ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))
     : findServicePort(service, String(name || number)) !== undefined
   if (hasPort) return undefined

@@ -40,10 +40,10 @@ function rejectedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): reado
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }, ruleIndex) =>
     (http?.paths ?? []).flatMap(({ path = '/', pathType = '' }, pathIndex): LintFinding[] => {
       if (!['Exact', 'Prefix'].includes(pathType) || plainPath.test(path) || !path.startsWith('/')) return []
-      const literal = regexHosts.has(host || catchAllHost)
+      const literalMatchNote = regexHosts.has(host || catchAllHost)
         ? ''
         : ', and without use-regex it would be matched literally'
-      const message = `${quoteFound(path)} contains special characters: the admission webhook rejects it with pathType ${pathType}${literal}`
+      const message = `${quoteFound(path)} contains special characters: the admission webhook rejects it with pathType ${pathType}${literalMatchNote}`
       return [finding(ingress, `spec.rules[${ruleIndex}].http.paths[${pathIndex}].path`, message)]
     }),
   )

@@ -37,9 +37,9 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
       if (isAllowed === true || pod.spec.hostNetwork) continue
-      const mayOtherApiDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
+      const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
       const hasDnsRule = rules.some(({ rule, peers, ports }) => (peers === true && ports === true) || mayAllowDns(rule))
-      if (mayOtherApiDecide || hasDnsRule) continue
+      if (mayOtherPolicyKindDecide || hasDnsRule) continue
       findings.set(
         policy,
         finding(

@@ -4,7 +4,7 @@
 import { sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
 import type { LintRule } from '../lint-rule.ts'
-import { noEndpoints } from '../no-endpoints.ts'
+import { noEndpointsFinding } from '../no-endpoints.ts'
 
 export const serviceWithoutEndpoints: LintRule = {
   id: 'service-without-endpoints',
@@ -22,5 +22,5 @@ spec: {selector: {app: tea}, ports: [{port: 80}]}
     sortedObjects(snapshot.services)
       .filter(({ spec }) => spec?.type !== 'ExternalName' && spec?.clusterIP !== 'None')
       .filter((service) => usableEndpoints(slicesOf(snapshot, service)).length === 0)
-      .map(noEndpoints(snapshot, objects, 'no endpoint is ready: connections to it are refused')),
+      .map(noEndpointsFinding(snapshot, objects, 'no endpoint is ready: connections to it are refused')),
 }

@@ -3,7 +3,7 @@ import { emptySnapshot } from '@kubewire/kube-model'
 import { expect, test } from 'vitest'
 import { plainListener, startClusterDns } from '../../input/cluster-dns.ts'
 import { simulateLookup } from '../simulate-lookup.ts'
-import { blockHints } from './block-hints.ts'
+import { serverBlockHints } from './block-hints.ts'
 
 const corefile = `.:53 {
   hosts {
@@ -26,7 +26,7 @@ async function hintsFor(name: string): Promise<readonly (string | undefined)[]> 
   const { tried } = await simulateLookup(listener, emptySnapshot, { name, type: 'A', client: '' })
   const explanation = tried[0]?.explanation
   if (explanation === undefined) throw new Error('nothing was asked')
-  const hints = await blockHints(listener, emptySnapshot, queryOf(`${name}.`, 1), explanation)
+  const hints = await serverBlockHints(listener, emptySnapshot, queryOf(`${name}.`, 1), explanation)
   server.close()
   return [explanation.where, ...hints.map(({ what }) => what)]
 }

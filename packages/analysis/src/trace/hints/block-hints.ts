@@ -17,7 +17,7 @@ import {
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 
 /** Returns a hint for each block with a shorter zone that would answer with records or rewrite the query. */
-export async function blockHints(
+export async function serverBlockHints(
   listener: Listener,
   snapshot: ClusterSnapshot,
   query: Query,

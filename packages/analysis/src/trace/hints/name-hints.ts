@@ -12,7 +12,7 @@ import { failureStep } from './failure-step.ts'
 
 const clusterZone = 'cluster.local.'
 
-const zoneHint: Explanation = {
+const missingKubeDnsHint: Explanation = {
   where: 'hint',
   what: 'the NS addresses come from Service kube-system/kube-dns, which is not in the input',
 }
@@ -32,7 +32,7 @@ export async function nameHints(
   if (outcome === 'records' || isOtherZone) return []
   const bare = name.toLowerCase().replace(/\.$/, '')
   // The name exists, but has no record of this type.
-  if (outcome === 'no records') return `${bare}.` === clusterZone ? [zoneHint] : []
+  if (outcome === 'no records') return `${bare}.` === clusterZone ? [missingKubeDnsHint] : []
 
   const [, service = '', serviceNamespace] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
   if (context.snapshot.services.get(service, serviceNamespace) !== undefined) return whyNoAddress(context, bare)

@@ -30,11 +30,11 @@ export function unservedHost(
     .some(({ locations }) => locations.some(({ route }) => route.ingress && acceptedNames.has(printRef(route.ingress))))
   const prefix = model.options.annotationsPrefix
   return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
-    if (!namesHost(ingress, host, prefix)) return []
+    if (!definesHost(ingress, host, prefix)) return []
     const object = refOf(ingress, 'Ingress')
     const ownershipProblem = hostOwnershipProblem(ingress, host, prefix, problems)
-    if (ownershipProblem !== undefined) return reasonOf(object, [ownershipProblem])
-    return isServed || acceptedNames.has(printRef(object)) ? [] : reasonOf(object, problems)
+    if (ownershipProblem !== undefined) return explainIgnoredIngress(object, [ownershipProblem])
+    return isServed || acceptedNames.has(printRef(object)) ? [] : explainIgnoredIngress(object, problems)
   })
 }
 
@@ -58,11 +58,11 @@ function hostOwnershipProblem(
   )
 }
 
-function namesHost(ingress: Ingress, host: string, prefix: string): boolean {
+function definesHost(ingress: Ingress, host: string, prefix: string): boolean {
   return claimsOf(ingress, prefix).some((claim) => claim.source !== 'tls' && matchesHost(claim, host))
 }
 
-function reasonOf(object: ObjectRef, problems: Translation['problems']): Explanation {
+function explainIgnoredIngress(object: ObjectRef, problems: Translation['problems']): Explanation {
   const ofObject = problems.filter((problem) => printRef(problem.object) === printRef(object))
   const { path, message, fallback } = ofObject.find(({ severity }) => severity === 'error') ?? ofObject[0] ?? {}
   const fieldPrefix = path === '' ? '' : `${path}: `

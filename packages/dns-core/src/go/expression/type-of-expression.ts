@@ -218,8 +218,8 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Valu
   const [first, ...others] = args
   const firstType = first === undefined ? 'any' : typeOf(first, scope)
   // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
-  const inner = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
-  const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, inner))]
+  const argumentScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
+  const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, argumentScope))]
   const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
   if (parameters !== undefined && types.length !== parameters.length)
     throw new TypeCheckError(

@@ -127,13 +127,13 @@ function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
   const text = (reader.segments[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
   if (text === '') throw new Error(`missing value for ${keyword}`)
   // Variables that are declared inside the structure go out of scope at its `end`.
-  const outer = reader.variables
-  reader.variables = new Set(outer)
+  const enclosingVariables = reader.variables
+  reader.variables = new Set(enclosingVariables)
   const head = readAssignment(text, reader)
   reader.at++
   const body = readRenderers(reader)
   const elseBody = readElse(reader, keyword)
-  reader.variables = outer
+  reader.variables = enclosingVariables
   if (reader.segments[reader.at]?.text !== 'end') throw new Error('unexpected EOF')
   return (currentScope) => {
     const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }

@@ -2,7 +2,7 @@
 // entries by eviction key, which names the Service or address that a reply depends on, so that a cluster change evicts
 // only the affected entries.
 
-import { evictionKeyOf, evictionKeysOf, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
+import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
 import type { ZoneOptions } from '../../kube/zone-options.ts'
 import { foldName, longestZone, type Name } from '../../message/name.ts'
@@ -150,7 +150,7 @@ export class CacheStore {
 
   private dropChanged(changed: ChangedNames): number {
     const hasClusterEntries = this.cacheKeysByEvictionKey.size > 0
-    if (hasClusterEntries && !changed.isEverything) return this.drop(evictionKeysOf(changed))
+    if (hasClusterEntries && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
     // Treat everything as changed. Without cluster entries, as during the initial lists, that drops nothing and saves
     // computing the eviction keys of each change.
     this.changes.addAll()

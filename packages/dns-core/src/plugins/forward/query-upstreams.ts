@@ -65,7 +65,7 @@ export async function queryUpstreams(
   // were unhealthy, or because the memory budget had no room for the query.
   let downCount = 0
   let outOfMemoryCount = 0
-  const bytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
+  const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let lastAttempt = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && attempts < maxAttempts; i++) {
     if (i % upstreams.length === 0) {
@@ -91,7 +91,7 @@ export async function queryUpstreams(
     let staleConnections = 0
     for (;;) {
       const startMs = ports.nowMs()
-      result = await upstream.exchange(query, useTcp, acceptsEncoded, bytes)
+      result = await upstream.exchange(query, useTcp, acceptsEncoded, reservedBytes)
       if (result === undefined) break
       if (result.kind === 'reply') {
         upstream.observe(result.reply.rcode, ports.nowMs() - startMs)

@@ -24,8 +24,8 @@ export function parseClassMnemonic(mnemonic: string): number | undefined {
 
 /** Parses a response code: `NXDOMAIN` gives 3. */
 export function parseRcodeMnemonic(mnemonic: string): number | undefined {
-  if (Object.hasOwn(otherCodes, mnemonic)) return otherCodes[mnemonic]
+  if (Object.hasOwn(corednsOnlyRcodes, mnemonic)) return corednsOnlyRcodes[mnemonic]
   return mnemonic === mnemonic.toUpperCase() && mnemonic !== 'BADVERS' ? rcodeNumber(mnemonic) : undefined
 }
 
-const otherCodes: { readonly [mnemonic: string]: number } = { DSOTYPENI: 11, BADSIG: 16, NOTIMPL: 4 }
+const corednsOnlyRcodes: { readonly [mnemonic: string]: number } = { DSOTYPENI: 11, BADSIG: 16, NOTIMPL: 4 }

@@ -8,7 +8,7 @@ import { statusOf } from '../../api/status.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { createObjectParser } from './json-object.ts'
 import { receiveObject } from './receive-object.ts'
-import { badJson, transformError } from './response-errors.ts'
+import { bodyReadError, transformError } from './response-errors.ts'
 import { createLineSplitter } from './split-lines.ts'
 
 const initialEventsEnd = 'k8s.io/initial-events-end'
@@ -33,7 +33,7 @@ export async function* readFrames<T extends KubeObject>(
       for (const frame of frames) yield frame
     }
   } catch (thrown) {
-    throw badJson(thrown, 'watch')
+    throw bodyReadError(thrown, 'watch')
   }
   // The truncated event is not lost: the server sends it again when the watch resumes from the last resourceVersion.
   if (splitter.restBytes > 0) {

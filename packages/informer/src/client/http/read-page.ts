@@ -5,7 +5,7 @@ import { projectObject, type Resource } from '../../api/resource.ts'
 import type { ListPage, Scope } from '../../api/source.ts'
 import { WatchError } from '../../api/watch-error.ts'
 import { receiveObject } from './receive-object.ts'
-import { badJson, transformError } from './response-errors.ts'
+import { bodyReadError, transformError } from './response-errors.ts'
 import { createListSplitter } from './split-list.ts'
 
 /** The fields of a list response other than `items`. */
@@ -47,7 +47,7 @@ export function readPage<T extends KubeObject>(
       if (metadata.continue) page.continue = metadata.continue
       if (metadata.remainingItemCount !== undefined) page.remainingItemCount = metadata.remainingItemCount
     } catch (thrown) {
-      throw badJson(thrown, 'list')
+      throw bodyReadError(thrown, 'list')
     }
   }
   return page

@@ -16,7 +16,7 @@ export function transformError(raw: KubeObject, cause: unknown): WatchError {
 }
 
 /** Classifies an exception from reading a response body as either malformed JSON or a connection error. */
-export function badJson(thrown: unknown, step: 'list' | 'watch'): WatchError {
+export function bodyReadError(thrown: unknown, step: 'list' | 'watch'): WatchError {
   if (thrown instanceof SyntaxError || thrown instanceof RangeError || thrown instanceof TypeError) {
     const code = step === 'list' ? 'INF_BAD_LIST' : 'INF_BAD_FRAME'
     return new WatchError({

@@ -9,7 +9,7 @@ import type { ClientOptions } from './client-options.ts'
 import type { ApiHttpRequest, HttpClient } from './http-client.ts'
 
 const maxRetries = 10
-const afterResetMs = 1000
+const connectionResetDelayMs = 1000
 
 /** Delays requests that exceed `qps`. Watches are exempt, as in client-go. */
 export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOptions, clock: Clock): HttpClient {
@@ -50,7 +50,8 @@ export function withRetries(client: HttpClient): HttpClient {
 
 /** Returns the delay before the next retry, or `undefined` if the request must not be retried. */
 function retryDelayMs({ method }: ApiHttpRequest, error: WatchError, retries: number): number | undefined {
-  if (errorCode(error.cause) === 'ECONNRESET') return method === 'GET' && retries === 0 ? afterResetMs : undefined
+  if (errorCode(error.cause) === 'ECONNRESET')
+    return method === 'GET' && retries === 0 ? connectionResetDelayMs : undefined
   const { code = 0, retryAfterSeconds } = error.status ?? {}
   const isRetryableStatus = code === 429 || code >= 500
   if (!isRetryableStatus || retryAfterSeconds === undefined || retries === maxRetries) return undefined

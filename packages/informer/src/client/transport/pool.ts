@@ -111,8 +111,10 @@ export class HttpConnectionPool {
   /** Waits for a new connection. With HTTP/2, concurrent requests share one connection attempt. */
   async #awaitConnection(signal: AbortSignal): Promise<void> {
     if (this.#isClosed || signal.aborted) throw abortError()
-    const shared = this.#isMultiplexed ? [...this.#dialings].find(({ stop }) => !stop.signal.aborted) : undefined
-    const dialing = shared ?? this.#startDialing()
+    const dialingInProgress = this.#isMultiplexed
+      ? [...this.#dialings].find(({ stop }) => !stop.signal.aborted)
+      : undefined
+    const dialing = dialingInProgress ?? this.#startDialing()
     dialing.waiters++
     try {
       await cancellable([signal], () => dialing.opened)

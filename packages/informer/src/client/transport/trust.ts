@@ -45,21 +45,21 @@ export function anyUsageTrust(
   material: TlsMaterial,
   peer: X509Certificate,
 ): ConnectionOptions | undefined {
-  const isIssuer = (pem: string): boolean => {
+  const vouchesForPeer = (pem: string): boolean => {
     try {
       const issuer = new X509Certificate(pem)
       // Node's `keyUsage` lists the extended key usages. A certificate without that extension may be used for a server.
       const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
-      const isAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
+      const isUsageAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
       const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
       const involvesAnyUsage = usages.flat().includes(anyUsage)
       const isTrusted = hasSigned || issuer.raw.equals(peer.raw)
-      return isAllowed && involvesAnyUsage && isTrusted
+      return isUsageAllowed && involvesAnyUsage && isTrusted
     } catch {
       return false
     }
   }
-  if (!certificatesIn(String(material.ca)).some(isIssuer)) return undefined
+  if (!certificatesIn(String(material.ca)).some(vouchesForPeer)) return undefined
   const lines = Buffer.concat([peer.raw, trustedForServers])
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n')

@@ -22,23 +22,23 @@ function hook(table: TableName, from: string, to: string, ...matches: readonly M
   return { table, from, to, rule: rule(matches, { kind: 'jump', chain: to }) }
 }
 
-const outsidePortals = commentOf('kubernetes externally-visible service portals')
-const portals = commentOf('kubernetes service portals')
-const balancerFirewall = commentOf('kubernetes load balancer firewall')
+const externalPortalsComment = commentOf('kubernetes externally-visible service portals')
+const portalsComment = commentOf('kubernetes service portals')
+const firewallComment = commentOf('kubernetes load balancer firewall')
 
 /** All of kube-proxy's jumps from built-in chains. They are the same in both IP families. */
 export const jumpHooks: readonly JumpHook[] = [
-  hook('filter', 'INPUT', chainNames.externalServices, isNew, outsidePortals),
-  hook('filter', 'FORWARD', chainNames.externalServices, isNew, outsidePortals),
+  hook('filter', 'INPUT', chainNames.externalServices, isNew, externalPortalsComment),
+  hook('filter', 'FORWARD', chainNames.externalServices, isNew, externalPortalsComment),
   hook('filter', 'INPUT', chainNames.nodePorts, commentOf('kubernetes health check service ports')),
-  hook('filter', 'FORWARD', chainNames.services, isNew, portals),
-  hook('filter', 'OUTPUT', chainNames.services, isNew, portals),
+  hook('filter', 'FORWARD', chainNames.services, isNew, portalsComment),
+  hook('filter', 'OUTPUT', chainNames.services, isNew, portalsComment),
   hook('filter', 'FORWARD', chainNames.forward, commentOf('kubernetes forwarding rules')),
-  hook('filter', 'INPUT', chainNames.proxyFirewall, isNew, balancerFirewall),
-  hook('filter', 'OUTPUT', chainNames.proxyFirewall, isNew, balancerFirewall),
-  hook('filter', 'FORWARD', chainNames.proxyFirewall, isNew, balancerFirewall),
-  hook('nat', 'OUTPUT', chainNames.services, portals),
-  hook('nat', 'PREROUTING', chainNames.services, portals),
+  hook('filter', 'INPUT', chainNames.proxyFirewall, isNew, firewallComment),
+  hook('filter', 'OUTPUT', chainNames.proxyFirewall, isNew, firewallComment),
+  hook('filter', 'FORWARD', chainNames.proxyFirewall, isNew, firewallComment),
+  hook('nat', 'OUTPUT', chainNames.services, portalsComment),
+  hook('nat', 'PREROUTING', chainNames.services, portalsComment),
   hook('nat', 'POSTROUTING', chainNames.postrouting, commentOf('kubernetes postrouting rules')),
   // KUBE-FIREWALL is shared with the kubelet. It is created if missing, but its rules are written only with
   // `localhostNodePorts`.

@@ -14,14 +14,14 @@ export const sourceRangesSection: OwnSection = (port, { options }) => {
   const origin = originOf(port)
   const toExternal = { kind: 'jump', chain: externalChain(hash) } as const
   const comment = commentOf(`${portInfo.id} loadbalancer IP`)
-  const ranges = portInfo.sourceRanges.map((cidr) =>
+  const rangeRules = portInfo.sourceRanges.map((cidr) =>
     rule([{ kind: 'source', cidr, asPrefix: true }, comment], toExternal, origin),
   )
   // If the node is allowed, also allow the load balancer IPs as sources. With some load balancers, the node's own
   // requests come back with that source.
   const { nodeIp } = options
   const isNodeAdmitted = nodeIp !== undefined && portInfo.sourceRanges.some((cidr) => contains(cidr, nodeIp))
-  const addresses = isNodeAdmitted
+  const vipSourceRules = isNodeAdmitted
     ? portInfo.vips.map((ip) => rule([fromAddress(ip), comment], toExternal, origin))
     : []
   // This rule has no target. It only documents what happens to the remaining packets.
@@ -30,5 +30,5 @@ export const sourceRangesSection: OwnSection = (port, { options }) => {
     undefined,
     origin,
   )
-  return ownChain(firewallChain(hash), [...ranges, ...addresses, last])
+  return ownChain(firewallChain(hash), [...rangeRules, ...vipSourceRules, last])
 }

@@ -15,7 +15,7 @@ import type { Server } from '../../read/model/server.ts'
 import type { ParsedIngress, ReadContext } from '../../read/translate/drafts.ts'
 import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
 import {
-  annotationsOf,
+  annotationTestOf,
   type HasAnnotation,
   readAccess,
   type SettingsPair,
@@ -61,7 +61,9 @@ export function gainsProtection(
   const accessOf = ({ features, denied, ingress }: ParsedIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
     const access = readAccess(features, '/', settings, host)
-    return denied === undefined ? access : withUnusableChecks(access, annotationsOf(ingress, options.annotationsPrefix))
+    return denied === undefined
+      ? access
+      : withUnusableChecks(access, annotationTestOf(ingress, options.annotationsPrefix))
   }
   return !current.isCanary && isGain(compareAccess(accessOf(previous), accessOf(current)))
 }

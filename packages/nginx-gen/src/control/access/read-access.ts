@@ -67,7 +67,7 @@ export function readAccess(
 }
 
 /** Creates a `HasAnnotation` test for an Ingress. */
-export function annotationsOf({ metadata }: Ingress, prefix: string): HasAnnotation {
+export function annotationTestOf({ metadata }: Ingress, prefix: string): HasAnnotation {
   return (...names) => names.some((name) => metadata?.annotations?.[`${prefix}/${name}`] !== undefined)
 }
 

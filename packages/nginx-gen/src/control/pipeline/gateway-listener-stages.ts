@@ -16,7 +16,7 @@ import {
   routeScope,
   withAncestors,
 } from '@kubewire/kube-model/internal/gateway'
-import { gatewayFaults, ownerOf } from '../../generate/routing/gateway-problems.ts'
+import { gatewayFaults, ingressHostOf } from '../../generate/routing/gateway-problems.ts'
 import { closedListeners } from '../../generate/routing/gateway-table.ts'
 import { listenerClaimants, servesOthers } from '../../read/claims/gateway-claims.ts'
 import { type GatewayOptions, sharesAddress } from '../../read/flags/gateway-options.ts'
@@ -127,7 +127,7 @@ function putStreams({ outputs, settings, tables }: GatewayStageParts): void {
   if (gateways === undefined) return
   const routesOf = (listener: ResolvedListener): readonly ResolvedRoute[] =>
     tables.listenerRoutes.all(listenerId(listener)).toSorted(byPrecedence)
-  const isIngressHost = (name: string): boolean => ownerOf(outputs.hosts, name) !== undefined
+  const isIngressHost = (name: string): boolean => ingressHostOf(outputs.hosts, name) !== undefined
   const streams = gatewayStreams(gateways, settings(), slicesOf, routesOf)
   const passthrough = gatewayPassthrough(gateways, settings(), slicesOf, routesOf, isIngressHost)
   tables.streams.put('', streams)

@@ -21,7 +21,7 @@ import {
   takenListeners,
   withLostHosts,
 } from '@kubewire/kube-model/internal/gateway'
-import { withConflicts, withShadowedHost } from '../../generate/routing/gateway-problems.ts'
+import { withAccessConflicts, withShadowedHost } from '../../generate/routing/gateway-problems.ts'
 import { closedEntries } from '../../generate/routing/gateway-table.ts'
 import { namesOfRoute } from '../../generate/routing/listed-names.ts'
 import { attachmentKeys, withChallenges } from '../../generate/routing/solver-routes.ts'
@@ -124,7 +124,11 @@ function serveRoute(
   const resources = new Resources(context, reader, model)
   if (listeners.length > 0) resources.addRoute(route, attached.extensions)
   const { features } = resources
-  consumers.putStatus(key, { route: withConditions(parts, attached, listeners, features), listeners, features })
+  consumers.putStatus(key, {
+    route: withHostAndConflictConditions(parts, attached, listeners, features),
+    listeners,
+    features,
+  })
   for (const listener of attached.listeners) {
     tables.listenerRoutes.put(listener.id, route)
     putInvalidListenerHosts(parts, route, listener)
@@ -159,7 +163,7 @@ function withAllowedHosts(
 }
 
 /** Adds the conditions for host names that the route has lost, and for settings that conflict with its listeners. */
-function withConditions(
+function withHostAndConflictConditions(
   parts: GatewayStageParts,
   attached: AttachedRoute,
   listeners: readonly ServedListener[],
@@ -174,7 +178,7 @@ function withConditions(
     [...listeners.filter(({ isShared }) => isShared), ...tlsListeners],
     outputs.hosts,
   )
-  return withConflicts(route, listeners, features, settings().model.settings)
+  return withAccessConflicts(route, listeners, features, settings().model.settings)
 }
 
 /** If the listener is invalid and there is a routing table, makes the route's hosts answer 503 on its socket. */

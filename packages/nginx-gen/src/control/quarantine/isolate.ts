@@ -30,8 +30,8 @@ export async function isolateInvalid<R extends Rejection>(
   parallel = 1,
 ): Promise<ReadonlyMap<Ingress, R>> {
   const invalid = new Map<Ingress, R>()
-  let validCount = 0
-  let failedCount = 0
+  let validIngressCount = 0
+  let failedBatchCount = 0
   const withSnippets = suspects.filter((ingress) => snippetsOf(ingress).length > 0)
   // Ingresses without snippets rarely fail, so they all go into one batch.
   const batches: (readonly Ingress[])[] = [suspects.filter((ingress) => snippetsOf(ingress).length === 0)]
@@ -40,20 +40,20 @@ export async function isolateInvalid<R extends Rejection>(
     const batch = next.filter((ingress) => !invalid.has(ingress))
     const rejection = batch.length === 0 ? undefined : await test(batch)
     if (rejection === undefined) {
-      validCount += batch.length
+      validIngressCount += batch.length
       return
     }
     const mentioned = batch.length === 1 ? batch : batch.filter((ingress) => errorRefersTo(ingress, rejection))
     const certainlyInvalid = withSnippets.filter((ingress) => hasSameError(ingress, rejection))
     if (batch.length === 1 || identifiesOneIngress(rejection, mentioned)) certainlyInvalid.push(...mentioned)
     for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
-    failedCount++
+    failedBatchCount++
     batches.push(...nextBatches(batch, mentioned))
   }
   // Returns the batches to test after `batch` has failed. `mentioned` has the Ingresses that the error refers to.
   const nextBatches = (batch: readonly Ingress[], mentioned: readonly Ingress[]): readonly (readonly Ingress[])[] => {
     // If most Ingresses are invalid, testing each one alone is cheaper than bisecting.
-    const areMostInvalid = failedCount > validCount + 2
+    const areMostInvalid = failedBatchCount > validIngressCount + 2
     const isSmallBatch = batch.length > 1 && batch.length <= batchSize
     if (areMostInvalid && isSmallBatch) return batch.map((ingress) => [ingress])
     // `examine` will test the batch again without the Ingresses that are now known to be invalid.

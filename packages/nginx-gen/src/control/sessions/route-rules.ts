@@ -132,9 +132,9 @@ function checkTarget(
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const requirements = readAccessRequirements(served.features, path, settings)
-  const hasFilter = target.filters.externalAuth !== undefined
+  const hasExternalAuthFilter = target.filters.externalAuth !== undefined
   return checkAdmission(
-    hasFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,
+    hasExternalAuthFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,
     session,
     route,
   )

@@ -15,7 +15,7 @@ import { catchAllHost, type Server } from '../../read/model/server.ts'
 import { type DenialIndex, type DeniedPaths, hostDenials, ruleDenials } from '../access/denied-paths.ts'
 import { hostChanges } from '../access/host-changes.ts'
 import { type AccessChange, isGain } from '../access/path-access.ts'
-import { annotationsOf, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
+import { annotationTestOf, type HasAnnotation, type SettingsPair } from '../access/read-access.ts'
 import { type RouteAttachment, routeChanges } from '../access/route-changes.ts'
 import type { WantedBaseConfig } from '../pipeline/base-config-stages.ts'
 import type { Outputs } from '../pipeline/outputs.ts'
@@ -104,7 +104,7 @@ export function findPendingAccess(
 }
 
 type RecordChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
-type Indexes = readonly (readonly [string, DenialIndex])[]
+type DenialsByKey = readonly (readonly [string, DenialIndex])[]
 
 /**
  * Returns the paths to deny, by host and exact alias, for each Ingress host on which a path has gained a protection.
@@ -114,10 +114,10 @@ function deniedHosts(
   { outputs, settings: { context } }: Pipeline,
   settings: SettingsPair,
   recordChange: RecordChange,
-): Indexes {
+): DenialsByKey {
   const annotationsOfIngress = (ref: ObjectRef | undefined): HasAnnotation => {
     const ingress = ref && outputs.translated.get(objectKey(ref.namespace, ref.name))?.wanted
-    return annotationsOf(ingress ?? {}, context.options.annotationsPrefix)
+    return annotationTestOf(ingress ?? {}, context.options.annotationsPrefix)
   }
   const runningServer = (name: string): Server | undefined => outputs.servers.committed(name)
   return outputs.servers.changes().flatMap(([host, server]) => {
@@ -134,7 +134,7 @@ function deniedHosts(
 }
 
 /** Like `deniedHosts`, for the matches of Gateway API routes. The keys are those of their routing table entries. */
-function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): Indexes {
+function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange: RecordChange): DenialsByKey {
   const gains = outputs.attachments.changes().flatMap(([key, current]) => {
     if (current === undefined) return []
     const changes = routeChanges(outputs.attachments.committed(key), current, settings)

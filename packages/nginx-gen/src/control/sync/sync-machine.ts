@@ -221,9 +221,9 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
       return finishSync({ ...state, hasStarted: true, failures: 0 }, nowMs, { kind: 'accept' })
     case 'tested':
       // `wanted` is `undefined` if nginx has exited in the meantime. The sync then starts over.
-      return state.wanted === undefined ? finishSync(state, nowMs) : enter(state, 'reloading', { kind: 'reload' })
+      return state.wanted === undefined ? finishSync(state, nowMs) : enterPhase(state, 'reloading', { kind: 'reload' })
     case 'rejected':
-      return enter(state, 'isolating', { kind: 'isolate', message: event.message })
+      return enterPhase(state, 'isolating', { kind: 'isolate', message: event.message })
     case 'quarantined':
       // A reload that `nginx -t` rejected does not count against the rate limit.
       return render({ ...state, nextReloadMs: state.phase === 'isolating' ? 0 : state.nextReloadMs }, nowMs)
@@ -250,13 +250,13 @@ function configAfterFailedReload({ loaded, wanted }: NginxSyncState): LoadedConf
   return loaded && { baseConfigId: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
 }
 
-function enter(state: NginxSyncState, phase: SyncPhase, command: NginxSyncCommand): SyncStep {
+function enterPhase(state: NginxSyncState, phase: SyncPhase, command: NginxSyncCommand): SyncStep {
   return { state: { ...state, phase }, commands: [command] }
 }
 
 function render(state: NginxSyncState, nowMs: number): SyncStep {
   const next = { ...state, isDirty: false, hasUnpushed: false, nextRenderMs: nowMs + renderIntervalMs }
-  return enter(next, 'rendering', { kind: 'render' })
+  return enterPhase(next, 'rendering', { kind: 'render' })
 }
 
 /** Starts or schedules a rendering if something has changed and no command is running. */
@@ -266,7 +266,7 @@ function resume(state: NginxSyncState, nowMs: number): SyncStep {
   if (!state.isDirty || isCommandRunning) return { state, commands: [] }
   return nowMs >= state.nextRenderMs
     ? render(state, nowMs)
-    : enter(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })
+    : enterPhase(state, 'waiting', { kind: 'wake', atMs: state.nextRenderMs })
 }
 
 /** Ends the current sync after the commands `firstCommands`, and starts the next one if something has changed. */
@@ -283,10 +283,11 @@ function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   if (loaded === undefined) return reloadWhenAllowed(state, context)
   const needsReload =
     loaded.baseConfigId !== wanted.baseConfigId || wanted.classes.some((name) => !loaded.classes.has(name))
-  if (isForeign) return needsReload ? reloadWhenAllowed(state, context) : enter(state, 'adopting', { kind: 'adopt' })
-  if (wanted.hasNewPatterns) return enter(state, 'checking-regexes', { kind: 'check-regexes' })
-  if (needsReload) return enter(state, 'pushing-early', { kind: 'push-early', loaded })
-  return enter({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
+  if (isForeign)
+    return needsReload ? reloadWhenAllowed(state, context) : enterPhase(state, 'adopting', { kind: 'adopt' })
+  if (wanted.hasNewPatterns) return enterPhase(state, 'checking-regexes', { kind: 'check-regexes' })
+  if (needsReload) return enterPhase(state, 'pushing-early', { kind: 'push-early', loaded })
+  return enterPhase({ ...state, nextPush: 'changes' }, 'pushing', { kind: 'push', scope: state.nextPush })
 }
 
 function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: SyncContext): SyncStep {
@@ -295,6 +296,6 @@ function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: S
   // limit and, with serial reloads, for the old workers.
   const atMs = state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, nextPollMs)
   if (atMs <= nowMs)
-    return enter({ ...state, nextReloadMs: nowMs + 1000 / reloadsPerSecond }, 'testing', { kind: 'test' })
-  return state.isDirty ? finishSync(state, nowMs) : enter(state, 'waiting', { kind: 'wake', atMs })
+    return enterPhase({ ...state, nextReloadMs: nowMs + 1000 / reloadsPerSecond }, 'testing', { kind: 'test' })
+  return state.isDirty ? finishSync(state, nowMs) : enterPhase(state, 'waiting', { kind: 'wake', atMs })
 }

@@ -7,11 +7,11 @@
 import { printRef } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
-import { behindPassthrough, type GatewayPassthrough } from '../../read/model/gateway.ts'
+import { behindPassthroughAddress, type GatewayPassthrough } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { StreamTarget } from '../../read/model/stream.ts'
 import { connectTimeout, renderSourceRanges } from './gateway-streams.ts'
-import { backlogOf, listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
+import { backlogOf, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
 import { gatewaySource, renderHopSource } from './real-ip.ts'
 import { renderRecordedTarget } from './sessions.ts'
@@ -62,7 +62,7 @@ function renderFirstHop(
   if (ownPorts === undefined) return []
   const { settings, options } = model
   // Connections that are not passed through go to the Gateway's HTTPS server, which terminates TLS.
-  const httpsServer = literal(`${behindPassthrough}:${ownPorts.httpsPort}`)
+  const httpsServer = literal(`${behindPassthroughAddress}:${ownPorts.httpsPort}`)
   const variable = `$first_hop_${idOf(gatewayPort)}`
   const targets = new Map([
     ...['*', ...ownPorts.httpsHostnames].map((name): [string, Argument] => [name, httpsServer]),
@@ -80,7 +80,7 @@ function renderFirstHop(
     ...listenAddresses(model).map((address) =>
       directive('listen', listenArgument(address, ownPorts.localPort), ...listen),
     ),
-    ...renderHeaderTimeout(usesProxyProtocol, settings),
+    ...renderProxyProtocolTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     directive('access_log', 'off'),
     directive('ssl_preread', 'on'),

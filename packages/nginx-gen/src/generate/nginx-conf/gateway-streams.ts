@@ -5,7 +5,7 @@ import { block, type ConfigNode, directive, interpolated, literal } from '../../
 import type { GatewayStream } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { renderSessionLimits } from './connections.ts'
-import { listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
+import { listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import { renderScriptedPass } from './stream-script.ts'
 import { renderChoice, renderPass, type StreamMode } from './stream-target.ts'
 import { mapKey } from './variables.ts'
@@ -39,7 +39,7 @@ export function renderGatewayStream(stream: GatewayStream, model: Model, mode: S
   const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const server = [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
-    ...renderHeaderTimeout(usesProxyProtocol, settings),
+    ...renderProxyProtocolTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
     ...(protocol === 'TLS' ? [directive('ssl_preread', 'on')] : []),

@@ -11,39 +11,46 @@ import { catchAllHost } from '../../read/model/server.ts'
 
 /** Renders the HTTP and HTTPS `listen` directives of the server for `host`. */
 export function renderListeners(model: Model, host: string): readonly ConfigNode[] {
-  return host === catchAllHost ? listenersOf(model, true) : ordinaryListeners(model)
+  return host === catchAllHost ? listenersOf(model, true) : nonDefaultListeners(model)
 }
 
 // Cached per model, because thousands of servers have the same listeners.
-const ordinaryListeners = oncePerObject((model: Model) => listenersOf(model, false))
+const nonDefaultListeners = oncePerObject((model: Model) => listenersOf(model, false))
 
 function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   const { settings, options } = model
-  const common = settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
+  const listenParameters = settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   if (isDefault) {
-    common.push('default_server')
-    if (settings['reuse-port']) common.push('reuseport')
-    common.push(...backlogOf(options))
+    listenParameters.push('default_server')
+    if (settings['reuse-port']) listenParameters.push('reuseport')
+    listenParameters.push(...backlogOf(options))
   }
-  const hasDirective = hasHttp2Directive(options)
-  const http2 = settings['use-http2'] && !hasDirective ? ['http2'] : []
+  const usesHttp2Directive = hasHttp2Directive(options)
+  const http2 = settings['use-http2'] && !usesHttp2Directive ? ['http2'] : []
   // With SSL passthrough, a stream server owns the HTTPS port. It forwards the other connections to
   // `passthroughProxyPort`, always with a PROXY protocol header.
   const httpsPort = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
   const passthroughProxyProtocol = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   const addresses = listenAddresses(model)
   const tls = (address: string): ConfigNode =>
-    directive('listen', listenArgument(address, httpsPort), ...passthroughProxyProtocol, ...common, 'ssl', ...http2)
+    directive(
+      'listen',
+      listenArgument(address, httpsPort),
+      ...passthroughProxyProtocol,
+      ...listenParameters,
+      'ssl',
+      ...http2,
+    )
   // The SSL passthrough listener always forwards to 127.0.0.1, even if `bind-address` does not include it.
   const coversLoopback = addresses.some((address) => ['', '0.0.0.0', '127.0.0.1'].includes(address))
   const needsLoopback = options.sslPassthrough && !coversLoopback
   return [
     ...addresses.flatMap((address) => [
-      directive('listen', listenArgument(address, options.httpPort), ...common),
+      directive('listen', listenArgument(address, options.httpPort), ...listenParameters),
       tls(address),
     ]),
     ...(needsLoopback ? [tls('127.0.0.1')] : []),
-    ...(settings['use-http2'] && hasDirective ? [directive('http2', 'on')] : []),
+    ...(settings['use-http2'] && usesHttp2Directive ? [directive('http2', 'on')] : []),
   ]
 }
 
@@ -77,7 +84,10 @@ export function backlogOf({ backlog }: ControllerOptions): readonly string[] {
  * Renders `proxy_protocol_timeout` for a stream server that expects the PROXY protocol. No session limit applies to a
  * connection until its header arrives, so nginx's default wait of 30 s is too long.
  */
-export function renderHeaderTimeout(usesProxyProtocol: boolean, settings: Model['settings']): readonly ConfigNode[] {
+export function renderProxyProtocolTimeout(
+  usesProxyProtocol: boolean,
+  settings: Model['settings'],
+): readonly ConfigNode[] {
   return usesProxyProtocol
     ? [directive('proxy_protocol_timeout', literal(settings['proxy-protocol-header-timeout']))]
     : []

@@ -17,10 +17,10 @@ import {
 } from '../../language/syntax/node.ts'
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { speaksGrpc, upstreaming } from '../../read/annotations/backend-protocol.ts'
-import { privatePattern } from '../../read/annotations/captures.ts'
+import { withGeneratedGroupNames } from '../../read/annotations/captures.ts'
 import { substitutePrefix } from '../../read/annotations/default-backend.ts'
 import { luaRewrite } from '../../read/annotations/lua-directives.ts'
-import { countsConnections } from '../../read/annotations/rate-limit.ts'
+import { luaCountsConnections } from '../../read/annotations/rate-limit.ts'
 import { builtInFamilies, families } from '../../read/annotations/registry.ts'
 import { rewrite } from '../../read/annotations/rewrite.ts'
 import { redirectMode, sslRedirect } from '../../read/annotations/ssl-redirect.ts'
@@ -42,7 +42,7 @@ import { type RenderedSettings, type RenderModel, renderOwnBodyLimit, type Setti
 import { type RequestHeader, renderHeaders, withHeaders } from './request-headers.ts'
 import { type RouteVariable, withRoute } from './route-directives.ts'
 import { renderSessionRecord } from './sessions.ts'
-import { overridesHsts, renderReadVariables, withSnippetContext } from './snippet-context.ts'
+import { overridesHsts, renderVariablesIfRead, withSnippetContext } from './snippet-context.ts'
 import { renderStaticRedirect, renderStaticUnavailable, upstreamArgument } from './static-balancing.ts'
 import { withTlsPool } from './tls-pools.ts'
 
@@ -123,7 +123,7 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   // `withSnippetContext` drops generated directives that a snippet sets again. `withTlsPool` gives a location with
   // backend TLS settings a separate connection pool.
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)
-  const variables = renderReadVariables(body, server, render.model)
+  const variables = renderVariablesIfRead(body, server, render.model)
   // The values that Lua applies from the routing table, and that are therefore not among the directives.
   const data = builtInFamilies.flatMap(
     (family) => family.routeData?.(featureOf(location.features, family), context) ?? [],
@@ -223,8 +223,8 @@ function renderContext(
 }
 
 function locationArguments({ route }: Location): Argument[] {
-  // `privatePattern` replaces the names of the regex's groups with generated ones.
-  if (route.match === 'regex') return [literal('~*'), list('', regex('^'), regex(privatePattern(route.path)))]
+  // `withGeneratedGroupNames` replaces the names of the regex's groups with generated ones.
+  if (route.match === 'regex') return [literal('~*'), list('', regex('^'), regex(withGeneratedGroupNames(route.path)))]
   return route.match === 'exact' ? [exactSign, literal(route.path)] : [literal(route.path)]
 }
 
@@ -291,7 +291,7 @@ function renderSettings(outputs: readonly Placed[], context: RenderContext, rend
  * call if Lua is available, and plain directives otherwise.
  */
 function renderRequestLogic(context: RenderContext, { model, backends }: RenderModel): readonly ConfigNode[] {
-  if (hasLua(model.options)) return [luaRewrite(countsConnections(context))]
+  if (hasLua(model.options)) return [luaRewrite(luaCountsConnections(context))]
   const { location, server } = context
   const redirect = featureOf(location.features, sslRedirect)
   const mode = redirectMode(redirect, location.route.path, model.settings)

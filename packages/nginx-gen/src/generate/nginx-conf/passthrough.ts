@@ -11,9 +11,9 @@ import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import { firstHopKeepalive, secondHop } from './gateway-passthrough.ts'
 import { connectTimeout } from './gateway-streams.ts'
-import { backlogOf, listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
+import { backlogOf, listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import type { ConfigPaths } from './paths.ts'
-import { renderHopSource, sharedSource } from './real-ip.ts'
+import { ingressAddressSource, renderHopSource } from './real-ip.ts'
 import { renderRecordedTarget } from './sessions.ts'
 import { renderHeadlessPass } from './stream-script.ts'
 import { renderChoice, renderNamedTarget } from './stream-target.ts'
@@ -40,7 +40,7 @@ export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessi
   const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
   // If the HTTPS server reads forwarding headers, the first hop connects to it from one of two loopback addresses, to
   // signal whether the hop's own peer is a trusted proxy.
-  const source = renderHopSource(sharedSource(model), options.httpsPort, {
+  const source = renderHopSource(ingressAddressSource(model), options.httpsPort, {
     variable: targetVariable,
     terminating: httpsServer.text,
   })
@@ -122,7 +122,7 @@ function renderFirstHop(model: Model, proxyBind: readonly ConfigNode[], proxyPas
       directive('listen', listenArgument(address, options.httpsPort), ...listen),
     ),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
-    ...renderHeaderTimeout(usesProxyProtocol, settings),
+    ...renderProxyProtocolTimeout(usesProxyProtocol, settings),
     directive('access_log', 'off'),
     directive('ssl_preread', 'on'),
     directive('proxy_protocol', 'on'),

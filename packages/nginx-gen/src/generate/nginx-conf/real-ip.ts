@@ -34,7 +34,7 @@ export interface ClientSource {
 const hop = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
 /** Returns the client source of the address that Ingresses are served on, according to the ConfigMap. */
-export function sharedSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
+export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
   const usesProxyProtocol = settings['use-proxy-protocol']
   const readsHeader = settings['use-forwarded-headers'] || (settings['enable-real-ip'] && !usesProxyProtocol)
   const header = settings[usesProxyProtocol ? 'forwarded-for-proxy-protocol-header' : 'forwarded-for-header']
@@ -57,7 +57,7 @@ export function gatewaySource(
   }: Pick<GatewayPort, 'parameters' | 'isBehindPassthrough'>,
   model: Model,
 ): ClientSource {
-  const shared = sharedSource(model)
+  const shared = ingressAddressSource(model)
   const { trustedProxies, usesProxyProtocol = shared.usesProxyProtocol } = parameters
   if (trustedProxies === undefined && usesProxyProtocol === shared.usesProxyProtocol) return { ...shared, isBehindHop }
   // A Gateway's own parameters give one source: the PROXY protocol if enabled, else X-Forwarded-For from its proxies.
@@ -106,7 +106,7 @@ function renderMembership(address: string, variable: string, ranges: readonly st
 /** Reports whether `isHiddenByHop` is true for any port. */
 export function hasHidingHop(model: Model): boolean {
   const gatewaySources = (model.gateway?.ports ?? []).map((port) => gatewaySource(port, model))
-  return [sharedSource(model), ...gatewaySources].some(isHiddenByHop)
+  return [ingressAddressSource(model), ...gatewaySources].some(isHiddenByHop)
 }
 
 /** Renders the realip directives of the first try, for the `http` block or a server. */
@@ -128,7 +128,7 @@ export function renderSecondTry(source: ClientSource): readonly ConfigNode[] {
 
 /** Renders the realip directives and variables of the `http` block. */
 export function renderRealIp(model: Model): readonly ConfigNode[] {
-  const source = sharedSource(model)
+  const source = ingressAddressSource(model)
   return [
     ...renderFirstTry(source),
     ...(usesProtocolAndHeader(source) ? renderInternalHeader(model.settings) : []),

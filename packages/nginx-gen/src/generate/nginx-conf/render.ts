@@ -12,7 +12,7 @@ import { type Router, renderHttp } from './http.ts'
 import { mayHoist } from './inherit.ts'
 import { renderErrorLog } from './logs.ts'
 import { type ConfigPaths, defaultConfigPaths } from './paths.ts'
-import { sharedSource } from './real-ip.ts'
+import { ingressAddressSource } from './real-ip.ts'
 import { type RenderModel, renderModelOf } from './render-model.ts'
 import { withSecondTry } from './second-try.ts'
 import { renderSettingsOf } from './settings.ts'
@@ -66,9 +66,9 @@ export function createRenderer(): Renderer {
  */
 export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
   // nginx's realip module looks for the client's address twice: with the server's directives, and then with the
-  // location's. `withSecondTry` adds the latter to the locations if the ConfigMap's proxy settings (`sharedSource`)
+  // location's. `withSecondTry` adds the latter to the locations if the ConfigMap's proxy settings (`ingressAddressSource`)
   // need them. See real-ip.ts.
-  const http = withSecondTry([renderHttp(withBlocksOnly, router)], sharedSource(render.model))
+  const http = withSecondTry([renderHttp(withBlocksOnly, router)], ingressAddressSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }
 

@@ -8,6 +8,6 @@ import type { ConfigPaths } from './paths.ts'
 /** Renders `resolver`, or nothing if no DNS server is known. */
 export function renderResolver({ settings, options }: Model, { resolvers }: ConfigPaths): readonly ConfigNode[] {
   if (resolvers.length === 0) return []
-  const families = settings['disable-ipv6-dns'] || !options.ipv6 ? ['ipv6=off'] : []
-  return [directive('resolver', ...resolvers.map(literal), 'valid=30s', ...families)]
+  const ipv6Option = settings['disable-ipv6-dns'] || !options.ipv6 ? ['ipv6=off'] : []
+  return [directive('resolver', ...resolvers.map(literal), 'valid=30s', ...ipv6Option)]
 }

@@ -6,7 +6,7 @@
 
 import {
   aliasPatterns,
-  hostPattern,
+  ingressHostPattern,
   mayOverlap,
   type NamePattern,
   patternRegex,
@@ -28,13 +28,13 @@ export interface ServerOrder {
  */
 export function orderServers(servers: readonly Server[], listed: readonly NamePattern[]): ServerOrder {
   const aliased = servers.filter((server) => patternAliases(server).length > 0)
-  const names = aliased.length === 0 ? [] : [...listed, ...servers.map(({ host }) => hostPattern(host))]
+  const names = aliased.length === 0 ? [] : [...listed, ...servers.map(({ host }) => ingressHostPattern(host))]
   // The wildcard hosts of Ingress rules match one label, and those of Gateway API routes match all subdomains.
   const wildcards = names.filter(({ match }) => match === 'one-label' || match === 'subdomains')
   const overlapsWildcardHost = (alias: NamePattern): boolean =>
     wildcards.some((wildcard) => mayOverlap(alias, wildcard))
   if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
-  const hasWildcardHost = ({ host }: Server): boolean => hostPattern(host).match === 'one-label'
+  const hasWildcardHost = ({ host }: Server): boolean => ingressHostPattern(host).match === 'one-label'
   // A server with a wildcard host must stay in the early group, so its wildcard and regex aliases move to a second
   // server block.
   return {

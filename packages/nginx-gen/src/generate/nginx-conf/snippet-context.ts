@@ -55,7 +55,11 @@ function yieldsToSnippet({ name, args }: Directive): boolean {
  * Sets the variables that ingress-nginx sets in every location, but only if the configuration reads them. Setting them
  * costs time on each request.
  */
-export function renderReadVariables(body: readonly ConfigNode[], server: Server, model: Model): readonly ConfigNode[] {
+export function renderVariablesIfRead(
+  body: readonly ConfigNode[],
+  server: Server,
+  model: Model,
+): readonly ConfigNode[] {
   const text = `${JSON.stringify(body)} ${server.snippet} ${globalText(model)}`
   return [
     ...(/\$\{?proxy_host\b/.test(text) ? [directive('set', '$proxy_host', '$proxy_upstream_name')] : []),
@@ -79,9 +83,11 @@ function globalText({ settings, global }: Model): string {
  */
 export function overridesHsts(server: Server, { settings, global }: Model): boolean {
   const isHsts = (text: string): boolean => /^strict-transport-security\b/i.test(text)
-  const outer = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(snippetDirectives)
+  const enclosingDirectives = [server.snippet, settings['server-snippet'], settings['http-snippet']].flatMap(
+    snippetDirectives,
+  )
   if (global.responseHeaders.some(([name]) => isHsts(name))) return true
-  const headerDirectives = outer.filter(({ name }) => /^more_(?:set|clear)_headers$/.test(name))
+  const headerDirectives = enclosingDirectives.filter(({ name }) => /^more_(?:set|clear)_headers$/.test(name))
   // A directive with an option such as `-s 404` applies only to some responses, so it does not count.
   return headerDirectives.some(({ args }) => args.some(isHsts) && !args.some((arg) => arg.startsWith('-')))
 }

@@ -67,7 +67,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
     .filter(({ text }) => !modules.some((loaded) => text.includes(loaded)))
   // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can use `nginx
   // -t` to find the Ingress with a broken snippet. Only the snippets' other directives are copied here.
-  const defaults = streamSnippetsOf(model)
+  const snippetStatements = streamSnippetsOf(model)
     .flatMap(statementsOf)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
   // Without the script, the hostnames of TLS listeners are keys of `map` blocks, whose hash tables must be large
@@ -90,7 +90,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
           : []),
         ...(hasNjs || hostnameCount === 0 ? [] : renderMapSizes(hostnameCount)),
         ...renderStreamServers(model, paths, { isStreamOnly: true, isScripted: hasNjs }),
-        ...defaults.map(({ text }) => raw(text)),
+        ...snippetStatements.map(({ text }) => raw(text)),
       ],
     ),
   ]

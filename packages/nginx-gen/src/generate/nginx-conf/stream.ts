@@ -10,7 +10,7 @@ import type { StreamService } from '../../read/model/stream.ts'
 import { renderSessionLimits, renderSessionZones } from './connections.ts'
 import { renderGatewayPassthrough } from './gateway-passthrough.ts'
 import { renderGatewayStream } from './gateway-streams.ts'
-import { listenAddresses, listenArgument, renderHeaderTimeout } from './listeners.ts'
+import { listenAddresses, listenArgument, renderProxyProtocolTimeout } from './listeners.ts'
 import { renderErrorLog, renderStreamLogs } from './logs.ts'
 import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
@@ -143,7 +143,7 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths,
       ...listenAddresses(model).map((address) =>
         directive('listen', listenArgument(address, service.port), ...options),
       ),
-      ...renderHeaderTimeout(service.acceptsProxyProtocol, settings),
+      ...renderProxyProtocolTimeout(service.acceptsProxyProtocol, settings),
       ...renderSessionLimits(isUdp, model, mode.isStreamOnly),
       isUdp ? directive('proxy_responses', settings['proxy-stream-responses']) : directive('proxy_half_close', 'on'),
       directive('proxy_timeout', literal(settings['proxy-stream-timeout'])),

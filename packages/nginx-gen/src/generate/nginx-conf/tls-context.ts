@@ -13,7 +13,7 @@ import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type Server } from '../../read/model/server.ts'
 import type { ConfigPaths } from './paths.ts'
 
-interface Rendering {
+interface ModelAndPaths {
   readonly model: Model
   readonly paths: ConfigPaths
 }
@@ -22,7 +22,7 @@ interface Rendering {
  * Renders a server's certificate and the Lua hook that replaces it. Returns nothing if the default server's context is
  * enough.
  */
-export function renderTlsContext(server: Server, { model, paths }: Rendering): readonly ConfigNode[] {
+export function renderTlsContext(server: Server, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
   const isDefault = server.host === catchAllHost
   if (!isDefault && !ownsTlsContext(server, model)) return []
   // Without Lua, nginx reads the host's certificate from a file. With Lua, the default certificate is a placeholder
@@ -38,7 +38,7 @@ export function renderTlsContext(server: Server, { model, paths }: Rendering): r
 }
 
 /** Renders the certificate of a www redirect server. Returns nothing if the default server's context is enough. */
-export function renderRedirectContext(host: string, { model, paths }: Rendering): readonly ConfigNode[] {
+export function renderRedirectContext(host: string, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
   const hasFile = !hasLua(model.options) && hasOwnCertificate({ certificate })
   if (!hasFile && !needsEveryContext(model)) return []

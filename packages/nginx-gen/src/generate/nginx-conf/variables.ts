@@ -13,7 +13,7 @@ import {
   word,
 } from '../../language/syntax/node.ts'
 import { literalDollar } from '../../language/syntax/quote.ts'
-import { hostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
+import { ingressHostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
 import { hasHidingHop } from './real-ip.ts'
 import { headerVariable } from './request-headers.ts'
@@ -31,7 +31,7 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
       ['default', '$http_x_request_id'],
       ...(settings['generate-request-id'] ? [['', '$request_id'] as const] : []),
     ),
-    ...renderOrigin(model),
+    ...renderSchemeHostAndPort(model),
     // The request URI without its trailing slash, for redirects.
     block(
       'map',
@@ -50,7 +50,7 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
  * Defines the variables for the scheme, host and port that the client used, which may come from forwarded headers or
  * the PROXY protocol.
  */
-function renderOrigin({ settings, options }: Model): readonly ConfigNode[] {
+function renderSchemeHostAndPort({ settings, options }: Model): readonly ConfigNode[] {
   const trustsForwarded = settings['use-forwarded-headers']
   const usesProxyProtocol = settings['use-proxy-protocol']
   const port = usesProxyProtocol ? '$proxy_protocol_server_port' : '$server_port'
@@ -168,5 +168,5 @@ function mapValue(value: string): TextArgument {
  * it.
  */
 export function wildcardPattern(host: string): TextArgument {
-  return regex(patternRegex(hostPattern(host)))
+  return regex(patternRegex(ingressHostPattern(host)))
 }

@@ -16,10 +16,10 @@ import {
 } from '../../language/syntax/node.ts'
 import { printConfig } from '../../language/syntax/print.ts'
 import { luaRoute } from '../../read/annotations/lua-directives.ts'
-import { aliasPatterns, createOverlapTest, hostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
+import { aliasPatterns, createOverlapTest, ingressHostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
-import { sharedSource } from '../nginx-conf/real-ip.ts'
+import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
 import type { RenderedServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
@@ -27,9 +27,9 @@ import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
 import { isGatewaySettingsClass } from './gateway-settings-class.ts'
 import { whyNoGateways } from './gateway-snippets.ts'
-import { blockPatterns, createNeedsListing, listedNames, namesOfHosts, otherNames } from './listed-names.ts'
+import { blockPatterns, createNeedsListing, listedNames, namesOfHosts, namesWithoutServer } from './listed-names.ts'
 import { type HostPlan, whyNoRouter, wwwRedirectsNeedBlocks } from './plan-hosts.ts'
-import { listingName, routerParts, routerServer } from './router-server.ts'
+import { placeholderServerName, routerParts, routerServer } from './router-server.ts'
 import { type Routing, routesOf } from './routing.ts'
 import { servingName, withServingName } from './serving-name.ts'
 import type { SettingsClass } from './settings-class.ts'
@@ -87,7 +87,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   // A server block with a wildcard or regex name could capture routed hosts. An additional server (`listing`) lists
   // such hosts in its `server_name`, and passes their requests to the router.
   const names = listedNames(
-    [...namesOfHosts(routed, redirectRoutes), ...otherNames(model)],
+    [...namesOfHosts(routed, redirectRoutes), ...namesWithoutServer(model)],
     withBlocks,
     redirectServers,
   )
@@ -107,12 +107,13 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
     const { gateway } = model
     // With Gateway API, one server handles both Ingresses and routes, and needs other header directives and another Lua
     // router call.
-    const shared = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
+    const routerNodes = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
     const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
-      const head = [...routerParts(render, name).head, ...extraNodes, ...shared.head]
-      return routerServer(head, classes, matchesEverySni && name === catchAllHost, shared.router)
+      const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
+      return routerServer(head, classes, matchesEverySni && name === catchAllHost, routerNodes.router)
     }
-    const listing = names.length > 0 || !isDefaultServer ? serverOf(listingName, renderNames(names)) : undefined
+    const listing =
+      names.length > 0 || !isDefaultServer ? serverOf(placeholderServerName, renderNames(names)) : undefined
     const defaultServer = isDefaultServer
       ? serverOf(catchAllHost, [])
       : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
@@ -168,7 +169,7 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
     model: { ...render.model, servers: servers.filter((server) => !solvers.includes(server)) },
   }
   const names = [
-    ...listedNames(otherNames(render.model).filter(overlapsAlias), servers, render.model.wwwRedirects),
+    ...listedNames(namesWithoutServer(render.model).filter(overlapsAlias), servers, render.model.wwwRedirects),
     ...namesOfHosts(solvers, []),
   ]
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
@@ -178,7 +179,7 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
     return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, classes), [
       // `withSecondTry` adds realip directives to the locations, for the realip module's second attempt to replace the
       // client address, just before the access checks.
-      ...withSecondTry(renderSharedServers(gateway, classes, render), sharedSource(render.model)),
+      ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(render.model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
   }
@@ -206,7 +207,7 @@ function planModel({ render: { model }, inspectServer }: Routing): readonly Host
  */
 function solversOnRouteHosts(model: Model): readonly Server[] {
   if (whyNoGateways(model) !== undefined) return []
-  const names = otherNames(model)
+  const names = namesWithoutServer(model)
   const isRouteHost = createOverlapTest(names)
   // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
   const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
@@ -215,7 +216,7 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
   )
   return model.servers.filter((server) => {
     if (solverPaths(server) === undefined) return false
-    const name = hostPattern(server.host)
+    const name = ingressHostPattern(server.host)
     const hasRoute = hasHostlessRoute || isRouteHost(name)
     return hasRoute && !isUnderWildcardHost(name)
   })

@@ -5,14 +5,14 @@
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { type ClientSource, renderPeerTrust, renderSenderTrust, sharedSource } from '../nginx-conf/real-ip.ts'
+import { type ClientSource, ingressAddressSource, renderPeerTrust, renderSenderTrust } from '../nginx-conf/real-ip.ts'
 
 /**
  * Renders the maps for the address that Gateways share with Ingresses. The same Lua router serves both there, so
  * lua/kubewire/route.lua reads the maps only after it has matched a Gateway API route.
  */
 export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
-  const source = sharedSource(model)
+  const source = ingressAddressSource(model)
   return model.settings['use-forwarded-headers'] ? renderMaps('shared', source, source.usesProxyProtocol) : []
 }
 

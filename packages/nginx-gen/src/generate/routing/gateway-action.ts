@@ -10,9 +10,9 @@ import { gatewayBackendName, wholeMatch } from '../../read/model/gateway.ts'
 import type { RequestHeader } from '../nginx-conf/request-headers.ts'
 import { headerVariable } from '../nginx-conf/request-headers.ts'
 import type { ActionEntry, AuthEntry, CorsEntry } from './gateway-entry.ts'
-import { isUsualAuthHeader, managedVariable, sentVariable, valueVariable } from './header-variables.ts'
+import { authHeaderVariable, isUsualAuthHeader, managedVariable, valueVariable } from './header-variables.ts'
 import type { ServedTarget } from './target-features.ts'
-import { redirectsLate } from './target-features.ts'
+import { redirectsAfterAccessCheck } from './target-features.ts'
 
 /**
  * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
@@ -23,7 +23,7 @@ export function actionOf(
   rule: ResolvedRule,
   { target: { backend, filters, failure }, isExempt, features }: ServedTarget,
   isGrpc: boolean,
-  { headers: managed, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
+  { headers: managedHeaders, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
 ): ActionEntry | undefined {
   // gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
@@ -32,12 +32,14 @@ export function actionOf(
   const hostChange: readonly HeaderChange[] =
     rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
   const variableOf = (name: string): string | undefined =>
-    managed.some((header) => header.name.toLowerCase() === name.toLowerCase()) ? managedVariable(name) : undefined
+    managedHeaders.some((header) => header.name.toLowerCase() === name.toLowerCase())
+      ? managedVariable(name)
+      : undefined
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
     redirect: redirect && redirectTarget,
     // False becomes `undefined` here and below, so that the field is omitted from the JSON.
-    redirectsLate: redirectsLate(filters, features) || undefined,
+    redirectsLate: redirectsAfterAccessCheck(filters, features) || undefined,
     path: path && pathOf(path),
     request: unlessEmpty(
       [...filters.requestHeaders, ...hostChange].map((change) => ({ ...change, variable: variableOf(change.name) })),
@@ -55,7 +57,7 @@ export function actionOf(
     // If a redirect filter precedes the ExternalAuth filter, the request is redirected without authentication.
     auth:
       filters.externalAuth && filters.externalAuth.before?.redirect === undefined
-        ? authOf(filters.externalAuth, managed, settings)
+        ? authOf(filters.externalAuth, managedHeaders, settings)
         : undefined,
     // The rule solves ACME challenges and is exempt from an access rule. Lua then accepts only the requests that an
     // ACME server sends.
@@ -67,7 +69,7 @@ export function actionOf(
 
 function authOf(
   { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
-  managed: readonly RequestHeader[],
+  managedHeaders: readonly RequestHeader[],
   settings: Settings,
 ): AuthEntry {
   // `before` has the effects of the filters that precede the ExternalAuth filter in the rule.
@@ -76,18 +78,22 @@ function authOf(
   // that carries this address, and every later change, is therefore applied after the access checks.
   const addressHeaders = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']]
   const addressVariables = addressHeaders.map(headerVariable)
-  const firstUnsafe = changes.findIndex(({ name }) => addressVariables.includes(`$${valueVariable(name, managed)}`))
+  const firstAddressChange = changes.findIndex(({ name }) =>
+    addressVariables.includes(`$${valueVariable(name, managedHeaders)}`),
+  )
   return {
     // Common headers, such as `cookie`, reach the auth service through variables. Each pair is the variable to fill and
     // the variable to copy from.
-    sent: requestHeaders.filter(isUsualAuthHeader).map((name) => [sentVariable(name), valueVariable(name, managed)]),
-    changesBefore: firstUnsafe === -1 ? changes.length : firstUnsafe,
+    sent: requestHeaders
+      .filter(isUsualAuthHeader)
+      .map((name) => [authHeaderVariable(name), valueVariable(name, managedHeaders)]),
+    changesBefore: firstAddressChange === -1 ? changes.length : firstAddressChange,
     path: rewrite?.path && pathOf(rewrite.path),
     host: rewrite?.hostname,
     backend: gatewayBackendName(backend),
     pathPrefix,
     copied: unlessEmpty(responseHeaders.map((name) => name.toLowerCase())),
-    variables: Object.fromEntries(managed.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
+    variables: Object.fromEntries(managedHeaders.map(({ name }) => [name.toLowerCase(), managedVariable(name)])),
   }
 }
 

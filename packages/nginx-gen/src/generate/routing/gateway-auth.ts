@@ -7,7 +7,7 @@ import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.ts'
 import { type RequestHeader, renderHeaders, withHeaders } from '../nginx-conf/request-headers.ts'
 import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
-import { sentVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
+import { authHeaderVariable, usualAuthHeaders, valueVariable } from './header-variables.ts'
 
 /** The parts of an ExternalAuth filter that must be written into nginx.conf. */
 export interface AuthTransport {
@@ -71,7 +71,10 @@ export function renderAuth(
     server: [block('location', ['=', path], children)],
     // The empty maps declare one variable for each of the `usualAuthHeaders`. Lua fills it if the filter allows that
     // header.
-    http: [pool.node, ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${sentVariable(name)}`], []))],
+    http: [
+      pool.node,
+      ...usualAuthHeaders.map((name) => block('map', [literal(''), `$${authHeaderVariable(name)}`], [])),
+    ],
   }
 }
 
@@ -84,7 +87,7 @@ function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]
   const passed = [...names]
     .filter((name) => !hopByHop.test(name))
     .map((name) => ({ name, value: word(`$${valueVariable(name, managed)}`) }))
-  const usual = usualAuthHeaders.map((name) => ({ name, value: word(`$${sentVariable(name)}`) }))
+  const usual = usualAuthHeaders.map((name) => ({ name, value: word(`$${authHeaderVariable(name)}`) }))
   return withHeaders(
     [...usual, ...passed],
     [

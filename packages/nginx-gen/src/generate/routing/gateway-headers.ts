@@ -123,7 +123,7 @@ const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
  * Lua drops their other spellings from a request, such as `X_Real_IP` for `X-Real-IP`, because CGI programs and nginx
  * variables treat both alike.
  */
-export function printReserved(
+export function printReservedHeaders(
   settingsClass: SettingsClass,
   managed: readonly RequestHeader[],
   action: ActionEntry | undefined,

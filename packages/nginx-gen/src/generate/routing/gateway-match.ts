@@ -118,15 +118,15 @@ export function matchEntries(
   // On the shared address, a route without hostnames must not serve a host that another namespace owns.
   const isSharedAddress = socket.startsWith('http')
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
-  let isForeign = false
+  let isOwnedByOtherNamespace = false
   if (isSharedAddress && isHostless) {
     const [, routeNamespace] = first.source
-    isForeign = names.some((name) => hasEntry(foreignKey(routeNamespace, name)))
+    isOwnedByOtherNamespace = names.some((name) => hasEntry(foreignKey(routeNamespace, name)))
   }
   return {
     listener,
     hostnames: entries.map(({ name }) => name),
-    matches: isForeign ? [] : matches,
+    matches: isOwnedByOtherNamespace ? [] : matches,
     all: () => entries.flatMap(({ routes }) => routes),
     isUncertain,
   }

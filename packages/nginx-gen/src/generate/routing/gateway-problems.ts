@@ -139,13 +139,13 @@ export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = 
 export type IngressHosts = Pick<ReadonlyMap<string, IngressHost>, 'get'>
 
 /** Returns the Ingress host that matches `host`, either exactly or by a wildcard. */
-export function ownerOf(hosts: IngressHosts, host: string): IngressHost | undefined {
+export function ingressHostOf(hosts: IngressHosts, host: string): IngressHost | undefined {
   return hosts.get(host) ?? hosts.get(host.replace(/^[^.]+/, '*'))
 }
 
 /** Reports whether an Ingress serves this host, either by its exact name or by a wildcard. */
 export function hasIngressHost(model: Model, host: string): boolean {
-  return ownerOf(ingressHosts(model), host) !== undefined
+  return ingressHostOf(ingressHosts(model), host) !== undefined
 }
 
 /**
@@ -165,7 +165,7 @@ export function withShadowedHost(
   // reversed, so that the message names a listener's first conflict.
   for (const { ref, hostname } of listeners)
     for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
-      const owner = ownerOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
+      const owner = ingressHostOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
       // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
       if (owner === undefined || route.challenges?.some((challenge) => challenge.host === host)) continue
       const hostText = host === anyHostname ? 'all other hosts' : host
@@ -220,7 +220,7 @@ export function withShadowedHosts(
  * Sets `ResolvedRefs` to False on each parent where the access rules of one route rule, such as IP allow lists or
  * authentication, cannot be combined with each other or with the Gateway's. Such a route rule denies requests.
  */
-export function withConflicts(
+export function withAccessConflicts(
   route: ResolvedRoute,
   listeners: readonly (Pick<ResolvedListener, 'ref'> & Pick<GatewayPort, 'policy'>)[],
   features: GatewayModel['features'],
@@ -249,8 +249,8 @@ export function withConflicts(
   return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
 }
 
-/** Applies `withConflicts` to every route of a resolution. */
-export function withAllConflicts(
+/** Applies `withAccessConflicts` to every route of a resolution. */
+export function withAllAccessConflicts(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
   features: GatewayModel['features'],
@@ -261,7 +261,7 @@ export function withAllConflicts(
   )
   const byRoute = groupBy(attachments, ({ route }) => printRef(route.ref))
   const routes = resolution.routes.map((route) =>
-    withConflicts(route, byRoute.get(printRef(route.ref)) ?? [], features, settings),
+    withAccessConflicts(route, byRoute.get(printRef(route.ref)) ?? [], features, settings),
   )
   return { ...resolution, routes }
 }

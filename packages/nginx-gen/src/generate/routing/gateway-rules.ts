@@ -26,7 +26,7 @@ import {
   sharedKey,
   type ValueEntry,
 } from './gateway-entry.ts'
-import { printReserved } from './gateway-headers.ts'
+import { printReservedHeaders } from './gateway-headers.ts'
 import { commonTransports, mirrorSlots, type SplitTarget, type TargetTransport } from './gateway-settings-class.ts'
 import { snippetExcludesAuth } from './gateway-snippets.ts'
 import { type Contender, grpcContentType, hasAccessRules } from './grpc-ties.ts'
@@ -85,7 +85,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
   const output = new RouteOutput(context.headers)
   for (const name of foreignHosts) output.shared.set(foreignKey(ref.namespace ?? '', name), '{}')
   const targetContext = { ...context, features: context.gateway.features }
-  const isGuarded = hasAccessRules(route, context.gateway.features)
+  const routeHasAccessRules = hasAccessRules(route, context.gateway.features)
   const matches = rules.flatMap((rule) => {
     const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
     const actions = actionsOf(ref, rule, served, context)
@@ -96,7 +96,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
         renderTarget(source, target, actions[index] as StoredAction, context, output),
       )
       const stored: StoredTargets = { source: [ref.kind, ref.namespace ?? '', ref.name, rule.index], targets }
-      return renderMatch(match, ref, isGuarded, output.store(JSON.stringify(stored)))
+      return renderMatch(match, ref, routeHasAccessRules, output.store(JSON.stringify(stored)))
     })
   })
   return { matches, shared: output.shared, classes: output.classes }
@@ -130,7 +130,8 @@ class RouteOutput {
   storeReservedHeaders(settingsClass: SettingsClass, { action, key: actionKey }: StoredAction): string {
     const cacheKey = `${settingsClass.name} ${actionKey}`
     const key =
-      this.#reservedHeaderKeys.get(cacheKey) ?? this.store(printReserved(settingsClass, this.#managedHeaders, action))
+      this.#reservedHeaderKeys.get(cacheKey) ??
+      this.store(printReservedHeaders(settingsClass, this.#managedHeaders, action))
     this.#reservedHeaderKeys.set(cacheKey, key)
     return key
   }
@@ -186,7 +187,12 @@ function withoutLocationPath(namesAndValues: readonly string[]): readonly string
   return namesAndValues.toSpliced(position, 2)
 }
 
-function renderMatch(match: ResolvedMatch, route: ObjectRef, isGuarded: boolean, targetsKey: string): RenderedMatch {
+function renderMatch(
+  match: ResolvedMatch,
+  route: ObjectRef,
+  routeHasAccessRules: boolean,
+  targetsKey: string,
+): RenderedMatch {
   const conditions = conditionsOf(match)
   const { exact, prefix, pattern, headers = [] } = conditions
   // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
@@ -197,7 +203,7 @@ function renderMatch(match: ResolvedMatch, route: ObjectRef, isGuarded: boolean,
   const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
     const text = JSON.stringify(fields)
     // Without an object spread, V8 gives all matches the same hidden class.
-    return { match, route, hasAccessRules: isGuarded, text, exact, prefix, pattern, part, grpcOnlyCopy }
+    return { match, route, hasAccessRules: routeHasAccessRules, text, exact, prefix, pattern, part, grpcOnlyCopy }
   }
   if (route.kind !== 'GRPCRoute') return render(entry)
   // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.

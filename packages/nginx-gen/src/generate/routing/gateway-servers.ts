@@ -13,11 +13,11 @@ import { globalErrorDirectives } from '../../read/annotations/error-pages.ts'
 import { luaRoute } from '../../read/annotations/lua-directives.ts'
 import { withoutModsecurity } from '../../read/annotations/modsecurity.ts'
 import { hasHttp2Directive } from '../../read/flags/nginx-version.ts'
-import { behindPassthrough, type GatewayModel, type GatewayPort } from '../../read/model/gateway.ts'
+import { behindPassthroughAddress, type GatewayModel, type GatewayPort } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { backlogOf, listenAddresses, listenArgument } from '../nginx-conf/listeners.ts'
-import { type ClientSource, gatewaySource, renderFirstTry, sharedSource } from '../nginx-conf/real-ip.ts'
+import { type ClientSource, gatewaySource, ingressAddressSource, renderFirstTry } from '../nginx-conf/real-ip.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
 import { defaultServer } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
@@ -25,7 +25,7 @@ import { renderForwardedOrigin, renderSharedOrigin } from './forwarded-origin.ts
 import { acceptedHeaders, renderAcceptedHeaders, renderSharedRouter } from './gateway-headers.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import { sharedListeners } from './listed-names.ts'
-import { listingName, routerParts, routerServer } from './router-server.ts'
+import { placeholderServerName, routerParts, routerServer } from './router-server.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /**
@@ -83,7 +83,7 @@ function renderOwnServer(
     // nginx's realip module tries twice to find the client's address: with the server's directives (`renderFirstTry`),
     // and then with each location's (`withSecondTry`). The server does not repeat directives that it inherits from
     // `http`, because a server-snippet may set them too.
-    ...(isInherited(source, model) ? [] : renderFirstTry(source)),
+    ...(inheritsRealIp(source, model) ? [] : renderFirstTry(source)),
     lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
     ...renderValidation(firstPort.clientValidation, common, router, render),
   ]
@@ -154,7 +154,12 @@ export function renderListingServer(
   render: RenderModel,
 ): ConfigNode {
   const { head, router } = renderSharedRouter(render.model)
-  return gatewayServer([...routerParts(render, listingName).head, ...names, ...head], classes, [router], render)
+  return gatewayServer(
+    [...routerParts(render, placeholderServerName).head, ...names, ...head],
+    classes,
+    [router],
+    render,
+  )
 }
 
 /**
@@ -190,8 +195,8 @@ function gatewayServer(
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
-function isInherited(source: ClientSource, model: Model): boolean {
-  return deepEqual(source, { ...sharedSource(model), isBehindHop: false })
+function inheritsRealIp(source: ClientSource, model: Model): boolean {
+  return deepEqual(source, { ...ingressAddressSource(model), isBehindHop: false })
 }
 
 function renderListen(
@@ -211,7 +216,7 @@ function renderListen(
   return [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...parameters)),
     ...(isBehindPassthrough
-      ? [directive('listen', `${behindPassthrough}:${localPort}`, 'proxy_protocol', ...tls)]
+      ? [directive('listen', `${behindPassthroughAddress}:${localPort}`, 'proxy_protocol', ...tls)]
       : []),
   ]
 }

@@ -20,7 +20,7 @@ import { defaultServer, type RenderedSettings, type RenderModel } from '../nginx
 import { renderFilterAuthMethod } from '../nginx-conf/sessions.ts'
 import { type AuthTransport, renderAuth } from './gateway-auth.ts'
 import { renderMirrors } from './gateway-mirrors.ts'
-import { setsBuffers, snippetControlsAccess, snippetSettings } from './gateway-snippets.ts'
+import { directivesSetBySnippet, setsBuffers, snippetControlsAccess } from './gateway-snippets.ts'
 import { type RouteUpstreamTls, renderBackendTls, renderPool } from './gateway-upstream.ts'
 import { hasClientAddress, managedVariable } from './header-variables.ts'
 import type { SettingsClass } from './settings-class.ts'
@@ -152,7 +152,7 @@ function withTransport(
     redirects: [],
     data: common.data,
     // Omits directives that the ConfigMap's `location-snippet` sets too, because nginx rejects duplicates.
-    body: withoutDirectives(body, snippetSettings(settings)),
+    body: withoutDirectives(body, directivesSetBySnippet(settings)),
     server: [...common.server, ...mirrors.server, ...auth.server],
     http: [...common.http, ...mirrors.http, ...auth.http, ...pass.http],
   }

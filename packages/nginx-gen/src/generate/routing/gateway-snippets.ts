@@ -67,7 +67,7 @@ function snippetsHave(settings: Settings, pattern: RegExp): boolean {
  * Returns the gRPC and compression directives that the `location-snippet` sets. nginx would reject a location that
  * repeats one of them.
  */
-export function snippetSettings(settings: Settings): readonly string[] {
+export function directivesSetBySnippet(settings: Settings): readonly string[] {
   return inheritedNames(settings, 'location-snippet').filter((name) =>
     /^(?:grpc_(?:\w+_timeout|next_upstream_tries)|(?:gzip|brotli)\w*)$/.test(name),
   )

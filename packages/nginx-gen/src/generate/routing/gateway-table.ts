@@ -27,7 +27,7 @@ import {
 } from './gateway-entry.ts'
 import { commonClasses, type RenderedRoute, renderRoute } from './gateway-rules.ts'
 import type { SplitTarget } from './gateway-settings-class.ts'
-import { withCallsFirst } from './grpc-ties.ts'
+import { withGrpcCallsFirst } from './grpc-ties.ts'
 import type { SettingsClass } from './settings-class.ts'
 
 /** The Gateway API entries of a routing table, with the settings classes that they use. */
@@ -189,7 +189,7 @@ export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches
   matches.sort((a, b) => compareMatches(a.match, b.match))
   // The last word of the key is the route hostname (see `rulesKey`).
   const hostname = key.slice(key.lastIndexOf(' ') + 1)
-  return printRulesEntry(hostname, withCallsFirst(matches), classes, part === 0 ? partCount : undefined)
+  return printRulesEntry(hostname, withGrpcCallsFirst(matches), classes, part === 0 ? partCount : undefined)
 }
 
 // Groups a listener's routes by entry key. Precedence depends on the hostname as written in the route, not on its

@@ -54,19 +54,19 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
  * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts
  * `grpcOnlyCopy`, a copy of it that matches only gRPC calls, before the tied HTTPRoute matches.
  */
-export function withCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
+export function withGrpcCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
   if (sorted.every(({ grpcOnlyCopy }) => grpcOnlyCopy === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
   // Groups the winning gRPC matches by the first HTTPRoute match that they tie with. All others get the key
   // `undefined`.
-  const moved = groupBy(sorted, (contender) => {
+  const winnersByTiedMatch = groupBy(sorted, (contender) => {
     const tiedMatches = contender.grpcOnlyCopy === undefined ? [] : tiedHttpMatches(contender.match, byPath)
     return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, contender.route)) ? tiedMatches[0] : undefined
   })
   return sorted.flatMap((contender) => [
-    ...(moved.get(contender) ?? []).flatMap(({ grpcOnlyCopy }) => grpcOnlyCopy ?? []),
+    ...(winnersByTiedMatch.get(contender) ?? []).flatMap(({ grpcOnlyCopy }) => grpcOnlyCopy ?? []),
     contender,
   ])
 }

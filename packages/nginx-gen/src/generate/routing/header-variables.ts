@@ -41,6 +41,6 @@ export function isUsualAuthHeader(header: string): boolean {
 }
 
 /** Returns the variable for one of the `usualAuthHeaders`. Lua fills it only if the filter lists that header. */
-export function sentVariable(header: string): string {
+export function authHeaderVariable(header: string): string {
   return `gateway_sent_${header.toLowerCase().replaceAll('-', '_')}`
 }

@@ -43,7 +43,7 @@ export function createClassKeeper(): ClassKeeper {
 
     const defined = new Set(maps.map(variableOf))
     const entered = new Set(running.entered)
-    let remaining = maxUnused
+    let unusedSlotsLeft = maxUnused
     return running.all.flatMap((name) => {
       const old = remembered.get(name)
       if (old === undefined || used.has(name)) return []
@@ -54,8 +54,8 @@ export function createClassKeeper(): ClassKeeper {
       if (entered.has(name)) return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
       // An unused class that refers to a file is dropped, because unused files are deleted after the reload.
       if (removedMaps.length > 0 || text.includes(paths.filesDir)) return []
-      if (remaining === 0) return []
-      remaining--
+      if (unusedSlotsLeft === 0) return []
+      unusedSlotsLeft--
       return [old.settingsClass]
     })
   }

@@ -10,8 +10,8 @@ import { coversHostname, type ResolvedListener, servedHostnames } from '@kubewir
 import {
   aliasPatterns,
   createOverlapTest,
-  hostnamePattern,
-  hostPattern,
+  gatewayHostnamePattern,
+  ingressHostPattern,
   type NamePattern,
 } from '../../read/claims/name-pattern.ts'
 import type { GatewayModel } from '../../read/model/gateway.ts'
@@ -22,8 +22,8 @@ import { closedListeners } from './gateway-table.ts'
 /** Returns the hosts and aliases of the servers, and the source names of the www redirects. */
 export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRedirects']): readonly NamePattern[] {
   return [
-    ...servers.flatMap(({ host, aliases }) => [hostPattern(host), ...aliases.flatMap(aliasPatterns)]),
-    ...redirects.map(({ from }) => hostPattern(from)),
+    ...servers.flatMap(({ host, aliases }) => [ingressHostPattern(host), ...aliases.flatMap(aliasPatterns)]),
+    ...redirects.map(({ from }) => ingressHostPattern(from)),
   ]
 }
 
@@ -31,7 +31,7 @@ export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRe
  * Returns the names that a Gateway API route with these hostnames serves on a listener with the hostname `listener`.
  */
 export function namesOfRoute(hostnames: readonly string[], listener: string): readonly TableName[] {
-  return servedHostnames(hostnames, listener).map((name) => ({ ...hostnamePattern(name), isRoute: true }))
+  return servedHostnames(hostnames, listener).map((name) => ({ ...gatewayHostnamePattern(name), isRoute: true }))
 }
 
 /**
@@ -50,7 +50,7 @@ export function sharedListeners(gateway: GatewayModel | undefined): readonly Res
  * - `tableNames`, which has the names of the rest of the cluster if the model covers only a part of it;
  * - the names of the Gateway API routes on the address shared with Ingresses.
  */
-export function otherNames({ gateway, tableNames = [] }: Model): readonly TableName[] {
+export function namesWithoutServer({ gateway, tableNames = [] }: Model): readonly TableName[] {
   const shared = sharedListeners(gateway)
   return [
     ...tableNames,
@@ -102,7 +102,7 @@ export function namesUnderAliases(model: Model): readonly string[] {
   const wildcardAliases = wildcards.filter((name) => !hosts.has(name))
   if (wildcardAliases.length === 0) return []
   const wildcardAliasSet = new Set(wildcardAliases)
-  return [...namesOfHosts(model.servers, model.wwwRedirects), ...otherNames(model)].flatMap(
+  return [...namesOfHosts(model.servers, model.wwwRedirects), ...namesWithoutServer(model)].flatMap(
     ({ match, name, isRoute }: TableName) => {
       const parentWildcard = name.replace(/^[^.]+/, '*')
       if (match === 'exact') return wildcardAliasSet.has(parentWildcard) ? [name] : []

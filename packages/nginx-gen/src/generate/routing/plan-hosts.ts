@@ -14,7 +14,7 @@ import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { RenderedSettings } from '../nginx-conf/render-model.ts'
-import { readsCaptures, whyNoNamedLocation, whyServerBlocks } from './snippet-safety.ts'
+import { readsCaptures, whyNoNamedLocation, whySnippetsNeedServerBlocks } from './snippet-safety.ts'
 
 /**
  * How one host is served: from the routing table (`routed`), or by its own server block (`static`), with the reason.
@@ -34,7 +34,7 @@ export function whyNoRouter(model: Model): string | undefined {
   if (settings['enable-modsecurity'] && options.modules.modsecurity !== undefined) {
     return 'ModSecurity inspects a request before its route is known'
   }
-  return whyServerBlocks(model)
+  return whySnippetsNeedServerBlocks(model)
 }
 
 /** Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table. */

@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { expect, it } from 'vitest'
 import { printConfig } from '../../language/syntax/print.ts'
-import { routedLua } from '../../simulate/model-lua.ts'
+import { dynamicRoutingLua } from '../../simulate/model-lua.ts'
 import { simulateRequest } from '../../simulate/run.ts'
 import { backend, settings, site, tea, withSnippets } from '../../testing/sync-objects.ts'
 import { translateCluster } from '../translate-cluster.ts'
@@ -88,7 +88,7 @@ it.each([
 ])('a simulated request from %s (route data in the table: %s) results in %s', (clientAddress, hasData, answer) => {
   const model = modelOf(application(1), ...tea)
   const { tree, table } = renderRouted(model)
-  const lua = routedLua(model, (key) => (hasData || !key.startsWith('S') ? lookupIn(table)(key) : undefined))
+  const lua = dynamicRoutingLua(model, (key) => (hasData || !key.startsWith('S') ? lookupIn(table)(key) : undefined))
   const request = { host: 'app1.example.org', clientAddress, headers: { origin: 'https://UI1.example' } }
   const { outcome, responseHeaders } = simulateRequest(tree, request, { lua })
   expect(outcome.status ?? outcome.kind).toBe(answer)

@@ -29,7 +29,7 @@ export interface RouterParts {
  * A placeholder as the first `server_name` of an additional router server. That server lists hosts of the routing table
  * by name, so that another server's wildcard or regex cannot take their requests (see listed-names.ts).
  */
-export const listingName = 'router.invalid'
+export const placeholderServerName = 'router.invalid'
 
 /** Renders an empty server and splits it into `RouterParts`. Without `name`, it is the default server. */
 export function routerParts(render: RenderModel, name: string = catchAllHost): RouterParts {

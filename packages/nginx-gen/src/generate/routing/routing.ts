@@ -55,12 +55,12 @@ export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | 
   // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
   if (previous !== undefined && render.servers === previous.render.servers)
     return { ...previous, render, classRender, inspectServer }
-  const outer: readonly ConfigNode[] = [
+  const enclosingDirectives: readonly ConfigNode[] = [
     ...render.defaults,
     { kind: 'raw', text: model.settings['http-snippet'] },
     { kind: 'raw', text: model.settings['server-snippet'] },
   ]
-  const splitOnce = createSplitter(outer)
+  const splitOnce = createSplitter(enclosingDirectives)
   return { render, classRender, splitOnce, splitTarget: createTargetSplitter(classRender, splitOnce), inspectServer }
 }
 
@@ -75,10 +75,10 @@ export function routesOf(
 ): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
   const { model } = render
   const used = new Map<string, SettingsClass>()
-  const shared = new Map<string, string>()
+  const routeDataEntries = new Map<string, string>()
   const entries = servers.map((server) => {
     const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, classRender, splitOnce)
-    for (const { data } of locations) if (data !== undefined) shared.set(data.key, data.text)
+    for (const { data } of locations) if (data !== undefined) routeDataEntries.set(data.key, data.text)
     for (const settingsClass of classes) used.set(settingsClass.name, settingsClass)
     // Only the catch-all host has built-in paths, such as the health check.
     if (server.host !== catchAllHost) return { server, entry }
@@ -91,5 +91,5 @@ export function routesOf(
   const moved = redirects.map(
     (redirect) => [redirect.from, movedHost(redirect, model.settings['http-redirect-code'])] as const,
   )
-  return { table: routeTable(entries, moved, new Map([...shared, ...(gateways?.entries ?? [])])), used }
+  return { table: routeTable(entries, moved, new Map([...routeDataEntries, ...(gateways?.entries ?? [])])), used }
 }

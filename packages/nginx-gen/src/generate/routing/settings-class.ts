@@ -57,9 +57,9 @@ export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large
 /**
  * Splits the settings part of a location into its class and the values that are stored with the route.
  *
- * @param outer - the directives of the enclosing `http` and `server` blocks, for an inherited `client_max_body_size`
+ * @param enclosingDirectives - the directives of the enclosing `http` and `server` blocks, for an inherited `client_max_body_size`
  */
-export function splitSettings(settings: RenderedSettings, outer: readonly ConfigNode[]): SplitSettings {
+export function splitSettings(settings: RenderedSettings, enclosingDirectives: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
   // A snippet with `set` or `if` may change any variable after the router has run. With such a snippet, arguments that
   // contain variables must stay in the class.
@@ -90,7 +90,13 @@ export function splitSettings(settings: RenderedSettings, outer: readonly Config
   const text = settings.data && JSON.stringify(settings.data)
   return {
     data: text === undefined ? undefined : { key: sharedKey(text), text },
-    settingsClass: { name, location, server, http, maxBodyBytes: maxBodyBytes([...outer, ...settings.body]) },
+    settingsClass: {
+      name,
+      location,
+      server,
+      http,
+      maxBodyBytes: maxBodyBytes([...enclosingDirectives, ...settings.body]),
+    },
     carried,
   }
 }

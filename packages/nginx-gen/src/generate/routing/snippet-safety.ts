@@ -43,7 +43,7 @@ export function readsCaptures(text: string): boolean {
 /**
  * Returns the reason why the ConfigMap's snippets require a server block for every host, or `undefined` if they do not.
  */
-export function whyServerBlocks({ settings, options }: Model): string | undefined {
+export function whySnippetsNeedServerBlocks({ settings, options }: Model): string | undefined {
   for (const key of ['location-snippet', 'server-snippet'] as const) {
     const reason = whyNoNamedLocation(settings[key])
     if (reason !== undefined) return `the ${key} of the ConfigMap ${reason}`

@@ -11,11 +11,11 @@ import { isSolverRoute } from '../../read/claims/gateway-claims.ts'
 import type { RestrictedRoute } from '../../read/claims/without-claims.ts'
 import type { Challenge, GatewayModel } from '../../read/model/gateway.ts'
 import type { Model } from '../../read/model/model.ts'
-import { sharedSource } from '../nginx-conf/real-ip.ts'
+import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
 import { unique } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { wildcardPattern } from '../nginx-conf/variables.ts'
-import { type IngressHosts, ownerOf } from './gateway-problems.ts'
+import { type IngressHosts, ingressHostOf } from './gateway-problems.ts'
 import { explicitlyDeniedRanges, setsBuffers } from './gateway-snippets.ts'
 import type { SettingsClass } from './settings-class.ts'
 
@@ -59,7 +59,7 @@ export function withChallenges(
   const { namespace = 'default' } = route.ref
   const paths = route.rules.flatMap(({ matches }) => matches.map(({ path }) => path))
   const challenges = route.hostnames.flatMap((host) => {
-    const owner = ownerOf(hosts, host)
+    const owner = ingressHostOf(hosts, host)
     if (owner === undefined || host.startsWith('*')) return []
     if (!listeners().some((hostname) => coversHostname(hostname, host))) return []
     const trustsSolver = (ingressNamespace: string): boolean =>
@@ -149,8 +149,8 @@ function withLocations(
   return unique([
     ...server.flatMap((node) => (isRedirect(node) ? [...exceptions, node] : node)),
     // Add realip directives to the new locations, so that nginx determines the client's address again just before the
-    // access checks (the "second try"). `sharedSource` has the ConfigMap's settings for that.
-    ...withSecondTry(locations, sharedSource(model)),
+    // access checks (the "second try"). `ingressAddressSource` has the ConfigMap's settings for that.
+    ...withSecondTry(locations, ingressAddressSource(model)),
   ])
 }
 

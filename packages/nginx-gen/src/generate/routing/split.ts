@@ -26,13 +26,13 @@ export interface SplitLocation extends Pick<SplitSettings, 'data'> {
 export type SplitOnce = (settings: RenderedSettings) => SplitSettings
 
 /**
- * Creates a `SplitOnce`. `outer` contains the directives of the enclosing `http` and `server` blocks, for an inherited
+ * Creates a `SplitOnce`. `enclosingDirectives` contains the directives of the enclosing `http` and `server` blocks, for an inherited
  * `client_max_body_size`.
  */
-export function createSplitter(outer: readonly ConfigNode[]): SplitOnce {
+export function createSplitter(enclosingDirectives: readonly ConfigNode[]): SplitOnce {
   const cache = new WeakMap<RenderedSettings, SplitSettings>()
   return (settings) => {
-    const split = cache.get(settings) ?? splitSettings(settings, outer)
+    const split = cache.get(settings) ?? splitSettings(settings, enclosingDirectives)
     cache.set(settings, split)
     return split
   }

@@ -15,15 +15,15 @@ export interface RouteTable {
 }
 
 /**
- * Builds the table from hosts, their aliases and www redirects (`moved`), in addition to the entries in `others`. If a
+ * Builds the table from hosts, their aliases and www redirects (`moved`), in addition to the entries in `extraEntries`. If a
  * name occurs twice, a redirect wins over a host, and a host over an alias.
  */
 export function routeTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
   moved: readonly (readonly [host: string, entry: HostMoved])[],
-  others?: ReadonlyMap<string, string>,
+  extraEntries?: ReadonlyMap<string, string>,
 ): RouteTable {
-  const table = new Map<string, string>(others)
+  const table = new Map<string, string>(extraEntries)
   const put = (name: string, text: string): void => {
     if (!table.has(name)) table.set(name, text)
   }

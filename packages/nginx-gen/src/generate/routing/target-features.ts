@@ -48,27 +48,27 @@ export function serveTarget(
   const { policy } = context
   const failure = conflictOf(context, namespace, target)
   if (failure !== undefined) {
-    const denying = { weight: target.weight, filters: target.filters, failure }
+    const denyingTarget = { weight: target.weight, filters: target.filters, failure }
     // `context.features` is keyed by a rule's ExtensionRef filters. The key `''` has the settings of a rule without
     // any.
-    return { target: denying, features: context.features[''] as FeatureValues, isExempt: false }
+    return { target: denyingTarget, features: context.features[''] as FeatureValues, isExempt: false }
   }
   const routeFeatures = ownFeatures(context, namespace, target)
   const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
   // A solver is a rule that only forwards ACME challenges.
-  if (redirectsLate(target.filters, combinedFeatures) && !isSolver(rule, target))
+  if (redirectsAfterAccessCheck(target.filters, combinedFeatures) && !isSolver(rule, target))
     return { target, features: forRedirects(combinedFeatures), isExempt: false }
   // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
   const features = target.filters.externalAuth === undefined ? combinedFeatures : withoutGlobalAuth(combinedFeatures)
-  const exempt = isSolver(rule, target) ? forChallenges(context.settings)(features) : features
-  return { target, features: exempt, isExempt: exempt !== features }
+  const servedFeatures = isSolver(rule, target) ? forChallenges(context.settings)(features) : features
+  return { target, features: servedFeatures, isExempt: servedFeatures !== features }
 }
 
 /**
  * Reports whether the target has a redirect that must wait for an access check. The check is either source ranges
  * without `satisfy: any`, or an ExternalAuth filter that precedes the redirect in the rule.
  */
-export function redirectsLate(
+export function redirectsAfterAccessCheck(
   { redirect, externalAuth: filter }: RuleTarget['filters'],
   features: FeatureValues,
 ): boolean {

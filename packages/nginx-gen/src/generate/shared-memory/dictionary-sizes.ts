@@ -25,12 +25,12 @@ const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
  * two, and a dictionary shrinks only when it needs less than an eighth of its current size.
  *
  * @param bytes - returns the shared memory that the entries of one kind occupy
- * @param before - the previous result of this function
+ * @param previousSizes - the previous result of this function
  */
 export function grownDictionaries(
   bytes: (kind: keyof DynamicData) => number,
   settings: Settings,
-  before: DictionarySizes,
+  previousSizes: DictionarySizes,
 ): DictionarySizes {
   const sizes = configuredDicts(settings)
   const grown: Record<string, string> = {}
@@ -38,7 +38,7 @@ export function grownDictionaries(
     const configured = bytesOf(sizes[name] ?? '0')
     // The 16 pages leave room for the allocator's own data and its partly filled pages.
     const minimum = 2 * bytes(kind as keyof DynamicData) + 16 * pageBytes
-    const current = bytesOf(before[name] ?? '0')
+    const current = bytesOf(previousSizes[name] ?? '0')
     const shrinks = minimum < current / 8
     const needed = shrinks ? minimum : Math.max(minimum, current)
     if (needed > configured) grown[name] = `${nextPowerOfTwo(Math.ceil(needed / mebibyte))}m`

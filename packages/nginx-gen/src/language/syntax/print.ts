@@ -64,11 +64,11 @@ function printServer(node: Block, parent: string, indent: string, lastLocation: 
 
 function printBlock(node: Block, parent: string, indent: string, out: string[], lastLocation: LastLocationCache): void {
   const { name, children } = node
-  const inside = `${indent}  `
+  const childIndent = `${indent}  `
   out.push(`${indent}${printHead(node, parent)} {\n`)
   if (name === 'location' && children.every(({ kind }) => kind !== 'block'))
-    out.push(printLocationBody(lastLocation, children, inside))
-  else printNodes(children, name, inside, out, lastLocation)
+    out.push(printLocationBody(lastLocation, children, childIndent))
+  else printNodes(children, name, childIndent, out, lastLocation)
   out.push(`${indent}}\n`)
 }
 

@@ -45,7 +45,7 @@ export function whyVariablesIgnored(rules: string, version: string | undefined):
 }
 
 /** The effect (`Problem.fallback`) that is reported with the message of `whyVariablesIgnored`. */
-export const unreadFallback = 'those settings have no effect; the other rules apply'
+export const ignoredVariablesFallback = 'those settings have no effect; the other rules apply'
 
 /**
  * Returns a message if the installed version no longer gets security fixes. According to the CRS project's SECURITY.md,

@@ -12,7 +12,7 @@ export function enforcesRules(rules: string): boolean {
  *
  * COMPAT: ingress-nginx writes the rules between single quotes, so users write nginx's escapes in them.
  */
-export function quotedText(text: string): string | null {
+export function readAsSingleQuoted(text: string): string | null {
   const statement = `'${text}';`
   const { words, next, kind } = lexStatement(statement, 0)
   const isOneStatement = kind === 'simple' && next === statement.length

@@ -23,7 +23,7 @@ const maxNativeSteps = 1e8
 /** Above this bound the work is probably exponential, and PCRE would stop at its match limit. */
 const maxPcreSteps = 1e13
 /** On a subject up to this length, even exponential work stays below PCRE's match limit. */
-const shortSubject = 20
+const maxShortSubjectLength = 20
 
 /**
  * Reports whether the result for this subject is unknown, because PCRE may stop at its match limit or because neither
@@ -61,7 +61,7 @@ export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
 /** Chooses the engine for a subject: JavaScript's, RE2, or `undefined` if neither gives a reliable result. */
 function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
   if (regex === undefined || steps(length) <= maxNativeSteps) return regex
-  return steps(length) <= maxPcreSteps || length <= shortSubject ? linearEngine(regex) : undefined
+  return steps(length) <= maxPcreSteps || length <= maxShortSubjectLength ? linearEngine(regex) : undefined
 }
 
 const linearEngines = new WeakMap<RegExp, Pick<Pattern, 'exec'> | undefined>()

@@ -37,9 +37,9 @@ export function readAccessRequirements(
   settings: Settings,
   serverSnippet?: string,
 ): AccessRequirements {
-  const isExempt = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
+  const isNoAuthLocation = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   // Only the presence of basic authentication matters here, so the password file is not read.
-  const rule: ProtectedRule = { settings, isExempt, readFile: () => '' }
+  const rule: ProtectedRule = { settings, isExempt: isNoAuthLocation, readFile: () => '' }
   const authKinds: AuthKind[] = []
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) authKinds.push('basic')
   if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined)

@@ -44,7 +44,7 @@ export function perRoutePrefix(name: `route_${string}`, text: string): Argument 
  * Such a value is stored in the routing table. `perRoute` marks it with a `carrier`, the variable through which Lua
  * supplies it.
  */
-export function hashOfClassPart(nodes: readonly ConfigNode[]): string {
+export function hashWithoutRouteValues(nodes: readonly ConfigNode[]): string {
   const blanked = nodes.map((node) =>
     replaceTexts(node, (argument) => (argument.carrier ? { ...argument, text: '' } : argument)),
   )

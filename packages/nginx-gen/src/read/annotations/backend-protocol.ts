@@ -99,7 +99,7 @@ const fastcgiParamsConfigMap = defineAnnotation({
 const parameterName = /^[A-Za-z0-9.\-_]+$/
 const parameterValue = textOf(/^(?:[A-Za-z0-9\-_/.]|\$(?=[a-z_])|\$\{[a-z_][a-z0-9_]*\})*$/, 'a parameter')
 
-function isParameter(value: string): boolean {
+function isValidParameterValue(value: string): boolean {
   return parameterValue.parse(value) !== undefined && unknownVariable(value) === undefined
 }
 
@@ -133,7 +133,7 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
     if (paramsConfigMap === undefined)
       context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
     const entries = entriesWithCaptures(paramsConfigMap?.data ?? {}, context)
-    const areValid = entries.every(([key, value]) => parameterName.test(key) && isParameter(value))
+    const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
     if (!areValid)
       context.refuse(
         fastcgiParamsConfigMap,

@@ -4,7 +4,7 @@ import { simulateRequest } from '../../simulate/run.ts'
 import { configMap } from '../../testing/objects.ts'
 import { shop } from '../../testing/shop.ts'
 import { site } from '../../testing/sync-objects.ts'
-import { captureVariable, privatePattern } from './captures.ts'
+import { captureVariable, withGeneratedGroupNames } from './captures.ts'
 
 const ours = captureVariable('n')
 
@@ -15,7 +15,7 @@ it.each([
   ['(?#[)(?<n>a)', `(?#[)(?<${ours}>a)`],
   ['(?<=a)(?<!b)(c)', '(?<=a)(?<!b)(c)'],
 ])('renames every named group and reference in %s', (pattern, renamed) => {
-  expect(privatePattern(pattern)).toBe(renamed)
+  expect(withGeneratedGroupNames(pattern)).toBe(renamed)
 })
 
 const regexPath = { path: '/app/(?<cookie_session>.*)', pathType: 'ImplementationSpecific' }

@@ -40,7 +40,7 @@ export function withCaptureVariables(text: string, names: ReadonlySet<string>): 
 }
 
 /** Returns a path regex with generated group names, which makes it safe to write to nginx.conf. */
-export function privatePattern(pattern: string): string {
+export function withGeneratedGroupNames(pattern: string): string {
   return withCaptureVariables(pattern, new Set(namedGroups(pattern)))
 }
 

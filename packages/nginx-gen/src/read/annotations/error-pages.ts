@@ -16,7 +16,7 @@ import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { hasLua } from '../flags/form.ts'
 import { defaultBackendName } from '../model/backend.ts'
-import { luaEndLoop } from './lua-directives.ts'
+import { luaLoopProtection } from './lua-directives.ts'
 import { withoutModsecurity } from './modsecurity.ts'
 
 /** Returns the name of the error location for one backend and status code. */
@@ -37,9 +37,9 @@ export function errorLocation(
       directive('internal'),
       ...withoutModsecurity(settings, options),
       // Counts the request for the error page as a hop, so that it cannot feed a proxy loop.
-      ...luaEndLoop('count_hop', options),
+      ...luaLoopProtection('count_hop', options),
       directive('proxy_intercept_errors', 'off'),
-      ...headers.map(([name, value]) => directive('proxy_set_header', name, word(value))),
+      ...errorPageRequestHeaders.map(([name, value]) => directive('proxy_set_header', name, word(value))),
       directive('proxy_set_header', 'X-Code', code),
       // nginx has discarded the oversized body, so a backend that received its Content-Length would wait forever.
       ...(code === 413
@@ -70,7 +70,7 @@ export function withoutErrorPages(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].length === 0 ? [] : [directive('error_page', 306, '/')]
 }
 
-const headers: readonly (readonly [string, string])[] = [
+const errorPageRequestHeaders: readonly (readonly [string, string])[] = [
   ['X-Format', '$http_accept'],
   ['X-Original-URI', '$request_uri'],
   ['X-Namespace', '$namespace'],

@@ -21,7 +21,7 @@ import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { fixedAuthority, renderSubrequest, type Subrequest } from '../destinations/subrequest.ts'
 import { hasLua } from '../flags/form.ts'
 import { at, featureOf, inHttp, inServer, type Placed, type RenderContext, requestHeader } from '../model/annotation.ts'
-import { hashOfClassPart, perRoutePrefix } from './as-data.ts'
+import { hashWithoutRouteValues, perRoutePrefix } from './as-data.ts'
 import {
   type AuthKeepalive,
   renderAuthUpstream,
@@ -63,7 +63,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   if (value === undefined || (isExempt && !value.isMandatory)) return []
   const pass = renderSubrequest(subrequestOf(value, context), context)
   const body = [...renderAuthLocation(value, context, pass.isDirect), ...pass.location]
-  const path = `/_external-auth-${hashOfClassPart(body)}`
+  const path = `/_external-auth-${hashWithoutRouteValues(body)}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
     inHttp(pass.http),
@@ -255,7 +255,7 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
   ]
   // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
   const hasOwnPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0
-  const name = `@signin-${hashOfClassPart(children)}`
+  const name = `@signin-${hashWithoutRouteValues(children)}`
   return [
     at(
       'auth',

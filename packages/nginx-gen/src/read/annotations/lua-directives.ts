@@ -138,7 +138,7 @@ export const hopsHeader: RegExp = /^x-ingress-hops$/i
  * Renders the hook that keeps an error page or a mirror from feeding a proxy loop. `count_hop` counts the request for
  * an error page as a hop, and `mirror` drops a mirror subrequest that is part of a loop.
  */
-export function luaEndLoop(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
+export function luaLoopProtection(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
   return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${handler}()`)] : []
 }
 

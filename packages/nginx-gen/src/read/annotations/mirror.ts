@@ -8,7 +8,7 @@ import { hostWithVariables, onOff, textOf } from '../../language/values/values.t
 import { renderSubrequest, whyForbiddenUrl } from '../destinations/subrequest.ts'
 import { at, defineAnnotation, inHttp, inServer } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { luaEndLoop } from './lua-directives.ts'
+import { luaLoopProtection } from './lua-directives.ts'
 import { withKnownVariables } from './variables.ts'
 
 /** The URL and Host header of mirrored requests, and whether they include the body. */
@@ -91,23 +91,26 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
   render: (value, context) => {
     if (value === undefined) return []
     const { target: url, host } = value
-    const pass = renderSubrequest({ use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false }, context)
+    const subrequest = renderSubrequest(
+      { use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false },
+      context,
+    )
     const path = `/_mirror-${hashText(JSON.stringify(value))}`
     return [
       at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),
-      inHttp(pass.http),
+      inHttp(subrequest.http),
       inServer(
         block(
           'location',
           ['=', literal(path)],
           [
             directive('internal'),
-            ...luaEndLoop('mirror', context.options),
+            ...luaLoopProtection('mirror', context.options),
             ...(value.withBody ? [] : [directive('proxy_pass_request_body', 'off')]),
             directive('proxy_set_header', 'Host', interpolated(value.host)),
             ...(value.withBody ? [] : [directive('proxy_set_header', 'Content-Length', literal(''))]),
             directive('set', '$mirror_target', interpolated(value.target)),
-            ...pass.location,
+            ...subrequest.location,
           ],
         ),
       ),

@@ -7,14 +7,14 @@
 import { type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import {
   coreRulesDifference,
+  ignoredVariablesFallback,
   includesCoreRules,
   missingCoreRules,
   outdatedFallback,
-  unreadFallback,
   whyOutdated,
   whyVariablesIgnored,
 } from '../../language/values/core-rules.ts'
-import { enforcesRules, quotedText } from '../../language/values/modsecurity-rules.ts'
+import { enforcesRules, readAsSingleQuoted } from '../../language/values/modsecurity-rules.ts'
 import { flag, snippet, variables } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
@@ -119,13 +119,13 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
         'the snippet is ignored',
       )
     }
-    // `quotedText` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
+    // `readAsSingleQuoted` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
     const rules =
-      snippetText === undefined || !settings['allow-snippet-annotations'] ? undefined : quotedText(snippetText)
+      snippetText === undefined || !settings['allow-snippet-annotations'] ? undefined : readAsSingleQuoted(snippetText)
     if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
     // Warn if the snippet sets variables that the installed major version of the OWASP core rule set does not read.
     const versionMismatch = whyVariablesIgnored(rules ?? '', files?.coreRulesVersion)
-    if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, unreadFallback)
+    if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, ignoredVariablesFallback)
     const outdated = whyOutdated(files?.coreRulesVersion)
     if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules ?? '')))
       context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
@@ -161,7 +161,7 @@ function renderLocation(value: Modsecurity, settings: Settings, { modules }: Con
 export function renderModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const files = modules.modsecurity
   if (files === undefined || !settings['enable-modsecurity']) return []
-  const rules = quotedText(settings['modsecurity-snippet'])
+  const rules = readAsSingleQuoted(settings['modsecurity-snippet'])
   return [
     directive('modsecurity', 'on'),
     rules ? directive('modsecurity_rules', literal(rules)) : directive('modsecurity_rules_file', literal(files.rules)),

@@ -401,8 +401,8 @@ function notNegative(value: number | undefined, fallback: number): number {
   return value !== undefined && value >= 0 ? value : Math.max(fallback, 0)
 }
 
-function withNonIdempotent(list: string, always: boolean): string {
+function withNonIdempotent(list: string, isEnabledByConfigMap: boolean): string {
   const tokens = list.split(' ').filter((token) => token !== '' && token !== 'non_idempotent')
-  const retries = always || list.split(' ').includes('non_idempotent')
+  const retries = isEnabledByConfigMap || list.split(' ').includes('non_idempotent')
   return [...tokens, ...(retries ? ['non_idempotent'] : [])].join(' ')
 }

@@ -145,16 +145,16 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const key = settings['limit-conn-zone-variable']
     // `limitsId` names the zones and variables. It is a hash of the limits, so that old and new limits get different
     // names: during a change, nginx.conf can contain both. For a shared zone, the Ingress's id is not part of the hash.
-    const hashed = hasRouteData ? { ...value, id: '' } : value
-    const limitsId = hashText(JSON.stringify([hashed, key])).slice(0, 16)
-    const isCountedByLua = countsConnections(context)
-    const placed = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
+    const hashInput = hasRouteData ? { ...value, id: '' } : value
+    const limitsId = hashText(JSON.stringify([hashInput, key])).slice(0, 16)
+    const isCountedByLua = luaCountsConnections(context)
+    const luaLimitNodes = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
     const nginxLimits = { ...value, id: limitsId, connections: isCountedByLua ? 0 : value.connections }
     const zones = renderZones(nginxLimits, key, hasRouteData)
-    if (zones.length === 0) return [...placed, at('limits', ...renderLimits(nginxLimits))]
+    if (zones.length === 0) return [...luaLimitNodes, at('limits', ...renderLimits(nginxLimits))]
     // In a shared zone, the Ingress's id is the key prefix. `perRoute` stores it in the routing table.
     const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
-    return [...placed, at('limits', ...owner, ...renderLimits(nginxLimits)), inHttp(...zones)]
+    return [...luaLimitNodes, at('limits', ...owner, ...renderLimits(nginxLimits)), inHttp(...zones)]
   },
 }
 
@@ -166,7 +166,7 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
  * - the address comes from both the PROXY protocol and a header, because nginx determines it after Lua has run;
  * - a snippet has a directive that could interfere.
  */
-export function countsConnections(context: RenderContext): boolean {
+export function luaCountsConnections(context: RenderContext): boolean {
   const { location, settings, mayCountConnections = false } = context
   if (!mayCountConnections || featureOf(location.features, rateLimit).connections <= 0) return false
   const isAddressSetAfterLua = settings['use-proxy-protocol'] && settings['use-forwarded-headers']
@@ -219,12 +219,12 @@ function renderLimits(value: RateLimit): ConfigNode[] {
   ]
 }
 
-function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): ConfigNode[] {
+function renderZones(value: RateLimit, keyVariable: string, isZoneShared: boolean): ConfigNode[] {
   const { id, connections, perSecond, perMinute, unlimited } = value
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
-  const zoneKey = isShared ? `$owned_limit_${id}` : key
-  const size = isShared ? '20m' : '5m'
+  const zoneKey = isZoneShared ? `$owned_limit_${id}` : key
+  const size = isZoneShared ? '20m' : '5m'
   // Exempt clients have an empty key, which nginx does not count. So the Ingress's prefix is added only to non-empty
   // keys.
   const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
@@ -237,7 +237,7 @@ function renderZones(value: RateLimit, keyVariable: string, isShared: boolean): 
       [`$unlimited_${id}`, key],
       [directive('default', literal('')), directive('0', list('', word(keyVariable)))],
     ),
-    ...(isShared ? [block('map', [key, zoneKey], prefixedKeyEntries)] : []),
+    ...(isZoneShared ? [block('map', [key, zoneKey], prefixedKeyEntries)] : []),
     ...(connections > 0 ? [zone('conn')] : []),
     ...(perSecond > 0 ? [zone('rps', `rate=${perSecond}r/s`)] : []),
     ...(perMinute > 0 ? [zone('rpm', `rate=${perMinute}r/m`)] : []),

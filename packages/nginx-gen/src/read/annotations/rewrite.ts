@@ -17,7 +17,7 @@ import {
   requestHeader,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
-import { privatePattern } from './captures.ts'
+import { withGeneratedGroupNames } from './captures.ts'
 import { withKnownVariables } from './variables.ts'
 
 /** The path rewriting of a location. */
@@ -131,7 +131,7 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     const path = location.route.match === 'regex' ? location.route.path : location.route.rulePath
     if (value.target === undefined || value.target === path) return placed
     // COMPAT: the pattern is not anchored (template buildProxyPass).
-    const pattern = `(?i)${privatePattern(path)}`
+    const pattern = `(?i)${withGeneratedGroupNames(path)}`
     const target = interpolated(value.target)
     // `perRoute` lets Lua supply a value from its routing table, so that it changes without a reload. That is
     // impossible for an absolute URL: it turns the rewrite into a redirect, which nginx detects when it parses the

@@ -5,8 +5,8 @@ import { claimsOf } from './claims.ts'
 import {
   aliasPatterns,
   createOverlapTest,
-  hostnamePattern,
-  hostPattern,
+  gatewayHostnamePattern,
+  ingressHostPattern,
   matchesHost,
   mayOverlap,
   patternRegex,
@@ -80,7 +80,11 @@ it('each claim names its field, using the configured annotation prefix', () => {
 /** Builds a pattern from `rule NAME`, `route NAME` or `alias NAME`. */
 function pattern(text) {
   const [kind, name] = text.split(' ')
-  return kind === 'rule' ? hostPattern(name) : kind === 'route' ? hostnamePattern(name) : aliasPatterns(name)[0]
+  return kind === 'rule'
+    ? ingressHostPattern(name)
+    : kind === 'route'
+      ? gatewayHostnamePattern(name)
+      : aliasPatterns(name)[0]
 }
 
 describe('a pattern', () => {

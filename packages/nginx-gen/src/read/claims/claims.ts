@@ -5,7 +5,7 @@
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { flag, splitList } from '../../language/values/values.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
-import { aliasPatterns, hostPattern, type NamePattern } from './name-pattern.ts'
+import { aliasPatterns, ingressHostPattern, type NamePattern } from './name-pattern.ts'
 
 /** A host name or pattern that an object claims. `source` says what the object uses it for. */
 export interface NameClaim extends NamePattern {
@@ -45,21 +45,25 @@ export function claimsOf(
   const isCanary = flag.parse(textOf('canary')) === true
   const source = isCanary ? 'canary' : 'rule'
   const claims = (spec?.rules ?? []).map(
-    ({ host }, index): NameClaim => ({ ...hostPattern(host), source, path: `spec.rules[${index}].host` }),
+    ({ host }, index): NameClaim => ({ ...ingressHostPattern(host), source, path: `spec.rules[${index}].host` }),
   )
   const redirectsWww = !isCanary && flag.parse(textOf('from-to-www-redirect'))
   if (redirectsWww)
     for (const { name } of claims.filter(({ match }) => match === 'exact'))
-      claims.push({ ...hostPattern(otherWwwForm(name)), source: 'redirect', path: pathOf('from-to-www-redirect') })
+      claims.push({
+        ...ingressHostPattern(otherWwwForm(name)),
+        source: 'redirect',
+        path: pathOf('from-to-www-redirect'),
+      })
   // A default backend claims the catch-all host if the Ingress has no rules, or is a canary.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
-    claims.push({ ...hostPattern(undefined), source, path: 'spec.defaultBackend' })
+    claims.push({ ...ingressHostPattern(undefined), source, path: 'spec.defaultBackend' })
   const aliases = isCanary ? [] : splitList(textOf('server-alias'))
   for (const pattern of aliases.flatMap(aliasPatterns))
     claims.push({ ...pattern, source: 'alias', path: pathOf('server-alias') })
   for (const [index, { hosts }] of (spec?.tls ?? []).entries())
     for (const host of hosts ?? [])
-      if (host) claims.push({ ...hostPattern(host), source: 'tls', path: `spec.tls[${index}].hosts` })
+      if (host) claims.push({ ...ingressHostPattern(host), source: 'tls', path: `spec.tls[${index}].hosts` })
   return claims
 }
 

@@ -13,7 +13,7 @@ import {
 } from '@kubewire/kube-model/gateway'
 import { listenerId, type ParentListener, withWaitingListeners } from '@kubewire/kube-model/internal/gateway'
 import { type Claimant, challengePath, claimantOf, type NameClaim } from './claims.ts'
-import { hostnamePattern } from './name-pattern.ts'
+import { gatewayHostnamePattern } from './name-pattern.ts'
 
 /** A listener that a route is attached to. */
 export interface ClaimedListener extends Pick<ParentListener, 'ref' | 'gateway' | 'hostname'> {
@@ -54,7 +54,7 @@ export function routeClaimant(
   const names = claimingListeners.flatMap(({ hostname }) => servedHostnames(hostnames, hostname))
   const claims = [...new Set(names)].map(
     (name): NameClaim => ({
-      ...hostnamePattern(name),
+      ...gatewayHostnamePattern(name),
       source: 'route',
       path: 'spec.hostnames',
       ...(isSolver && { isChallenge: true }),
@@ -84,7 +84,7 @@ export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[]
     .map(({ ref, object }) => {
       const claims = (listenersByOwner.get(ref) ?? []).map(
         (listener): NameClaim => ({
-          ...hostnamePattern(listener.hostname),
+          ...gatewayHostnamePattern(listener.hostname),
           source: 'listener',
           path: 'spec.listeners',
           listener: listenerId(listener),

@@ -12,7 +12,7 @@ import { dynamicData } from '../../generate/shared-memory/backends.ts'
 import { translateCluster } from '../../generate/translate-cluster.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
 import { simulateGateway } from '../../simulate/gateway.ts'
-import { modelLua, routedLua } from '../../simulate/model-lua.ts'
+import { dynamicRoutingLua, modelLua } from '../../simulate/model-lua.ts'
 import { simulateSource } from '../../simulate/run.ts'
 import { httpLevel, sourceTree } from '../../simulate/source-tree.ts'
 import { configMap, secret } from '../../testing/objects.ts'
@@ -254,7 +254,7 @@ function served(objects, options) {
         return [observe(routed, { ...simulateSource(routed, request), outcome }), location.map(lineOf)]
       }
       return [
-        observe(routed, simulateSource(routed, request, { lua: routedLua(model, lookupIn(table)) })),
+        observe(routed, simulateSource(routed, request, { lua: dynamicRoutingLua(model, lookupIn(table)) })),
         observe(blocks, simulateSource(blocks, request, { lua: modelLua(model) })),
       ]
     }),

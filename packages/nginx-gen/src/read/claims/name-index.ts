@@ -19,8 +19,8 @@ export class NameIndex<T extends { readonly claim: NamePattern }> {
   }
 
   overlapping(claim: NamePattern): readonly T[] {
-    const above = [claim.name, ...wildcardsAbove(claim)].flatMap((name) => this.#byName.get(name) ?? [])
-    return [...above, ...(this.#below.get(claim.name) ?? [])].filter((entry) => mayOverlap(entry.claim, claim))
+    const sameOrCovering = [claim.name, ...wildcardsAbove(claim)].flatMap((name) => this.#byName.get(name) ?? [])
+    return [...sameOrCovering, ...(this.#below.get(claim.name) ?? [])].filter((entry) => mayOverlap(entry.claim, claim))
   }
 }
 

@@ -15,15 +15,15 @@ export type { NamePattern }
  * Returns the pattern for the host of an Ingress rule, where `*.` matches exactly one label. A rule without a host gets
  * the catch-all pattern (`unclaimed`), which serves the requests that match no other name.
  */
-export function hostPattern(host: string | undefined): NamePattern {
+export function ingressHostPattern(host: string | undefined): NamePattern {
   const name = host ? host.toLowerCase() : catchAllHost
   if (name === catchAllHost) return { name, match: 'unclaimed' }
   return { name, match: name.startsWith('*.') ? 'one-label' : 'exact' }
 }
 
 /** Returns the pattern for a Gateway API hostname, where `*.` matches one or more labels. */
-export function hostnamePattern(name: string): NamePattern {
-  if (name === '*') return hostPattern(undefined)
+export function gatewayHostnamePattern(name: string): NamePattern {
+  if (name === '*') return ingressHostPattern(undefined)
   return { name, match: name.startsWith('*.') ? 'subdomains' : 'exact' }
 }
 
@@ -31,9 +31,9 @@ export function hostnamePattern(name: string): NamePattern {
 export function aliasPatterns(alias: string): readonly NamePattern[] {
   if (alias.startsWith('~')) return [{ name: alias, match: 'regex' }]
   const name = alias.toLowerCase()
-  if (name.startsWith('.')) return [hostPattern(name.slice(1)), { name: `*${name}`, match: 'subdomains' }]
+  if (name.startsWith('.')) return [ingressHostPattern(name.slice(1)), { name: `*${name}`, match: 'subdomains' }]
   if (name.startsWith('*.')) return [{ name, match: 'subdomains' }]
-  return [name.endsWith('.*') ? { name, match: 'prefix' } : hostPattern(name)]
+  return [name.endsWith('.*') ? { name, match: 'prefix' } : ingressHostPattern(name)]
 }
 
 /** Reports whether a pattern matches a lower-case host. The catch-all pattern matches every host. */

@@ -8,7 +8,7 @@
 import { compareText, groupBy, printRef } from '@kubewire/kube-model'
 import { type Claimant, type NameClaim, shareAnnotation } from './claims.ts'
 import { append, NameIndex } from './name-index.ts'
-import { hostnamePattern } from './name-pattern.ts'
+import { gatewayHostnamePattern } from './name-pattern.ts'
 import type { RecordedOwner } from './owner-record.ts'
 
 /** A claim that was rejected because another namespace owns the name. */
@@ -149,7 +149,7 @@ function createRanking(recorded: readonly Entry[], isActive: (owner: Entry) => b
 function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
   const claim: NameClaim =
     kind === 'listener'
-      ? { ...hostnamePattern(name), source: kind, path: '' }
+      ? { ...gatewayHostnamePattern(name), source: kind, path: '' }
       : { name, match: kind, source: 'rule', path: '' }
   const claimant = { ref: { kind: 'Namespace', name: namespace }, createdMs: 0, claims: [claim], sharesWith: guests }
   return { claimant, claim, namespace, key: `${namespace} ${name}`, isAbsent: true }

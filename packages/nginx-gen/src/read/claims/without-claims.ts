@@ -6,7 +6,7 @@ import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from 
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
 import type { Challenge } from '../model/gateway.ts'
 import { claimsOf } from './claims.ts'
-import { hostnamePattern, hostPattern } from './name-pattern.ts'
+import { gatewayHostnamePattern, ingressHostPattern } from './name-pattern.ts'
 import type { Ownership, RejectedClaim } from './ownership.ts'
 
 /**
@@ -20,13 +20,13 @@ export function ingressWithout(
 ): Ingress | undefined {
   const rejectedKeys = new Set(rejected.map(({ source, name }) => `${source} ${name}`))
   const isHostRejected = (host: string | undefined): boolean =>
-    ['rule', 'canary'].some((source) => rejectedKeys.has(`${source} ${hostPattern(host).name}`))
+    ['rule', 'canary'].some((source) => rejectedKeys.has(`${source} ${ingressHostPattern(host).name}`))
   const { defaultBackend, rules = [], ...spec } = ingress.spec ?? {}
   const claims = claimsOf(ingress, prefix)
-  const kept = rules.filter(({ host }) => !isHostRejected(host))
-  const losesDefault = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
-  const hadHosts = rules.length > 0 || losesDefault
-  if (hadHosts && kept.length === 0) return undefined
+  const keptRules = rules.filter(({ host }) => !isHostRejected(host))
+  const losesDefaultBackend = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
+  const hadHosts = rules.length > 0 || losesDefaultBackend
+  if (hadHosts && keptRules.length === 0) return undefined
   const aliases = claims.filter(({ source, name }) => source === 'alias' && !rejectedKeys.has(`alias ${name}`))
   const annotations = {
     ...ingress.metadata?.annotations,
@@ -37,7 +37,11 @@ export function ingressWithout(
   return {
     ...ingress,
     metadata: { ...ingress.metadata, annotations },
-    spec: { ...spec, rules: kept, ...(defaultBackend !== undefined && !losesDefault && { defaultBackend }) },
+    spec: {
+      ...spec,
+      rules: keptRules,
+      ...(defaultBackend !== undefined && !losesDefaultBackend && { defaultBackend }),
+    },
   }
 }
 
@@ -55,7 +59,7 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
   if (first === undefined) return route
   // A wildcard hostname is removed entirely if it covers a rejected name.
   const hostnames = route.hostnames.filter((hostname) =>
-    rejected.every(({ name }) => name !== hostnamePattern(hostname).name && !coversHostname(hostname, name)),
+    rejected.every(({ name }) => name !== gatewayHostnamePattern(hostname).name && !coversHostname(hostname, name)),
   )
   const rejection = { reason: 'HostnameOwned', path: first.path, message: first.message }
   const withRejection = (conditions: readonly Condition[]): readonly Condition[] => {

@@ -2,7 +2,7 @@
 // page, ModSecurity, GeoIP2 and OpenTelemetry. registry.ts merges them with the other keys.
 
 import { coreRulesDifference } from '../../language/values/core-rules.ts'
-import { quotedText } from '../../language/values/modsecurity-rules.ts'
+import { readAsSingleQuoted } from '../../language/values/modsecurity-rules.ts'
 import {
   cidrList,
   flag,
@@ -52,7 +52,7 @@ export interface ExtraSettings {
 const modsecurityRules: ValueParser<string> = {
   expected: 'rules in which each single quote is escaped',
   multiline: true,
-  parse: (text) => (quotedText(text) === null ? undefined : text),
+  parse: (text) => (readAsSingleQuoted(text) === null ? undefined : text),
 }
 
 const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')

@@ -13,10 +13,10 @@ import {
   withProblems,
 } from '@kubewire/kube-model'
 import {
+  ignoredVariablesFallback,
   includesCoreRules,
   missingCoreRules,
   outdatedFallback,
-  unreadFallback,
   whyOutdated,
   whyVariablesIgnored,
 } from '../../language/values/core-rules.ts'
@@ -118,7 +118,7 @@ function coreRulesProblems(
   }
   const versionMismatch = whyVariablesIgnored(snippet, modsecurity?.coreRulesVersion)
   if (versionMismatch !== undefined)
-    problems.push({ ...problemAt('modsecurity-snippet'), message: versionMismatch, fallback: unreadFallback })
+    problems.push({ ...problemAt('modsecurity-snippet'), message: versionMismatch, fallback: ignoredVariablesFallback })
   const outdated = whyOutdated(modsecurity?.coreRulesVersion)
   const usesCoreRules = enablesCoreRules || includesCoreRules(snippet)
   if (outdated !== undefined && usesCoreRules) {

@@ -81,7 +81,7 @@ const pageCode: ValueParser<number> = {
  * Parses `on` or `off` in any letter case. COMPAT: ingress-nginx passes the value to nginx unchanged, and nginx ignores
  * its case.
  */
-const anyOnOff = oneOf(['on', 'off'], { ignoreCase: true })
+const onOffIgnoringCase = oneOf(['on', 'off'], { ignoreCase: true })
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
@@ -138,9 +138,11 @@ export const proxySettings: SettingTable<ProxySettings> = {
   'proxy-busy-buffers-size': harmless(
     plain(memorySize, '', 'part of the buffers that may be busy; the annotation overrides it'),
   ),
-  'proxy-buffering': harmless(plain(anyOnOff, 'off', 'buffers backend responses; the annotation overrides it')),
+  'proxy-buffering': harmless(
+    plain(onOffIgnoringCase, 'off', 'buffers backend responses; the annotation overrides it'),
+  ),
   'proxy-request-buffering': harmless(
-    plain(anyOnOff, 'on', 'reads a request body before sending it; the annotation overrides it'),
+    plain(onOffIgnoringCase, 'on', 'reads a request body before sending it; the annotation overrides it'),
   ),
   'proxy-http-version': harmless(
     plain(oneOf(['1.0', '1.1']), '1.1', 'HTTP version to the backend; the annotation overrides it'),

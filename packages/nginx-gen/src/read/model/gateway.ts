@@ -147,7 +147,7 @@ export interface GatewayPassthrough extends Omit<GatewayStream, 'localPort'> {
  * The loopback address on which an HTTPS port receives the connections that are not passed through. They carry a PROXY
  * protocol header.
  */
-export const behindPassthrough = '127.0.4.43'
+export const behindPassthroughAddress = '127.0.4.43'
 
 /**
  * Returns the key by which the Lua router identifies a port: its local number, or its scheme if it is shared with the

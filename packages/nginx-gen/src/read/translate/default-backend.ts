@@ -23,12 +23,13 @@ export function attachDefaultBackends(
   for (const server of servers.values()) {
     for (const [index, location] of server.locations.entries()) {
       const { service } = featureOf(location.features, errorHandling)
-      if (service !== undefined) server.locations[index] = withSubstitute(location, backends, context, slicesOf)
+      if (service !== undefined)
+        server.locations[index] = withCustomDefaultBackend(location, backends, context, slicesOf)
     }
   }
 }
 
-function withSubstitute(
+function withCustomDefaultBackend(
   location: LocationDraft,
   backends: Map<string, BackendDraft>,
   context: ReadContext,
@@ -51,7 +52,7 @@ function withSubstitute(
   const service = context.snapshot.services.get(handling.service, namespace)
   const endpoints = firstPortEndpoints(service, slicesOf, context.options)
   if (!isStandby && endpoints.length === 0) return location
-  const name = substituteName(namespace, handling.service, backends)
+  const name = customDefaultBackendName(namespace, handling.service, backends)
   if (!backends.has(name)) {
     backends.set(name, {
       ...main,
@@ -78,7 +79,11 @@ function withSubstitute(
  * Returns the name of a custom default backend. Different Services can give the same name, as `shop/eu-api` and
  * `shop-eu/api` do. The later one then gets a suffix.
  */
-function substituteName(namespace: string, service: string, backends: ReadonlyMap<string, BackendDraft>): string {
+function customDefaultBackendName(
+  namespace: string,
+  service: string,
+  backends: ReadonlyMap<string, BackendDraft>,
+): string {
   const name = `${substitutePrefix}${namespace}-${service}`
   const suffixed = `${name}_${namespace}`
   const existing = backends.get(name)

@@ -96,8 +96,9 @@ export function readParameters(
   if (gatewayError !== undefined) return gatewayError
   const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
   // A Gateway may always choose ClusterIP, because that only reduces its exposure.
-  const isNarrower = (key: string): boolean => key === 'service-type' && gatewayValues.get(key)?.[0] === 'ClusterIP'
-  const forbidden = [...gatewayValues.keys()].find((key) => !allowed.includes(key) && !isNarrower(key))
+  const choosesClusterIp = (key: string): boolean =>
+    key === 'service-type' && gatewayValues.get(key)?.[0] === 'ClusterIP'
+  const forbidden = [...gatewayValues.keys()].find((key) => !allowed.includes(key) && !choosesClusterIp(key))
   if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const get = (key: string): readonly string[] | undefined => gatewayValues.get(key) ?? classValues.get(key)
   const usesProxyProtocol = get('use-proxy-protocol')?.[0]

@@ -72,8 +72,8 @@ export function readGateways(context: ReadContext, reader: IngressReader): Parse
   if (options === undefined || !servesGateways(context)) return undefined
   const extensions: Extensions = new Map()
   const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
-  const shared = resolution.gateways.filter(({ object }) => sharesAddress(options, object))
-  const attachments = shared.flatMap(({ ref: gateway, object, listeners }) => {
+  const gatewaysOnIngressAddress = resolution.gateways.filter(({ object }) => sharesAddress(options, object))
+  const attachments = gatewaysOnIngressAddress.flatMap(({ ref: gateway, object, listeners }) => {
     const parent = { gateway, servesOthers: servesOthers(object) }
     return listeners.flatMap(({ ref, hostname, routes }) =>
       routes.map((route) => ({ route, ref, hostname, ...parent })),
@@ -83,7 +83,7 @@ export function readGateways(context: ReadContext, reader: IngressReader): Parse
     groupBy(attachments, ({ route }) => route),
     ([route, listeners]) => routeClaimant(route, listeners),
   )
-  return { resolution, extensions, claimants: [...claimants, ...shared.flatMap(listenerClaimants)] }
+  return { resolution, extensions, claimants: [...claimants, ...gatewaysOnIngressAddress.flatMap(listenerClaimants)] }
 }
 
 /**

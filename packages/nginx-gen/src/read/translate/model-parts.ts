@@ -48,8 +48,8 @@ export function translateBase(
   // because the controller limits old workers by their memory use instead. Serial reloads still need the timeout, or
   // the next reload could wait forever.
   const needsShutdownTimeout = data?.['worker-shutdown-timeout'] !== undefined || configured['enable-serial-reloads']
-  const keepsWorkers = options.host !== undefined && !needsShutdownTimeout
-  const settings = keepsWorkers ? { ...configured, 'worker-shutdown-timeout': '0' } : configured
+  const disablesShutdownTimeout = options.host !== undefined && !needsShutdownTimeout
+  const settings = disablesShutdownTimeout ? { ...configured, 'worker-shutdown-timeout': '0' } : configured
   // `unapplied` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)

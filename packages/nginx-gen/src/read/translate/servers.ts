@@ -62,12 +62,13 @@ function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: Readonly
     if (parsed.hosts.length > 0) continue
     const root = catchAll.locations[0]
     const fallback = backendName(parsed, parsed.ingress.spec?.defaultBackend)
-    if (root?.isDefaultBackend && fallback !== undefined) catchAll.locations[0] = catchAllOf(parsed, root, fallback)
+    if (root?.isDefaultBackend && fallback !== undefined)
+      catchAll.locations[0] = catchAllRootLocation(parsed, root, fallback)
   }
 }
 
 /** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
-function catchAllOf(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
+function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
   const { redirect, rewrite } = root.features
   const { defaultBackend } = parsed.ingress.spec ?? {}
   return {
@@ -154,17 +155,17 @@ function addRules(
     if (backend === undefined) continue
     // An older canary Ingress created this backend, so it is reachable only as a canary.
     if (!backend.isOrdinary) {
-      problems.push(takenByCanary(parsed, location.field, backend.name))
+      problems.push(canaryConflictProblem(parsed, location.field, backend.name))
       continue
     }
     const isAdded = addPath(server, location, problems)
     if (isAdded && redirectsFromWww) server.redirectsFromWww = true
     backend.affinityMode ??= affinitySettings.mode
-    if (affinitySettings.isOn) gatherAffinity(affinitySettings, backend, location.path, namesOf(server))
+    if (affinitySettings.isOn) addAffinityPath(affinitySettings, backend, location.path, namesOf(server))
   }
 }
 
-function takenByCanary(parsed: ParsedIngress, path: string, backend: string): Problem {
+function canaryConflictProblem(parsed: ParsedIngress, path: string, backend: string): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'error',
@@ -208,7 +209,7 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
 }
 
 /** Records that the backend's affinity cookie is set on this path of these hosts. */
-function gatherAffinity(
+function addAffinityPath(
   affinitySettings: AffinitySettings,
   backend: BackendDraft,
   path: string,
