@@ -21,7 +21,7 @@ import { makeCertificates } from './certificates.ts'
 import { type Answer, type ClientContext, sendPlain, sendRequest } from './client.ts'
 import { complaintsOf } from './expect.ts'
 import { metricComplaint } from './metric-facts.ts'
-import { createScene, type Scene, type SceneTools, startController } from './scene.ts'
+import { createScene, progressOf, type Scene, type SceneTools, startController } from './scene.ts'
 
 /** Runs a case. Never throws for what the controller does wrong. */
 export async function runIngressCase(file: CaseFile, tools: SceneTools): Promise<readonly ProbeResult[]> {
@@ -166,10 +166,9 @@ async function runFlagErrors(data: IngressCase, tools: SceneTools): Promise<Prob
   const results: ProbeResult[] = []
   for (const [at, { flags, message }] of (data.flagErrors ?? []).entries()) {
     const controller = startController({ ...data, flags }, tools, api.url, runDir)
-    const ended = await Promise.race([
-      controller.ended,
-      new Promise<undefined>((resolve) => setTimeout(() => resolve(undefined), 8000)),
-    ])
+    // A controller that accepts the flags reaches its first sync instead of exiting.
+    await controller.waitUntil(async () => !controller.isRunning() || ((await progressOf())?.syncs ?? 0) > 0)
+    const ended = controller.isRunning() ? undefined : await controller.ended
     await controller.stop()
     const output = controller.output()
     const isRight = ended !== undefined && ended.exitCode !== 0 && holds(message, output)

@@ -156,7 +156,7 @@ interface Progress {
   readonly versions: { readonly [plural: string]: string }
 }
 
-async function progressOf(): Promise<Progress | undefined> {
+export async function progressOf(): Promise<Progress | undefined> {
   try {
     const response = await fetch(`http://127.0.0.1:${healthPort}/syncz`, { signal: AbortSignal.timeout(2000) })
     return (await response.json()) as Progress

@@ -110,6 +110,8 @@ export async function observeMigration(lab: Lab, { cases, settings, pairs }) {
   await settle(lab, ...cases.flatMap(({ support, ingresses }) => [...support, ...ingresses]))
   const before = await mapInBatches(cases, (one) => observeHost(one, { http: 80, https: 443 }, pairs.client))
   lab.apply(...cases.flatMap(({ routes }) => routes.map(({ status: _, ...object }) => object)))
+  // The controller creates a Gateway's Service only after the reload that opens its ports.
+  await lab.synced()
   const ports = await Promise.all(cases.map((one) => gatewayPorts(lab, one)))
   lab.remove(...cases.flatMap(({ ingresses }) => ingresses))
   await settle(lab)
