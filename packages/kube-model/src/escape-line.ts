@@ -1,8 +1,8 @@
 // Makes untrusted text safe to print as one line in a terminal or log. Used when printing problems and explanations.
 
 /**
- * Escapes control characters (except tab), Unicode bidirectional controls and line separators. Also escapes anything
- * that GitHub Actions would interpret as a workflow command.
+ * Escapes control characters (except tab), bidirectional embeddings, overrides and isolates, and line separators.
+ * Also escapes anything that GitHub Actions would interpret as a workflow command.
  */
 export function escapeLine(text: string): string {
   return text
