@@ -64,3 +64,9 @@ it.each([
   const client = { address: '192.0.2.1', port: 5353 }
   expect(await queryServer(server, 'numbered.example. AXFR', { transport: 'tcp', client })).toMatch(rcode)
 })
+
+it.each(['[*]', '[*]:53'])('rejects `to %s`', (to) => {
+  expect(() => testServer(corefile.replace('to *', `to ${to}`), { objects, files })).toThrow(
+    'must specify an IP address',
+  )
+})

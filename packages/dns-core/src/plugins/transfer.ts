@@ -45,10 +45,11 @@ export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin(
 function configureRule(input: ConfigureInput, directive: Directive): TransferRule {
   const to = (directive.block ?? []).filter((line) => line.name.text === 'to').flatMap((line) => line.args)
   if (to.length === 0) input.fail("'to' is required", directive.end)
-  const addresses = to.map(({ text }) => withoutPort(text))
-  for (const address of addresses)
-    if (address !== '*' && parseGoIp(address) === undefined)
-      input.failPlain(`must specify an IP address: \`${address}'`)
+  const addresses = to.map(({ text }) => {
+    const address = withoutPort(text)
+    if (text !== '*' && parseGoIp(address) === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
+    return address
+  })
   const source = (directive.block ?? []).find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
