@@ -305,8 +305,9 @@ function intendedService(
   const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
   // RBAC may hide the namespace, so it could exist.
   const isHidden = context.input.partial?.['Namespace'] !== undefined
+  if (isNamespace || isHidden) return ref(secondLast, last)
   const isServiceName = [...snapshot.services].some(({ metadata }) => metadata?.name === secondLast)
-  return isNamespace || isHidden || isServiceName ? ref(secondLast, last) : undefined
+  return isServiceName ? ref(secondLast, last) : undefined
 }
 
 /** Reports whether an Ingress or route lists exactly this host. */

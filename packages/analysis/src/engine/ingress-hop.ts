@@ -130,11 +130,11 @@ function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods
   const mentionsClass = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
   const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
-  const mayHaveController =
+  const mayHaveController = (): boolean =>
     context.snapshot.ingressClasses.get(name) !== undefined ||
     name.startsWith('gce') ||
     context.pods.all.some(mentionsClass)
-  const isCertain = isInputComplete && !mayHaveController
+  const isCertain = isInputComplete && !mayHaveController()
   const object = refOf(ingress)
   return [
     (isCertain ? fails : unknown)('route', {

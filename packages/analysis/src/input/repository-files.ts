@@ -45,8 +45,8 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
   if (problems.length === 0) return undefined
   // The file has errors. It counts as a broken manifest only if it still looks like one.
   const keys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
-  const isUnparsedManifest = hasYamlError && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text)
-  const isManifest = objects.length > 0 || keys.size > 1 || isUnparsedManifest
+  const isUnparsedManifest = (): boolean => hasYamlError && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text)
+  const isManifest = objects.length > 0 || keys.size > 1 || isUnparsedManifest()
   if (!isManifest) return 'not-manifest'
   return hasYamlError && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
 }

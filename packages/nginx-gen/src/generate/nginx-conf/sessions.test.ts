@@ -12,7 +12,7 @@ function textOf(annotations, data = {}, { flags = { host }, extension = undefine
   const objects = [...tea, ...secrets, site('web', annotations), settings({ ...withSnippets, ...data })]
   const cluster = new SimulatedCluster(objects, flags, { routes: 'static' })
   cluster.pipeline.configure({}, { extension })
-  return cluster.updated().frame.textWith([])
+  return cluster.updated().baseConfig.textWith([])
 }
 
 describe('the access rules in a session record', () => {
@@ -63,7 +63,7 @@ it.each([
 
 it('declares the session variables even if no server has a location', () => {
   const denying = site('web', { 'auth-tls-secret': 'shop/absent' }, { host: '' })
-  const text = new SimulatedCluster([...tea, denying], { host }).updated().frame.textWith([])
+  const text = new SimulatedCluster([...tea, denying], { host }).updated().baseConfig.textWith([])
   expect(['namespace', 'ingress_name', 'location_path'].filter((name) => !text.includes(`set $${name} `))).toEqual([])
 })
 

@@ -164,7 +164,7 @@ describe("alongside another namespace's Gateway on the shared address", () => {
   it('the host of an invalid listener does not fall through to a catch-all Ingress with a server block', () => {
     const catchAll = site('blog/all', { 'ssl-ciphers': 'HIGH' }, { host: '' })
     const pipeline = new SimulatedCluster([...common, edge(https('absent')), catchAll, routesOf()[0]]).updated()
-    expect(pipeline.frame.textWith([])).toContain(`server_name ${host};`)
+    expect(pipeline.baseConfig.textWith([])).toContain(`server_name ${host};`)
     expect(wholeData(pipeline.outputs).routes).toHaveProperty([`Xhttps ${host}`])
   })
 })

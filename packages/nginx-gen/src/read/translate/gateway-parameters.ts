@@ -81,9 +81,10 @@ export function readParameters(
 ): GatewayParameters | Fault {
   const { values: classValues, error: classError, isUsable } = classEntries(snapshot, options, gatewayClass)
   if (classError !== undefined) {
+    if (!isUsable) return classError
     // A Gateway that is already running continues with the last good parameters of its class.
     const isGatewayRunning = gateway !== undefined && isRunning(snapshot, options, gateway)
-    if (!isUsable || !isGatewayRunning) return classError
+    if (!isGatewayRunning) return classError
   }
   const path = gatewayField
   const reference = gateway?.spec?.infrastructure?.parametersRef
@@ -176,7 +177,7 @@ function classEntries(
  */
 function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
-  return gateway.spec?.listeners.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
+  return gateway.spec?.listeners?.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
 }
 
 function readConfigMap(
