@@ -15,7 +15,7 @@ import { modelLua } from '../simulate/model-lua.ts'
 import { isInspected } from '../simulate/modsecurity.ts'
 import type { SimulatedRequest } from '../simulate/request.ts'
 import { simulateSource } from '../simulate/run.ts'
-import { simulateController } from '../simulate/simulate-controller.ts'
+import { type RequestBranch, simulateController } from '../simulate/simulate-controller.ts'
 import type { SourceNode } from '../simulate/source-tree.ts'
 import type { RequestOutcome, Trace } from '../simulate/trace.ts'
 import { fits } from './fits.ts'
@@ -68,6 +68,16 @@ export function checkRequest(
         .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, world))
         .find(Boolean)
   if (skipReason !== undefined) return { probe, outcome: 'skipped', detail: skipReason }
+  return checkBranches(probe, spec, branches, world)
+}
+
+/** Checks `expect` against each branch. It passes only if every assertion could be evaluated, and holds. */
+function checkBranches(
+  probe: string,
+  spec: RequestSpec,
+  branches: readonly RequestBranch[],
+  world: ProbeEnvironment,
+): ProbeResult {
   const findings: AssertionResults = {
     failures: [],
     unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
@@ -105,6 +115,7 @@ function requestOf(spec: RequestSpec, { options, servers }: Model): SimulatedReq
   }
 }
 
+/** Prints the outcome of a trace, with a hint if the cause is a Service without endpoints. */
 function printResult({ outcome, steps }: Trace): string {
   const cause = steps.find(({ fact }) => fact === 'no-endpoints')
   return printOutcome(outcome) + (cause === undefined ? '' : `: ${cause.what} (add its workload or an EndpointSlice)`)
@@ -224,7 +235,10 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEn
   return undefined
 }
 
-/** Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. */
+/**
+ * Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. The
+ * outcome `answer` is a response from nginx itself, `proxy` a request to a backend, and `refused` no response at all.
+ */
 function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: ProbeEnvironment): string[] {
   const mismatches: string[] = []
   const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
@@ -273,13 +287,10 @@ function echoStatus(outcome: RequestOutcome, world: ProbeEnvironment): number | 
 // `shop/tea:http`), and the upstream's own name.
 function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
   const { service, port } = world.model.backends.find((backend) => backend.name === upstream) ?? {}
-  const key = service === undefined ? [] : [`${service.namespace}/${service.name}`]
-  return [
-    ...(world.backends.length === 0 ? [] : echoNames(upstream, world)),
-    ...key,
-    ...key.map((name) => `${name}:${port}`),
-    upstream,
-  ]
+  const echoServers = world.backends.length === 0 ? [] : echoNames(upstream, world)
+  if (service === undefined) return [...echoServers, upstream]
+  const serviceKey = `${service.namespace}/${service.name}`
+  return [...echoServers, serviceKey, `${serviceKey}:${port}`, upstream]
 }
 
 /**

@@ -40,6 +40,7 @@ export function hostChanges(
     if (previous?.denied !== undefined || running?.clientAuth?.kind === 'denied') return undefined
     const hasAnnotation = annotationsOfIngress(location.route.ingress)
     const before = running && previous ? locationAccess(previous, running, settings.running) : openAccess
+    // Both sides use the running settings, so that a change of the main ConfigMap alone causes no difference.
     const access = locationAccess(location, wanted, settings.running)
     // A location that denies all requests has no parsed checks, so infer them from the names of its annotations.
     const after = location.denied === undefined ? access : withUnusableChecks(access, hasAnnotation)

@@ -1,5 +1,8 @@
 // Compares the access checks that each match of an HTTPRoute or GRPCRoute should have with those that nginx applies
 // now. sync/pending-access.ts uses the result to decide which matches to deny while a reload fails.
+//
+// A rule's *targets* are its backends, each with its filters. A route gets the checks of Ingress annotations, such as
+// `auth-url`, through its ExtensionRef filters and its Gateway's policy. `features` holds their parsed values.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -20,6 +23,7 @@ export interface RouteAttachment extends Pick<GatewayPort, 'policy' | 'clientVal
   readonly route: ResolvedRoute
   /** The parsed values of the route's ExtensionRef filters. */
   readonly features: GatewayModel['features']
+  /** The listener's port in the routing table: `http`, `https`, or the local port of a Gateway with its own address. */
   readonly socket: string
   /** The key of the routing table entry that contains the route (see `rulesKey`). */
   readonly entryKey: string
@@ -43,16 +47,7 @@ export function routeChanges(
 ): readonly MatchChange[] {
   return wanted.route.rules.flatMap((rule) =>
     rule.matches.flatMap((match) => {
-      const runningMatch = running && findRule(running.route, match)
-      const changes = rule.targets.map((target) => {
-        const before =
-          running && runningMatch ? runningAccess(running, runningMatch, target, settings.running) : openAccess
-        const after = targetAccess(wanted, { rule, match, target }, settings.running)
-        const hasAnnotation = annotationsOfTarget(wanted, target)
-        const wasServed = runningMatch !== undefined
-        // Compare only the route's own changes, not those of checks that it inherits from the main ConfigMap.
-        return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, wasServed))
-      })
+      const changes = targetChanges(running, wanted, { rule, match }, settings)
       // Report one change for the match. Added protection on any of its targets takes priority.
       const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
       return change === undefined ? [] : { rule, match, change }
@@ -63,6 +58,25 @@ export function routeChanges(
 interface RuleMatch {
   readonly rule: ResolvedRule
   readonly match: ResolvedMatch
+}
+
+/** Returns, for each target of a wanted rule, how the access checks change for the requests of one match. */
+function targetChanges(
+  running: RouteAttachment | undefined,
+  wanted: RouteAttachment,
+  { rule, match }: RuleMatch,
+  settings: SettingsPair,
+): readonly (AccessChange | undefined)[] {
+  const runningMatch = running && findRule(running.route, match)
+  const wasServed = runningMatch !== undefined
+  return rule.targets.map((target) => {
+    const before = running && runningMatch ? runningAccess(running, runningMatch, target, settings.running) : openAccess
+    // Compare only the route's own changes: use the running settings on both sides, and ignore changes of the checks
+    // that the route inherits from the main ConfigMap.
+    const after = targetAccess(wanted, { rule, match, target }, settings.running)
+    const hasAnnotation = annotationsOfTarget(wanted, target)
+    return compareAccess(before, withoutInheritedChanges(before, after, hasAnnotation, settings, wasServed))
+  })
 }
 
 /**
@@ -106,6 +120,7 @@ function targetAccess(
   { rule, match, target }: RuleMatch & { readonly target: RuleTarget },
   settings: Settings,
 ): PathAccess {
+  // `served.features` combines the ExtensionRef filters with the policy. A target with a `failure` answers an error.
   const served = serveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
   const { externalAuth: filter, extensions } = target.filters

@@ -1,6 +1,6 @@
 // Decides whether the admission webhook accepts an Ingress. The checks run in the same order as in ingress-nginx, and
 // the first failure is the answer. nginx is never run here, so it never sees configuration that has not been admitted
-// (CVE-2025-1974).
+// (CVE-2025-1974). A `COMPAT` comment marks behaviour that exists only to match ingress-nginx.
 //
 // Source: ingress-nginx 1.15 internal/ingress/controller/controller.go, CheckIngress; reference: admission webhook.
 
@@ -62,8 +62,8 @@ export function admitIngress(
 /**
  * Like `admitIngress`, but the snapshot need only contain the Ingresses that share a host with this one.
  *
- * @param ownershipError - called only if `--host-ownership` is on; returns why the Ingress may not use its host names,
- * or `undefined` if it may
+ * @param ownershipError - called only if `--host-ownership` is on, with the Ingress and the host names that it wants
+ * (a `Claimant`); returns why it may not use them, or `undefined` if it may
  */
 export function admitAmong(
   snapshot: ClusterSnapshot,
@@ -101,13 +101,14 @@ function admitTranslated(
     ...ingress,
     metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
   })
+  // `admitAmong` has already checked host ownership.
   const {
     value: model,
     problems,
     refused: skipped,
   } = translateCluster(withNewIngress, { ...options, hostOwnership: false })
   const ownProblems = problems.filter(({ object }) => isRefTo(object, ingress))
-  // An error about a missing object, such as a Secret, does not reject the Ingress.
+  // An error about a missing object, such as a Secret (`NGX_ANNOTATION_REFERENCE`), does not reject the Ingress.
   const firstError = ownProblems.find(
     (problem) => problem.severity === 'error' && problem.code !== 'NGX_ANNOTATION_REFERENCE',
   )
@@ -200,7 +201,7 @@ function findOverlap(
   const canaryValue = canaryAnnotationOf(ingress, options)
   if (canaryValue === 'false') return undefined
   const isCanary = canaryValue === 'true'
-  const servedBy = isCanary ? canariesAt(withNewIngress, ingress, options) : ownersIn(model)
+  const servedBy = isCanary ? canariesByPath(withNewIngress, ingress, options) : ingressesByPath(model)
   // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary` annotation.
   const conflicts = ({ namespace, name }: ObjectRef): boolean => {
     if (objectKey(namespace, name) === keyOf(ingress)) return false
@@ -215,9 +216,9 @@ function findOverlap(
 }
 
 /** The Ingresses that use each host and path. The keys come from `hostPathKey`. */
-type Owners = ReadonlyMap<string, readonly ObjectRef[]>
+type IngressesByPath = ReadonlyMap<string, readonly ObjectRef[]>
 
-function ownersIn(model: Model): Owners {
+function ingressesByPath(model: Model): IngressesByPath {
   const owners = new Map<string, ObjectRef[]>()
   for (const { host, locations } of model.servers) {
     for (const { route, isDefaultBackend } of locations) {
@@ -238,7 +239,11 @@ function ownersIn(model: Model): Owners {
  * Lists the other canary Ingresses by host and path. A second canary for a path is an overlap, because only the first
  * is ever used.
  */
-function canariesAt(withNewIngress: ClusterSnapshot, ingress: Ingress, options: ControllerOptions): Owners {
+function canariesByPath(
+  withNewIngress: ClusterSnapshot,
+  ingress: Ingress,
+  options: ControllerOptions,
+): IngressesByPath {
   const owners = new Map<string, ObjectRef[]>()
   for (const other of selectIngresses(withNewIngress, options).value) {
     if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'true') continue
@@ -270,6 +275,7 @@ function annotationNames(ingress: Ingress): readonly string[] {
   return Object.keys(ingress.metadata?.annotations ?? {})
 }
 
+/** Parses the main ConfigMap. Without one, every setting has its default. */
 function settingsOf(snapshot: ClusterSnapshot, options: ControllerOptions): Settings {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const data = name === '' ? undefined : snapshot.configMaps.get(name, namespace)?.data

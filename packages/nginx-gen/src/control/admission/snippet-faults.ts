@@ -4,7 +4,7 @@
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf } from '@kubewire/kube-model'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
-import { renderModelOf } from '../../generate/nginx-conf/render-model.ts'
+import { type RenderModel, renderModelOf } from '../../generate/nginx-conf/render-model.ts'
 import { renderServer } from '../../generate/nginx-conf/server.ts'
 import type { Translation } from '../../generate/translate-cluster.ts'
 import { checkConfig } from '../../language/syntax/check.ts'
@@ -43,69 +43,73 @@ export function predictSnippetFaults(
   snapshot: ClusterSnapshot,
   { value: model, accepted }: Translation,
 ): readonly Problem[] {
-  const { settings, options } = model
-  const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
-  const renderModel = renderModelOf(model, defaultConfigPaths, undefined, false)
-  const problems: Problem[] = []
+  const renderModel = renderModelOf(model, defaultConfigPaths, undefined, /* hoists */ false)
   const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
-  const report = (object: ObjectRef, path: string, message: string | undefined, consequence: string): void => {
-    if (message !== undefined)
-      problems.push({
-        code: 'NGX_CONFIG_DIRECTIVE',
-        severity: 'error',
-        object,
-        path,
-        message,
-        fallback: `${consequence} until you correct or remove that line`,
-      })
-  }
-  // Check each kind of snippet, first in the ConfigMap and then in each Ingress.
-  for (const [key, context] of Object.entries(contexts)) {
-    const globalSnippet = settings[key as keyof Settings]
-    if (typeof globalSnippet === 'string')
-      report(
-        { kind: 'ConfigMap', namespace, name },
-        `data["${key}"]`,
-        snippetError(globalSnippet, context, served, model),
-        'the value is not applied',
-      )
-    const annotation = `${options.annotationsPrefix}/${key}`
-    if (!settings['allow-snippet-annotations'] || !annotations.some(({ names }) => names.includes(key))) continue
-    for (const ref of accepted) {
-      const ingress = snapshot.ingresses.get(ref.name, ref.namespace)
-      const text = ingress && annotationText(ingress, annotation, options.annotationsPrefix)
-      if (text === undefined) continue
-      const hosts = (ingress?.spec?.rules ?? []).map(hostOf)
-      const servers = model.servers
-        .filter(({ host }) => hosts.includes(host))
-        .map((server) => renderServer(server, renderModel).server)
-      const conflict = firstConflict(text, servers)
-      report(
-        ref,
-        `metadata.annotations["${annotation}"]`,
-        snippetError(text, context, served, model) ?? conflict,
-        'the Ingress is quarantined',
-      )
-    }
-  }
-  // Check the variables in the other annotations.
-  for (const ingress of served) {
-    for (const { names, value: valueType } of annotations) {
-      const [key] = names
-      const annotation = `${options.annotationsPrefix}/${key}`
-      const text = annotationText(ingress, annotation, options.annotationsPrefix)
-      if (text === undefined || !expandsInNginx.test(key)) continue
-      const isValid = parseValue(valueType, text, options.validatesAnnotations) !== undefined
-      if (!isValid) continue
-      report(
-        refOf(ingress, 'Ingress'),
-        `metadata.annotations["${annotation}"]`,
-        variableError(text, served, model),
-        'the Ingress is quarantined',
-      )
-    }
-  }
-  return problems
+  const snippetProblems = Object.entries(contexts).flatMap(([key, context]) => [
+    ...checkConfigMapSnippet(key, context, served, model),
+    ...checkSnippetAnnotations(key, context, served, renderModel),
+  ])
+  return [...snippetProblems, ...served.flatMap((ingress) => checkVariables(ingress, served, model))]
+}
+
+function checkConfigMapSnippet(
+  key: string,
+  context: readonly string[],
+  served: readonly Ingress[],
+  model: Model,
+): readonly Problem[] {
+  const text = model.settings[key as keyof Settings]
+  const message = typeof text === 'string' ? snippetError(text, context, served, model) : undefined
+  if (message === undefined) return []
+  const [namespace = '', name = ''] = (model.options.configMap ?? '').split('/')
+  return [problemOf({ kind: 'ConfigMap', namespace, name }, `data["${key}"]`, message, 'the value is not applied')]
+}
+
+/** Checks the snippet annotation `key` of each Ingress, by itself and within the server blocks of its hosts. */
+function checkSnippetAnnotations(
+  key: string,
+  context: readonly string[],
+  served: readonly Ingress[],
+  renderModel: RenderModel,
+): readonly Problem[] {
+  const { model } = renderModel
+  if (!model.settings['allow-snippet-annotations'] || !annotations.some(({ names }) => names.includes(key))) return []
+  const prefix = model.options.annotationsPrefix
+  const annotation = `${prefix}/${key}`
+  return served.flatMap((ingress) => {
+    const text = annotationText(ingress, annotation, prefix)
+    if (text === undefined) return []
+    const hosts = (ingress.spec?.rules ?? []).map(hostOf)
+    const servers = model.servers
+      .filter(({ host }) => hosts.includes(host))
+      .map((server) => renderServer(server, renderModel).server)
+    const conflict = firstConflict(text, servers)
+    const message = snippetError(text, context, served, model) ?? conflict
+    return message === undefined ? [] : annotationProblem(ingress, annotation, message)
+  })
+}
+
+/** Checks the variables in the valid annotations of an Ingress that are not snippets. */
+function checkVariables(ingress: Ingress, served: readonly Ingress[], model: Model): readonly Problem[] {
+  const { annotationsPrefix, validatesAnnotations } = model.options
+  return annotations.flatMap(({ names: [key], value: valueType }) => {
+    const annotation = `${annotationsPrefix}/${key}`
+    const text = annotationText(ingress, annotation, annotationsPrefix)
+    if (text === undefined || !expandsInNginx.test(key)) return []
+    if (parseValue(valueType, text, validatesAnnotations) === undefined) return []
+    const message = variableError(text, served, model)
+    return message === undefined ? [] : annotationProblem(ingress, annotation, message)
+  })
+}
+
+function annotationProblem(ingress: Ingress, annotation: string, message: string): Problem {
+  const path = `metadata.annotations["${annotation}"]`
+  return problemOf(refOf(ingress, 'Ingress'), path, message, 'the Ingress is quarantined')
+}
+
+function problemOf(object: ObjectRef, path: string, message: string, consequence: string): Problem {
+  const fallback = `${consequence} until you correct or remove that line`
+  return { code: 'NGX_CONFIG_DIRECTIVE', severity: 'error', object, path, message, fallback }
 }
 
 /** Returns the value of an annotation as it is written to nginx.conf, with references to regex captures rewritten. */
@@ -117,6 +121,7 @@ function annotationText(ingress: Ingress, annotation: string, prefix: string): s
 /** Matches the annotations in whose value nginx expands variables. */
 const expandsInNginx = /-(?:url|signin|target|v?host|redirect|redirect-to|root|prefix|cache-key|ssl-name|error-page)$/
 
+/** Returns an error for the first undefined variable. Variables are global, so any served Ingress may define one. */
 function variableError(
   text: string,
   served: readonly Ingress[],

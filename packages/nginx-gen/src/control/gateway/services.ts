@@ -2,7 +2,8 @@
 // the controller's Pods. ingress-ts writes them to the API server.
 //
 // Each listener port gets a local port of nginx. These allocations are recorded in a ConfigMap in the controller's
-// namespace, where a Gateway's owner cannot change them.
+// namespace, where a Gateway's owner cannot change them. Each entry maps a local port to a listener *socket*, as in
+// `20000: shop/web:443`.
 
 import {
   type ClusterSnapshot,
@@ -119,16 +120,6 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     if (found === undefined) return true
     return isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service))
   }
-  // A Service is obsolete if its Gateway now shares the address of the Ingresses, or belongs to another controller. The
-  // Service is kept if the GatewayClass is missing, because deleting it would release a load balancer address that is
-  // hard to get back. When the Gateway is deleted, garbage collection removes its Service.
-  const isObsolete = ({ metadata }: Service): boolean => {
-    const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
-    const controller =
-      snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')?.spec?.controllerName ?? options.controllerName
-    if (owner === undefined || metadata?.deletionTimestamp) return false
-    return sharesAddress(options, owner) || controller !== options.controllerName
-  }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
   // become invalid.
   const lastGood = gateway.resolution.classes
@@ -138,9 +129,22 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
     ...wanted.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
     ...existing
-      .filter(isObsolete)
+      .filter((service) => isObsolete(service, options, snapshot))
       .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),
   ]
+}
+
+/**
+ * Reports whether the Service's Gateway now shares the address of the Ingresses, or belongs to another controller. The
+ * Service is kept if the GatewayClass is missing, because deleting it would release a load balancer address that is
+ * hard to get back. When the Gateway is deleted, garbage collection removes its Service.
+ */
+function isObsolete({ metadata }: Service, options: GatewayOptions, snapshot: GatewaySnapshot): boolean {
+  const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
+  const controller =
+    snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')?.spec?.controllerName ?? options.controllerName
+  if (owner === undefined || metadata?.deletionTimestamp) return false
+  return sharesAddress(options, owner) || controller !== options.controllerName
 }
 
 /**
@@ -223,6 +227,7 @@ function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort
   return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
 }
 
+/** Builds a Gateway's Service. `parameters` are those of its GatewayClass and Gateway, and the same on all `ports`. */
 function serviceOf(
   { metadata, spec }: Gateway,
   ports: readonly ExposedPort[],
@@ -327,6 +332,7 @@ export function planGatewaySlices(
   )
 }
 
+/** Builds the EndpointSlice of one address family. `sources` are the slices of the controller's own Service. */
 function sliceOf(
   service: Service,
   addressType: string,

@@ -1,9 +1,8 @@
 // The last stages of the controller's pipeline. A stage is a computation that reruns when a table entry that it read
 // changes (see ../graph/graph.ts). A table with a single value stores it under the key ''.
 //
-// These stages render the *base configuration*: nginx.conf without its settings classes. A
-// settings class is a named location that all paths with equal settings share. A change to the base configuration needs
-// a reload.
+// These stages render the *base configuration*: nginx.conf without its settings classes. A settings class is a named
+// location that all paths with equal settings share. A change to the base configuration needs a reload.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -68,23 +67,29 @@ export function addBaseConfigStages(
   const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
-  const assembleModel = (hosts: TranslatedHosts, gateways: GatewayModel | undefined, hasBackends: boolean): Model => ({
+  const sortedBackends = (): Model['backends'] =>
+    outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name))
+  const assembleModel = (
+    hosts: TranslatedHosts,
+    gateways: GatewayModel | undefined,
+    backends: Model['backends'],
+  ): Model => ({
     ...modelOf(settings(), hosts),
-    backends: hasBackends ? outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name)) : [],
+    backends,
     ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
   })
-  // Returns the model with its TCP and UDP ports filled in if `isIncluded`, and otherwise emptied.
-  const withStreams = (model: Model, isIncluded: boolean): Model => ({
+  // Fills in the TCP and UDP ports: `stream` has those of the ConfigMaps, and `gateway.streams` those of Gateways.
+  const withStreams = (model: Model): Model => ({
     ...model,
-    stream: isIncluded ? (streams.get('') ?? []) : [],
-    ...(model.gateway && { gateway: { ...model.gateway, streams: isIncluded ? (gateway.streams.get('') ?? []) : [] } }),
+    stream: streams.get('') ?? [],
+    ...(model.gateway && { gateway: { ...model.gateway, streams: gateway.streams.get('') ?? [] } }),
   })
   // TCP and UDP ports go to a separate nginx. If an extension transforms the configuration tree, they stay in the main
   // nginx.conf, where the extension expects them.
   const usesStreamNginx = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
-    gateways && gateway.complete(gateways, gateway.routes.values(), true)
+    gateways && gateway.complete(gateways, gateway.routes.values(), /* isSorted */ true)
   // If TLS passthrough needs the njs script, adds it to the files of the HTTP nginx and returns the paths with which
   // nginx.conf refers to it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
@@ -100,6 +105,7 @@ export function addBaseConfigStages(
   const baseConfigModel = (): Model => {
     const { form, extension } = settings()
     const withoutRoutes = gateway.gateways.get('')
+    // `challenges` are the ACME challenges that routes answer on the hosts of Ingresses.
     const gateways = withoutRoutes && { ...withoutRoutes, challenges: gateway.challenges.values() }
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
@@ -107,8 +113,16 @@ export function addBaseConfigStages(
     const hosts = ingress.hosts('base-config')
     // Without a routing table, Gateway API routes are rendered into nginx.conf too.
     const includesRoutes = ingress.layout.get('')?.usesRoutingTable === false
-    const model = assembleModel(hosts, includesRoutes ? withAllRoutes(gateways) : gateways, hasBackends)
-    return { ...withStreams(model, !usesStreamNginx()), tableNames: outputs.tableNames.values() }
+    const model = assembleModel(
+      hosts,
+      includesRoutes ? withAllRoutes(gateways) : gateways,
+      hasBackends ? sortedBackends() : [],
+    )
+    return {
+      ...(usesStreamNginx() ? withoutStreams(model) : withStreams(model)),
+      // The routing table's host names that `server_name` must list, so that no wildcard server block captures them.
+      tableNames: outputs.tableNames.values(),
+    }
   }
   const baseConfigStage = graph.stage('base-config', () => {
     const { form, extension, model: settingsModel } = settings()
@@ -123,6 +137,7 @@ export function addBaseConfigStages(
     const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
+    // `form` says how much of the configuration Lua holds (see read/flags/form.ts).
     const baseConfig = hasRoutingTable(form)
       ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
       : undefined
@@ -144,12 +159,11 @@ export function addBaseConfigStages(
     const text = printConfig(extension?.transform?.(tree, model) ?? tree)
     baseConfigs.put('', { id: text, textWith: () => text, model, routingTableHosts: new Set(), classes: [] })
   })
-  const streamStage = addStreamStage(
-    parts,
-    () => withStreams((baseConfigs.get('') as WantedBaseConfig).model, usesStreamNginx()),
-    () => baseConfigs.committed('')?.model,
-    options,
-  )
+  const streamNginxModel = (): Model => {
+    const { model } = baseConfigs.get('') as WantedBaseConfig
+    return usesStreamNginx() ? withStreams(model) : withoutStreams(model)
+  }
+  const streamStage = addStreamStage(parts, streamNginxModel, () => baseConfigs.committed('')?.model, options)
   return {
     clusterWideStages: [flagStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
@@ -157,11 +171,14 @@ export function addBaseConfigStages(
     baseConfigs,
     model: () => {
       const model = withStreams(
-        assembleModel(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), true),
-        true,
+        assembleModel(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), sortedBackends()),
       )
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
       return { ...model, tls: { ...model.tls, certificates } }
     },
   }
+}
+
+function withoutStreams(model: Model): Model {
+  return { ...model, stream: [], ...(model.gateway && { gateway: { ...model.gateway, streams: [] } }) }
 }

@@ -82,7 +82,8 @@ function putPorts(parts: GatewayStageParts): void {
   outputs.putResources(withGateway)
   reportErrors(parts, gatewayFaults(withGateway))
   // An invalid listener is "closed": the hosts of its routes answer 503.
-  for (const listener of closedListeners(gateway)) tables.closedSockets.put(listenerId(listener), listener.socket)
+  for (const listener of closedListeners(gateway))
+    tables.invalidListenerSockets.put(listenerId(listener), listener.socket)
   putServedListeners(tables, gateway)
 }
 

@@ -123,6 +123,7 @@ function serveRoute(
   for (const challenge of route.challenges ?? []) tables.challenges.put(`${challenge.host}${challenge.path}`, challenge)
   const resources = new Resources(context, reader, model)
   if (listeners.length > 0) resources.addRoute(route, attached.extensions)
+  // `features` has the parsed values of the route's ExtensionRef filters.
   const { features } = resources
   consumers.putStatus(key, {
     route: withHostAndConflictConditions(parts, attached, listeners, features),
@@ -154,6 +155,7 @@ function withAllowedHosts(
   listeners: readonly ServedListener[],
 ): RestrictedRoute {
   const rejected = outputs.rejectedClaims.get(printRef(route.ref)) ?? []
+  // A route without hostnames matches every host, so it also gets the list of hosts that it must not receive.
   const restricted = withForeignHosts(routeWithout(route, rejected), (namespace) => outputs.foreignHosts.get(namespace))
   return withChallenges(restricted, {
     hosts: outputs.hosts,
@@ -187,7 +189,7 @@ function putInvalidListenerHosts(
   route: RestrictedRoute,
   { id, hostname }: ParentListener,
 ): void {
-  const socket = parts.tables.closedSockets.get(id)
+  const socket = parts.tables.invalidListenerSockets.get(id)
   if (socket === undefined) return
   const layout = parts.layout.get('')
   if (!layout?.usesRoutingTable) return
@@ -205,6 +207,7 @@ function putRouteResources(
   for (const [name, backend] of resources.backends)
     outputs.backendDefinitions.put(name, { backend, hasEndpoints: false })
   for (const file of resources.files) outputs.files.put(file.name, file)
+  // The key `''` has the values for a rule without ExtensionRef filters. The table `gateways` already holds those.
   for (const [name, values] of Object.entries(features)) if (name !== '') tables.features.put(name, values)
   for (const name of route.hostnames) tables.hostnames.put(name, true)
   for (const listener of listeners) {

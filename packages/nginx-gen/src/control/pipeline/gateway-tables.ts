@@ -60,7 +60,7 @@ export interface GatewayTables {
   /**
    * The `socket` of each invalid listener on the shared address, by `listenerId`. The hosts of its routes answer 503.
    */
-  readonly closedSockets: PipelineTable<string>
+  readonly invalidListenerSockets: PipelineTable<string>
   /** The routes of each listener, by `listenerId`. */
   readonly listenerRoutes: PipelineTable<ResolvedRoute>
   /**
@@ -102,7 +102,7 @@ export function createGatewayTables(graph: Graph): GatewayTables {
     sharedGateways: comparedByValue(),
     gateways: graph.table({ hasJournal: true }),
     servedListeners: comparedByValue(),
-    closedSockets: graph.table(),
+    invalidListenerSockets: graph.table(),
     listenerRoutes: graph.table(),
     crossNamespaceAttachments: graph.table(),
     routes: graph.table({ hasJournal: true }),

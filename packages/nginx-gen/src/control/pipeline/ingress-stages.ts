@@ -17,6 +17,7 @@ import { serverAnnotations } from '../../read/annotations/server.ts'
 import { hasRoutingTable } from '../../read/flags/form.ts'
 import { featureOf } from '../../read/model/annotation.ts'
 import { type Backend, defaultBackendName } from '../../read/model/backend.ts'
+import type { Model } from '../../read/model/model.ts'
 import { oncePerObject } from '../../read/model/once-per-object.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
 import { finishBackend } from '../../read/translate/backends.ts'
@@ -86,6 +87,7 @@ const placeholderBackend: Backend = {
 export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
+  // The Ingresses that have changed since `regroup` last ran. `undefined` means removed.
   const changed = new Map<string, ParsedIngress | undefined>()
   // `translated` has all groups, `layoutGroups` those that influence the layout, and `inBaseConfig` those in the base
   // configuration. Each is keyed by group.
@@ -113,6 +115,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const layoutStage = graph.stage('layout', () => {
     const { model, form, routingOf } = settings()
     const builtIn = builtInHosts().servers.map(({ server }) => server)
+    // `inspectServer` gives a `reason` for a server that needs a server block.
     const blocks = [
       ...builtIn.filter((server) => routingOf(model).inspectServer(server).reason !== undefined),
       ...layoutGroups.values().flatMap((group) => group.blocks),
@@ -123,6 +126,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
       hasWildcardPassthrough: layoutGroups.values().some(hasWildcardPassthrough),
     })
   })
+  // Puts each group either into the base configuration or into the routing table.
   const placementStage = graph.stage('placement', (key) => {
     const [group] = translated.peek(key)
     const currentLayout = group && layout.get('')
@@ -194,6 +198,7 @@ function translateGroup(
   for (const member of ingresses) outputs.putDiagnostics(diagnosePorts(member, base.context))
   outputs.putResources(model)
   for (const [name, draft] of backends) {
+    // `origin` is the Ingress that sets the backend's load balancing.
     const origin = draft.origin && {
       isFromDefaultBackend: draft.origin.isFromDefaultBackend,
       ...ageOf(draft.origin.ingress),
@@ -201,13 +206,7 @@ function translateGroup(
     if (name !== defaultBackendName)
       outputs.backendDefinitions.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
   }
-  for (const server of model.servers) outputs.servers.put(server.host.toLowerCase(), server)
-  for (const [host, owner] of ingressHosts(model)) outputs.hosts.put(host, owner)
-  for (const { route, field } of model.servers.flatMap(({ locations }) => locations))
-    if (route.match === 'regex' && route.ingress !== undefined)
-      outputs.patterns.put(`^${route.path}`, {
-        ingress: { key: objectKey(route.ingress.namespace, route.ingress.name), field },
-      })
+  putHosts(model, outputs)
   if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
   const routing = base.routingOf(model)
   // `reason` says why a server cannot be served from the routing table.
@@ -222,4 +221,15 @@ function translateGroup(
     blocks,
     routes: isInBaseConfig ? undefined : routesOf(model.servers, model.wwwRedirects, routing),
   }
+}
+
+/** Publishes a group's servers, the Ingress that serves each host, and the path regexes that nginx must compile. */
+function putHosts(model: Model, outputs: StageParts['outputs']): void {
+  for (const server of model.servers) outputs.servers.put(server.host.toLowerCase(), server)
+  for (const [host, owner] of ingressHosts(model)) outputs.hosts.put(host, owner)
+  for (const { route, field } of model.servers.flatMap(({ locations }) => locations))
+    if (route.match === 'regex' && route.ingress !== undefined)
+      outputs.patterns.put(`^${route.path}`, {
+        ingress: { key: objectKey(route.ingress.namespace, route.ingress.name), field },
+      })
 }

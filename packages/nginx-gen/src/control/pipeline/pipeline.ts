@@ -11,7 +11,7 @@
 // - *settings classes*: named locations, each shared by all paths with equal settings;
 // - the *base configuration*: the rest of nginx.conf.
 
-import { deepEqual, type Ingress, keyOf, type Problem } from '@kubewire/kube-model'
+import { deepEqual, type Ingress, keyOf, type ObjectKey, type Problem, type WithProblems } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
 import { routeKinds } from '@kubewire/kube-model/internal/gateway'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -35,7 +35,12 @@ import { type ClusterView, inputName, objectOf, type PipelineChange, recordedInp
 import { collectionOf } from '../quarantine/collection-of.ts'
 import { renewalErrorOf, withLastGoodPairs } from '../quarantine/last-good-pairs.ts'
 import { Quarantine, type Quarantined } from '../quarantine/quarantine.ts'
-import { mainConfigMap, withLastGoodSettings, withoutLeftOut } from '../quarantine/rejected-settings.ts'
+import {
+  mainConfigMap,
+  type SettingTexts,
+  withLastGoodSettings,
+  withoutLeftOut,
+} from '../quarantine/rejected-settings.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
 import type { SessionRules } from '../sessions/session-rules.ts'
@@ -76,6 +81,7 @@ export class Pipeline {
    * marked.
    */
   #settingsInputs: unknown
+  /** The sizes to which nginx's shared dictionaries (`lua_shared_dict`) have grown. */
   #sharedDicts: DictionarySizes = {}
   #model: Model | undefined
   /** The cached result of `sessionRules`, which decides whether open connections, such as WebSockets, may stay open. */
@@ -205,7 +211,7 @@ export class Pipeline {
         // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
         // too. Otherwise it is served, unless the new version adds an access check that it lacks.
         if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
-        else servesLastGood = !gainsProtection(reader(lastGood, true), parsed, context)
+        else servesLastGood = !gainsProtection(reader(lastGood, /* isLastGood */ true), parsed, context)
       }
       // The other Ingresses on the same hosts. A change to one of them releases the entry.
       const neighbours = this.#ingress.groups
@@ -305,8 +311,9 @@ export class Pipeline {
     const stream = [...model.stream, ...(streamModel?.stream ?? [])]
     const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
     const passthrough = model.gateway?.passthrough ?? []
+    const withRoutes = complete(gateway, acceptedRoutes, /* isSorted */ false)
     return {
-      model: { ...model, stream, gateway: { ...complete(gateway, acceptedRoutes, false), streams, passthrough } },
+      model: { ...model, stream, gateway: { ...withRoutes, streams, passthrough } },
       classes,
       routed: routingTableHosts,
     }
@@ -327,30 +334,21 @@ export class Pipeline {
     // A Secret whose certificate and key have become unusable is replaced with its last good pair.
     const secrets = withLastGoodPairs(recorded.snapshot.secrets, quarantine.lastGood.pairs, options, report)
     const inputs = { ...recorded, snapshot: { ...recorded.snapshot, secrets } }
-    const configMapKey = options.configMap as Parameters<typeof mainConfigMap>[1]
-    quarantine.noteSettings(mainConfigMap(inputs.snapshot, configMapKey)?.data)
-    const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
-    const lastGoodSettings = quarantine.lastGood.settings
-    // Remove the values that nginx has rejected, and replace unparsable access restrictions with their last good
-    // values.
-    const usable = withLastGoodSettings(
-      withoutLeftOut(inputs.snapshot, configMapKey, rejected, lastGoodSettings),
-      configMapKey,
-      lastGoodSettings,
-    )
-    const settingTexts = mainConfigMap(usable.value, configMapKey)?.data ?? {}
+    const configMapKey = options.configMap as ObjectKey | undefined
+    const { value: settingTexts, problems } = this.#usableSettings(inputs.snapshot, configMapKey)
     const base = translateBase(inputs.snapshot, options, settingTexts)
     const { model } = base
     const ingressClasses = [...inputs.snapshot.ingressClasses].map((ingressClass) => [
       keyOf(ingressClass),
       (ingressClass as { spec?: unknown }).spec,
     ])
-    this.outputs.putProblems([...usable.problems, ...base.settingProblems, ...base.referenceProblems])
+    this.outputs.putProblems([...problems, ...base.settingProblems, ...base.referenceProblems])
     const settingsInputs = [settingTexts, model.global, model.tls, ingressClasses]
     if (deepEqual(settingsInputs, this.#settingsInputs)) return
     const { filesDir } = this.options
     const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
     const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
+    // The last result of `routingOf`, whose caches the next call reuses.
     let routing: Routing | undefined
     this.#settingsInputs = settingsInputs
     this.#settings = {
@@ -373,6 +371,20 @@ export class Pipeline {
       },
     }
     this.#markEverything()
+  }
+
+  /**
+   * Returns the data of the main ConfigMap without the values that nginx has rejected. An access restriction that is
+   * rejected or does not parse gets its last good value. A changed ConfigMap first releases the rejected values.
+   */
+  #usableSettings(snapshot: GatewaySnapshot, configMapKey: ObjectKey | undefined): WithProblems<SettingTexts> {
+    const { quarantine } = this
+    quarantine.noteSettings(mainConfigMap(snapshot, configMapKey)?.data)
+    const rejected = new Map(quarantine.list('setting').map(({ key, value }) => [key, value]))
+    const lastGood = quarantine.lastGood.settings
+    const withoutRejected = withoutLeftOut(snapshot, configMapKey, rejected, lastGood)
+    const { value: usable, problems } = withLastGoodSettings(withoutRejected, configMapKey, lastGood)
+    return { value: mainConfigMap(usable, configMapKey)?.data ?? {}, problems }
   }
 
   #markEverything(): void {

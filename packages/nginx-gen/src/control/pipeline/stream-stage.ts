@@ -61,13 +61,10 @@ export function addStreamStage(
     const streams = model.gateway?.streams ?? []
     // Keep the old text if the only changes are removed listeners or backends. A reload would end every UDP session,
     // and a port without a stream table closes its connections anyway.
-    const canKeepText = hasStreams && script !== undefined
-    if (!canKeepText) lastRendered = undefined
-    if (
-      lastRendered === undefined ||
-      textOf(withRemovedStreamsRestored(model, lastRendered.streams)) !== lastRendered.text
-    )
-      lastRendered = { text: textOf(streams), streams }
+    const previous = hasStreams && script !== undefined ? lastRendered : undefined
+    const keepsText =
+      previous !== undefined && textOf(withRemovedStreamsRestored(model, previous.streams)) === previous.text
+    lastRendered = keepsText ? previous : { text: textOf(streams), streams }
     // Passthrough to a headless Service needs a stream table. Include the backends of the running configuration too,
     // because a replaced backend receives connections until the HTTP nginx reloads.
     const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
@@ -75,6 +72,7 @@ export function addStreamStage(
       text: lastRendered.text,
       hasStreams,
       hasPassthrough: headless.length > 0,
+      // The njs script is written alongside the tables. Without a script, nothing would read them.
       tables: new Map(
         script === undefined ? [] : [[scriptName(script), script], ...renderStreamTables(model, resolve, headless)],
       ),
@@ -107,6 +105,7 @@ function withRemovedStreamsRestored({ gateway }: Model, before: readonly Gateway
   return [...byLocalPort.values()]
 }
 
+/** Removes the streams whose port nginx cannot open, and returns a problem for each. `port` is like `TCP 9000`. */
 function withoutBusyPorts(model: Model, isBusy: (port: string) => boolean): WithProblems<Model> {
   const problems: Problem[] = []
   const isFree = (protocol: string, number: number, object: ObjectRef): boolean => {

@@ -71,12 +71,11 @@ export function addVersionStages(parts: StageParts): VersionStages {
     if (write !== undefined) outputs.ownerRecord.put('', write)
   })
   const budgetStage = graph.stage('block-budget', (namespace) => {
-    for (const { ingress } of overBlockBudget(
-      needingServerBlocks.peek(namespace),
-      blockLimit(settings().context.options),
-    ))
+    const limit = blockLimit(settings().context.options)
+    for (const { ingress } of overBlockBudget(needingServerBlocks.peek(namespace), limit))
       overBudget.put(keyOf(ingress), true)
   })
+  // Publishes the part of each chosen version that host ownership and the limit on server blocks allow.
   const allowedStage = graph.stage('allowed-ingresses', (key) => {
     const [chosen] = versions.peek(key)
     if (chosen === undefined) return
@@ -116,8 +115,12 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
     return {}
   }
   outputs.putProblems([...problems, ...(current?.problems ?? [])])
+  // `isRefused` marks a version that is invalid. While a valid one waits for its TLS Secret, only the last good version
+  // may be served.
   const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
-  const parse = (ingress: Ingress | undefined): ParsedIngress | undefined => ingress && reader(ingress, true)
+  // With `isLastGood`, a version is exempt from the ConfigMap's annotation risk level and word blocklist.
+  const parse = (ingress: Ingress | undefined): ParsedIngress | undefined =>
+    ingress && reader(ingress, /* isLastGood */ true)
   const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
     wanted: () => (isWaitingForSecret ? undefined : current),
     'last-good': () => {
@@ -155,8 +158,9 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
  * and the other Ingresses on its hosts. Reading them also makes the calling cell rerun when they change.
  */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
+  const isLastGood = true
   return (
-    rejected.every(({ parsed }) => deepEqual(reader(parsed.ingress, true).features, parsed.features)) &&
+    rejected.every(({ parsed }) => deepEqual(reader(parsed.ingress, isLastGood).features, parsed.features)) &&
     neighbours.every((neighbour) => isSameIngress(neighbour, objectOf(snapshot.ingresses, keyOf(neighbour)) ?? {}))
   )
 }

@@ -61,10 +61,12 @@ export class Quarantine {
     settings: SettingTexts
     extension: NamedExtension | undefined
   } = { ingresses: new Map(), pairs: new Map(), settings: {}, extension: undefined }
+  /** The entries by `<kind> <key>`. For a content, that string also names the input that the graph tracks. */
   readonly #entries = new Map<string, Quarantined>()
   readonly #usedContentKeys = new Set<string>()
   readonly #graph: Graph
   readonly #onChange: (entry: Quarantined) => void
+  /** The main ConfigMap's data at the last call of `noteSettings`. */
   #settings: SettingTexts | undefined
 
   /** `add` and `release` call `onChange` for an Ingress or a setting. It must mark that entry for recomputation. */
@@ -78,7 +80,7 @@ export class Quarantine {
     this.#notify(entry)
   }
 
-  /** Returns the active entry with the same kind and key. */
+  /** Returns the entry with the same kind and key that is in the quarantine now, which may be another one. */
   current({ kind, key }: Quarantined): Quarantined | undefined {
     return this.#entries.get(`${kind} ${key}`)
   }

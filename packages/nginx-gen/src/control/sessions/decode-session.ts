@@ -31,6 +31,7 @@ function decodeStream([socket = '', protocol, client = '', name = '', origin]: r
   return { protocol, port: portOf(socket), client, host: name.toLowerCase().replace(/\.$/, ''), ...parseOrigin(origin) }
 }
 
+/** Decodes a proxied request. The second argument has the values that the worker learned after writing `fields`. */
 function decodeRequest(
   fields: readonly string[],
   { client, login: passedAuth, backend, headers }: Fields,
@@ -50,7 +51,8 @@ function decodeRequest(
   // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
-  // The protections that the worker applied, such as `basic`, `certificate`, or `any` for `satisfy any`.
+  // After the `@` come the protections that the worker applied, such as `basic`, `certificate`, or `any` for
+  // `satisfy any`. `filterAuthMethod` adds the authentication of an HTTPRoute filter.
   const applied = appliedField.slice(1).split(' ')
   const required = [...applied, filterAuthMethod].filter((token) => token === 'basic' || token === 'external')
   // With `satisfy any`, the client may have passed only one kind of authentication, which the worker then names.
@@ -70,6 +72,7 @@ function decodeRequest(
     // The client's address and the backend can change after the fields were written. The later values take precedence.
     client: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
+    // `logins` lists the kinds of authentication that the request has passed.
     logins: applied.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),

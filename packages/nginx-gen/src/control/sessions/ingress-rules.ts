@@ -47,13 +47,18 @@ export function findIngressRules(
   }
 }
 
+/**
+ * Returns the rules of a server that match the session's path, in nginx's order of preference. A rule has
+ * `isCertain: false` if only nginx can tell whether it matches.
+ */
 function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   // A location of the default backend counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )
+  // `rulePath` is the path as written in the Ingress. The session has that of the rule which nginx chose for it.
   const withSameRulePath = locations.filter(({ route }) => route.rulePath === session.rulePath)
-  const candidateOf = (location: Location, isCertain: boolean): MatchingRule => ({
+  const ruleOf = (location: Location, isCertain: boolean): MatchingRule => ({
     owner: location.route.ingress,
     isCertain,
     hasSameService: leadsToService(location.route, session, rules),
@@ -63,17 +68,16 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   // matches the rule.
   const isLegacyWorker = session.applied === undefined
   const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
-  if (mayBeRedirected && withSameRulePath.length > 0)
-    return withSameRulePath.map((location) => candidateOf(location, true))
+  if (mayBeRedirected && withSameRulePath.length > 0) return withSameRulePath.map((location) => ruleOf(location, true))
   const matched: MatchingRule[] = []
   for (const location of locations) {
     const matches = matchesPath(location.route, session)
     // nginx prefers an exact match to all others.
-    if (matches && location.route.match === 'exact') matched.unshift(candidateOf(location, true))
-    else if (matches) matched.push(candidateOf(location, true))
+    if (matches && location.route.match === 'exact') matched.unshift(ruleOf(location, true))
+    else if (matches) matched.push(ruleOf(location, true))
     // A regex that only nginx can evaluate counts as a possible match, but only if the rule path that the session
     // originally matched no longer exists.
-    else if (matches === undefined && withSameRulePath.length === 0) matched.push(candidateOf(location, false))
+    else if (matches === undefined && withSameRulePath.length === 0) matched.push(ruleOf(location, false))
   }
   return matched
 }
@@ -109,6 +113,7 @@ function leadsToService(route: Route, session: RequestSession, rules: SessionRul
   return canary !== undefined && hasService(session, canary.service, backendLabel(canary.name))
 }
 
+/** Returns why a location would deny the session's client, or `undefined` if it admits the client. */
 function checkLocation(
   location: Location,
   server: SessionServer,
@@ -131,6 +136,7 @@ function lacksCertificate(
 ): boolean {
   const isRequired = server.clientAuth?.kind === 'verify' && server.clientAuth.verifyClient === 'on'
   if (!isRequired) return false
+  // `logins` includes `certificate` if the server already requested a client certificate when the session began.
   if (session.hasVerifiedCertificate || session.logins.includes('certificate')) return false
   if (session.protocol === 'https') return true
   // A plain HTTP request needs no certificate, unless it would now be redirected to HTTPS.

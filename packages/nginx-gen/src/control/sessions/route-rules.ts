@@ -48,15 +48,15 @@ export function findRouteRules(
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
     const isCertain = !uncertain.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
-    return candidateOf({ route, rule, path, port }, isCertain, session, rules)
+    return toMatchingRule({ route, rule, path, port }, isCertain, session, rules)
   })
   return { candidates, isNamed: found.hostnames.some((name) => name !== anyHostname || found.listener !== anyHostname) }
 }
 
 /**
- * Returns the matches that did not match here, but that nginx may have used for the session. They have the path of the
- * session's rule. This happens if a regex cannot be evaluated outside nginx, or if a worker of release 0.3.0 reported
- * too few details.
+ * Returns the route matches that the request fails here, but that nginx may have used for it. They have the path of
+ * the session's rule. This happens if a regex cannot be evaluated outside nginx (`isUncertain`), or if a worker of
+ * release 0.3.0 reported too few details. `matches` has those that the request satisfies, and `all()` the rest too.
  */
 function findUncertainMatches(
   { matches, all, isUncertain }: GatewayMatch,
@@ -84,7 +84,7 @@ function routeOf({ source: [kind, namespace, name] }: MatchEntry): ObjectRef {
  * (backends with their filters) that lead to the session's Service does. If the rule no longer has that Service, all
  * its targets are tried.
  */
-function candidateOf(
+function toMatchingRule(
   ruleOnPort: RuleOnPort,
   isCertain: boolean,
   session: RequestSession,
@@ -132,6 +132,7 @@ function checkTarget(
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const requirements = readAccessRequirements(served.features, path, settings)
+  // `logins` lists the kinds of authentication that the client must have passed.
   const hasExternalAuthFilter = target.filters.externalAuth !== undefined
   return checkAdmission(
     hasExternalAuthFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,

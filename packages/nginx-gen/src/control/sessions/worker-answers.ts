@@ -129,8 +129,8 @@ export class WorkerAnswers {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
-    // The sequence number has not advanced if the worker is unknown, or is a new process with the same pid. Its state
-    // then starts empty, and the response has `changed: undefined`, meaning all sites.
+    // `sequenceStep` is normally 1. It is lower if the worker is unknown, or is a new process with the same pid. Its
+    // state then starts empty, and the response has `changed: undefined`, meaning all sites.
     const lastSequence = this.#workers.get(pid)?.sequence
     const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
     if (sequenceStep < 1) this.forget(pid)
@@ -167,8 +167,14 @@ export class WorkerAnswers {
   }
 }
 
-interface DescribedDecision extends Partial<Record<'site' | 'reason' | 'heir', string | undefined>> {
+/** The decision on one session. It is empty if the session could not be decoded. */
+interface DescribedDecision {
+  readonly site?: string
+  /** Why the session is denied. `reason` says the same as text. */
   readonly refusal?: Refusal | undefined
+  readonly reason?: string | undefined
+  /** The Ingress or route that has taken over the session. */
+  readonly heir?: string | undefined
 }
 
 /**

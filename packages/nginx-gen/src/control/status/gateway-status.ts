@@ -56,16 +56,18 @@ export function planGatewayStatuses(
   if (gateway === undefined || options === undefined) return []
   const whyNotServed =
     whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
+  // `denied` is set if an access restriction in the main ConfigMap cannot be applied, so that every route answers 503.
   const denialError = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
   // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. `undefined` means that this is not known
   // yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
-    const addressesOrError = isShared ? sharedAddresses : ownAddresses(resolved, snapshot, options)
-    if (addressesOrError === undefined) return undefined
-    if (typeof addressesOrError === 'string')
-      return { addresses: [], fault: { reason: 'AddressNotAssigned', message: addressesOrError } }
-    const addresses = addressesOrError.flatMap(toGatewayAddress)
+    const serviceError = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
+    if (serviceError !== undefined)
+      return { addresses: [], fault: { reason: 'AddressNotAssigned', message: serviceError } }
+    const assigned = isShared ? sharedAddresses : addressesOf(serviceOf(resolved, snapshot))
+    if (assigned === undefined) return undefined
+    const addresses = assigned.flatMap(toGatewayAddress)
     // Gateways need the Lua routing table. A configuration has that table only if it has settings classes (`classes`),
     // which are the named locations that routes share.
     const hasRoutingTable = running.classes.length > 0
@@ -78,6 +80,7 @@ export function planGatewayStatuses(
       addresses,
       fault:
         denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
+      // `notices` are additional conditions. Sharing deserves one unless `--shared-gateways` has asked for it.
       notices: isShared && !options.shared?.length ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway),
     }
   }
@@ -117,21 +120,24 @@ function serviceOf({ ref }: ResolvedGateway, snapshot: GatewaySnapshot): Service
   return snapshot.services.get(gatewayServiceName(ref.name), ref.namespace)
 }
 
-/** Returns the addresses of a Gateway's own Service, or a message that says why it has no such Service. */
-function ownAddresses(
+/** Returns why a Gateway has no Service of its own, or `undefined` if it has one. */
+function whyNoOwnService(
   resolved: ResolvedGateway,
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
-): readonly LoadBalancerIngress[] | string {
+): string | undefined {
   if (options.serviceType === undefined)
     return 'the Gateway is not listed in --shared-gateways, and without --gateway-service-type it gets no Service'
   const service = serviceOf(resolved, snapshot)
   if (service === undefined) return "the Gateway's Service has not been created yet"
-  if (!isGatewayService(service, options, snapshot))
-    return `Service ${keyOf(service)} exists and does not belong to this Gateway`
-  return service.spec?.type === 'LoadBalancer'
+  if (isGatewayService(service, options, snapshot)) return undefined
+  return `Service ${keyOf(service)} exists and does not belong to this Gateway`
+}
+
+function addressesOf(service: Service | undefined): readonly LoadBalancerIngress[] {
+  return service?.spec?.type === 'LoadBalancer'
     ? (service.status?.loadBalancer?.ingress ?? [])
-    : (service.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
+    : (service?.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
 }
 
 function addressError({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {

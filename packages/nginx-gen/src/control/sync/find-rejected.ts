@@ -4,7 +4,8 @@
 // It tests configurations rendered from parts of the cluster, and looks for the cause in this order: the *contents* of
 // Gateways (their Secrets, ConfigMaps and regexes), keys of the main ConfigMap, Ingresses that are invalid by
 // themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests, which lack the
-// suspect and must pass (../quarantine/confirm-suspects.ts).
+// suspect and must pass (../quarantine/confirm-suspects.ts). So each suspect has two tests: `without` must pass, and
+// `including` must fail. Each entry also gets a `retest`, which releases it from the quarantine once it passes.
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -87,6 +88,7 @@ class Search {
   readonly #renderer: SubsetRenderer
   readonly #entryOf: ReturnType<Pipeline['quarantineEntryBuilder']>
   readonly #all: readonly Ingress[]
+  /** The Ingresses of `#all` that nginx has already accepted in this version. The others are *new*. */
   readonly #served: ReadonlySet<Ingress>
   /**
    * A minimal valid Ingress to include in tests, because some settings, such as global authentication, appear only in
@@ -133,18 +135,21 @@ class Search {
     // the like, so nothing is quarantined until `isOverdue`.
     const runningError = await this.#running?.test()
     if (runningError !== undefined) {
-      if (this.#running?.isOverdue()) {
-        const blocking = await this.#findInvalid([...this.#served])
-        if (blocking.length > 0) return blocking
-        // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
-        // together.
-        const conflicts = newIngresses.length > 0 ? await this.#findConflicts([...this.#served, ...newIngresses]) : []
-        if (conflicts.length > 0) return conflicts
-      }
+      const blocking = this.#running?.isOverdue() ? await this.#findBlocking(newIngresses) : []
+      if (blocking.length > 0) return blocking
       throw new Error(`nginx rejects the running configuration too: ${runningError.message}`)
     }
     const invalidServed = await this.#findInvalid([...this.#served], this.#running?.test)
     return invalidServed.length > 0 ? invalidServed : this.#findConflicts([...this.#served, ...newIngresses])
+  }
+
+  /** Finds the Ingresses that block a reload while the running configuration fails `nginx -t` too. */
+  async #findBlocking(newIngresses: readonly Ingress[]): Promise<readonly RetestableEntry[]> {
+    const invalid = await this.#findInvalid([...this.#served])
+    if (invalid.length > 0 || newIngresses.length === 0) return invalid
+    // The object that breaks the running configuration may have been deleted since, so test the current Ingresses
+    // together.
+    return this.#findConflicts([...this.#served, ...newIngresses])
   }
 
   /**
@@ -198,12 +203,16 @@ class Search {
     }))
   }
 
-  async #findSetting(contents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
+  /**
+   * Finds the first key of the main ConfigMap that nginx rejects, by bisection (`findGuilty`, limited to one result).
+   * `excludedContents` are left out of every test. Throws if no key is confirmed.
+   */
+  async #findSetting(excludedContents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
     const { applied, inCluster, lastGood } = this.#settings
     const { quarantine } = this.#pipeline
     const subsetOf = (settings: SettingTexts): ClusterSubset => ({
       ingresses: this.#sample,
-      excludedContents: contents,
+      excludedContents,
       settings,
     })
     const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(subsetOf(settings))

@@ -234,6 +234,7 @@ export class Synchronizer {
     if (this.#running !== undefined) {
       const access = pushedAccess(outputs, this.#running.baseConfig)
       commitAccess(outputs, access)
+      // The pushed routes are also added to a reload in progress, so `#reload` commits these access checks again.
       this.#next?.access.push(access)
       await this.#guard.update(this.#running.baseConfig)
     }
@@ -286,7 +287,8 @@ export class Synchronizer {
       if (this.#pipeline.extension === extension) this.#updater.revertExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
-    // Try without the unused settings classes, which may read a variable that no snippet defines any more.
+    // `classes` has those that routes use (`used`), and unused ones kept from the running configuration. Try without
+    // the latter, which may read a variable that no snippet defines any more.
     if (classes.length > used.length) {
       const rejection = await this.#port.test({ text: baseConfig.textWith(used), files })
       if (rejection === undefined) {
@@ -349,6 +351,6 @@ export class Synchronizer {
 /** Reads the ID of the base configuration and the names of the settings classes from an nginx.conf. */
 function loadedConfigOf(text: string): LoadedConfig {
   const recorded = readFrame(text)
-  // An nginx.conf without a routing table records no ID. Its whole text serves as one.
+  // `frame` is the ID. An nginx.conf without a routing table records none, and its whole text serves as one.
   return { baseConfigId: recorded?.frame ?? text, classes: new Set(recorded?.classes) }
 }
