@@ -22,6 +22,7 @@ import { allowedPart } from '../read/translate/allowed-part.ts'
 import { defaultBackend, finishBackend } from '../read/translate/backends.ts'
 import { blockLimit, needsServerBlocks, overBlockBudget } from '../read/translate/block-budget.ts'
 import { denialIn, denialOf } from '../read/translate/denial.ts'
+import type { ParsedIngress } from '../read/translate/drafts.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 import { type ParsedGateways, readGateways } from '../read/translate/gateway.ts'
 import { modelOf, type TranslationBase, translateBase, translateHosts } from '../read/translate/model-parts.ts'
@@ -88,15 +89,7 @@ export function translateWith(
     ...selectionProblems,
     ...parsedIngresses.flatMap((parsed) => parsed.problems),
   ]
-  // A rejected Ingress with access rules is replaced by a "denial", which answers 503 on the same paths. Otherwise its
-  // requests could fall through to another Ingress that lacks those rules.
-  const rejected = parsedIngresses.filter((parsed) => parsed.isRefused).map((parsed) => parsed.ingress)
-  const denials = [...invalid, ...rejected]
-    .flatMap((ingress) => denialOf(ingress, context) ?? [])
-    .map((denial) => reader(denial))
-  const candidates = [...parsedIngresses, ...denials]
-    .filter((parsed) => !parsed.isRefused)
-    .sort((a, b) => compareIngresses(a.ingress, b.ingress))
+  const candidates = withDenials(parsedIngresses, invalid, base)
   const gateways = steps?.readGateways(context, reader)
   // Decides which namespace may use each host name. Without `--host-ownership`, only `server-alias` names can be
   // rejected.
@@ -104,14 +97,7 @@ export function translateWith(
   const ownership = hostOwnership
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
-  // Enforces `--max-server-blocks` for each namespace.
-  const needingBlocks = groupBy(
-    candidates.filter((parsed) => needsServerBlocks(parsed, annotationsPrefix)),
-    (parsed) => parsed.namespace,
-  )
-  const overBudget = new Set(
-    [...needingBlocks.values()].flatMap((ingresses) => overBlockBudget(ingresses, blockLimit(context.options))),
-  )
+  const overBudget = overServerBlockLimit(candidates, context.options)
   const allowed = candidates.flatMap((parsed) => {
     const decisions = {
       rejected: ownership.rejected.get(printRef(parsed.ref)) ?? [],
@@ -130,6 +116,7 @@ export function translateWith(
       stream: streamServices(context, slicesOf, problems),
     },
     problems,
+    // `denialIn` recognizes the denials, which are not real Ingresses.
     accepted: hosts.ingresses.filter((parsed) => !denialIn(parsed.ingress)).map((parsed) => parsed.ref),
     refused: [
       ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
@@ -137,6 +124,35 @@ export function translateWith(
     ],
   }
   return steps && gateways ? steps.withGateways(translation, gateways, ownership, base, slicesOf) : translation
+}
+
+/**
+ * Returns the valid Ingresses, oldest first, with a "denial" in place of each rejected one that has access rules. A
+ * denial answers 503 on the same paths. Otherwise the requests could fall through to an Ingress that lacks those rules.
+ *
+ * @param invalid - the Ingresses that were rejected before they were parsed
+ */
+function withDenials(
+  parsedIngresses: readonly ParsedIngress[],
+  invalid: readonly Ingress[],
+  { context, reader }: TranslationBase,
+): readonly ParsedIngress[] {
+  const rejected = parsedIngresses.filter((parsed) => parsed.isRefused).map((parsed) => parsed.ingress)
+  const denials = [...invalid, ...rejected]
+    .flatMap((ingress) => denialOf(ingress, context) ?? [])
+    .map((denial) => reader(denial))
+  return [...parsedIngresses, ...denials]
+    .filter((parsed) => !parsed.isRefused)
+    .sort((a, b) => compareIngresses(a.ingress, b.ingress))
+}
+
+/** Returns the Ingresses that exceed `--max-server-blocks`, which applies to each namespace. */
+function overServerBlockLimit(candidates: readonly ParsedIngress[], options: ExtendedOptions): Set<ParsedIngress> {
+  const needingBlocks = groupBy(
+    candidates.filter((parsed) => needsServerBlocks(parsed, options.annotationsPrefix)),
+    (parsed) => parsed.namespace,
+  )
+  return new Set([...needingBlocks.values()].flatMap((ingresses) => overBlockBudget(ingresses, blockLimit(options))))
 }
 
 /**

@@ -2,7 +2,7 @@
 // route conditions that depend on nginx's routing, such as a host that an Ingress already serves.
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
-import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
+import type { GatewayResolution, ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { createResolverWithout } from '@kubewire/kube-model/internal/gateway'
 import type { Ownership } from '../read/claims/ownership.ts'
 import { rejectedListeners, routeWithout, withForeignHosts } from '../read/claims/without-claims.ts'
@@ -32,50 +32,21 @@ import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
   { resolution: initialResolution, extensions, claimants }: ParsedGateways,
-  { rejected, foreignHosts }: Ownership,
+  ownership: Ownership,
   { context, reader }: Pick<TranslationBase, 'context' | 'reader'>,
   slicesOf: SlicesOf,
 ): T {
   const { snapshot, options } = context
   if (options.gateway === undefined) return translation
   const { value: model } = translation
-  const lostListeners = rejectedListeners(rejected)
+  const lostListeners = rejectedListeners(ownership.rejected)
   // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
-  const withUnrestrictedRoutes =
+  const unrestricted =
     lostListeners.length === 0
       ? initialResolution
       : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
-  // `claimants` are the routes and listeners that claim host names on the address of the Ingresses. `attachments`
-  // records the hosts for which a route attaches to a Gateway of another namespace. An ACME solver in that namespace
-  // may answer challenges for those hosts.
-  const attachments = new Set(claimants.flatMap(attachmentKeys))
-  // The valid listeners on the HTTP port that Gateways share with Ingresses.
-  const sharedHttpListeners = withUnrestrictedRoutes.gateways
-    .flatMap((gateway) => listenersBySocket(gateway).get('http') ?? [])
-    .filter(({ fault: error }) => error === undefined)
-  // Applies host ownership to a route, and lets an ACME solver route answer challenges for hosts of Ingresses.
-  const restrictRoute = oncePerObject((route: ResolvedRoute) => {
-    const key = printRef(route.ref)
-    const restricted = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
-      foreignHosts.get(namespace),
-    )
-    return withChallenges(restricted, {
-      hosts: ingressHosts(model),
-      isAttached: (attachment) => attachments.has(attachment),
-      listeners: () =>
-        sharedHttpListeners
-          .filter(({ routes }) => routes.some(({ ref }) => printRef(ref) === key))
-          .map(({ hostname }) => hostname),
-    })
-  })
-  const resolved = {
-    ...withUnrestrictedRoutes,
-    routes: withUnrestrictedRoutes.routes.map(restrictRoute),
-    gateways: withUnrestrictedRoutes.gateways.map((gateway) => ({
-      ...gateway,
-      listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(restrictRoute) })),
-    })),
-  }
+  const resolved = withRestrictedRoutes(unrestricted, claimants, ownership, model)
+  // Collects the certificates, files, backends and filter values that the ports and their routes need.
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
   for (const route of new Set(ports.flatMap(({ listeners }) => listeners).flatMap(({ routes }) => routes)))
@@ -105,4 +76,46 @@ export function withGateways<T extends WithProblems<Model>>(
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))
   return { ...translation, value, problems: [...translation.problems, ...problems] }
+}
+
+/**
+ * Removes from each route the hostnames that it may not use, and lets ACME solver routes answer challenges for hosts of
+ * Ingresses. `claimants` are the routes and listeners that claim host names on the address of the Ingresses.
+ */
+function withRestrictedRoutes(
+  resolution: GatewayResolution,
+  claimants: ParsedGateways['claimants'],
+  { rejected, foreignHosts }: Ownership,
+  model: Model,
+): GatewayResolution {
+  // The hosts for which a route attaches to a Gateway of another namespace. An ACME solver in that namespace may answer
+  // challenges for those hosts.
+  const attachments = new Set(claimants.flatMap(attachmentKeys))
+  // The valid listeners on the HTTP port that Gateways share with Ingresses.
+  const sharedHttpListeners = resolution.gateways
+    .flatMap((gateway) => listenersBySocket(gateway).get('http') ?? [])
+    .filter(({ fault: error }) => error === undefined)
+  // Cached, so that a route is the same object in `routes` and in each of its listeners.
+  const restrictRoute = oncePerObject((route: ResolvedRoute) => {
+    const key = printRef(route.ref)
+    const restricted = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
+      foreignHosts.get(namespace),
+    )
+    return withChallenges(restricted, {
+      hosts: ingressHosts(model),
+      isAttached: (attachment) => attachments.has(attachment),
+      listeners: () =>
+        sharedHttpListeners
+          .filter(({ routes }) => routes.some(({ ref }) => printRef(ref) === key))
+          .map(({ hostname }) => hostname),
+    })
+  })
+  return {
+    ...resolution,
+    routes: resolution.routes.map(restrictRoute),
+    gateways: resolution.gateways.map((gateway) => ({
+      ...gateway,
+      listeners: gateway.listeners.map((listener) => ({ ...listener, routes: listener.routes.map(restrictRoute) })),
+    })),
+  }
 }

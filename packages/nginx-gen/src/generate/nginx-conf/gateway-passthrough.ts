@@ -74,7 +74,8 @@ function renderFirstHop(
   // The first hop hides the client's address from the HTTPS server. If that server reads the address from a forwarding
   // header, `source` makes the hop connect from a loopback address that shows whether its peer is a trusted proxy.
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
-  const source = renderHopSource(clients, ownPorts.localPort, { variable, terminating: httpsServer.text })
+  const source = renderHopSource(clients, ownPorts.localPort, variable, httpsServer.text)
+  // `recorded.pass` is the `proxy_pass`. `source.stream` and `recorded.stream` are maps for the `stream` block.
   const recorded = renderRecordedTarget(variable, httpsServer.text, recordsSessions)
   const server = [
     ...listenAddresses(model).map((address) =>
@@ -99,6 +100,7 @@ function renderSecondHop(gatewayPort: GatewayPassthrough, model: Model, paths: C
   // Connections for a hostname without targets are closed, so the `*` entry rejects unknown names. While
   // `gateway.denied` is set (an access restriction in the ConfigMap cannot be applied), all names are rejected.
   const hosts = [{ hostname: '*', targets: [] }, ...(gateway?.denied === undefined ? gatewayPort.hosts : [])]
+  // For each hostname, `value` is the address to connect to, and `nodes` are the upstreams and maps that it needs.
   const choices = hosts.map(({ hostname, targets }) => ({
     hostname,
     ...renderChoice(targets, options, (target) => headlessHop(target, model, paths)),

@@ -69,6 +69,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderModsecurity(model.settings, model.options),
       ...renderHashSizes(model, listedNames),
       ...renderTls(render),
+      // The directives that locations inherit unless their annotations differ.
       ...render.defaults,
       ...(model.settings['relative-redirects'] ? [directive('absolute_redirect', 'off')] : []),
       ...renderGeoip2(model.settings, model.options),
@@ -79,7 +80,9 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderRealIp(model),
       ...renderResponse(model),
       ...renderUpstreams(model),
+      // Without Lua, maps choose between each backend and its canary.
       ...(hasLua(model.options) ? [] : renderStaticChoices(render.backends)),
+      // The maps, zones and upstreams that the servers need in this block.
       ...unique(servers.flatMap(({ http }) => http)),
       ...model.settings['block-cidrs'].map((range) => directive('deny', literal(range))),
       ...(model.settings['http-snippet'] === '' ? [] : [snippetNode(model.settings['http-snippet'])]),
@@ -87,16 +90,14 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...servers.map(({ server }) => server),
       renderDefaultServer(render),
       renderStatusServer(model),
-      ...(hasLua(model.options)
-        ? [
-            luaServer(paths.controlSocket, [
-              ...withoutModsecurity(model.settings, model.options),
-              ...withoutErrorPages(model.settings),
-            ]),
-          ]
-        : []),
+      ...(hasLua(model.options) ? [renderControlServer(render)] : []),
     ],
   )
+}
+
+/** Renders the server on the control socket, through which the controller pushes data to shared memory. */
+function renderControlServer({ model: { settings, options }, paths }: RenderModel): ConfigNode {
+  return luaServer(paths.controlSocket, [...withoutModsecurity(settings, options), ...withoutErrorPages(settings)])
 }
 
 function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
@@ -138,6 +139,7 @@ function renderHashSizes(
   // With many names, several collide in one bucket. Without room for them, nginx would try every table size and then
   // log a warning.
   const entriesPerBucket = names.length > 500 ? 8 : 1
+  // A setting of 0 means that the size is computed.
   const bucket = settings['server-name-hash-bucket-size'] || nextPowerOfTwo(Math.max(entriesPerBucket * entryBytes, 64))
   const neededSize = nextPowerOfTwo(Math.max(names.length, 1) * 2)
   return [

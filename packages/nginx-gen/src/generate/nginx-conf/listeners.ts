@@ -11,20 +11,18 @@ import { catchAllHost } from '../../read/model/server.ts'
 
 /** Renders the HTTP and HTTPS `listen` directives of the server for `host`. */
 export function renderListeners(model: Model, host: string): readonly ConfigNode[] {
-  return host === catchAllHost ? listenersOf(model, true) : nonDefaultListeners(model)
+  if (host !== catchAllHost) return nonDefaultListeners(model)
+  const reusePort = model.settings['reuse-port'] ? ['reuseport'] : []
+  return listenersOf(model, ['default_server', ...reusePort, ...backlogOf(model.options)])
 }
 
 // Cached per model, because thousands of servers have the same listeners.
-const nonDefaultListeners = oncePerObject((model: Model) => listenersOf(model, false))
+const nonDefaultListeners = oncePerObject((model: Model) => listenersOf(model, []))
 
-function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
+function listenersOf(model: Model, defaultServerParameters: readonly string[]): readonly ConfigNode[] {
   const { settings, options } = model
-  const listenParameters = settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
-  if (isDefault) {
-    listenParameters.push('default_server')
-    if (settings['reuse-port']) listenParameters.push('reuseport')
-    listenParameters.push(...backlogOf(options))
-  }
+  const listenParameters = [...(settings['use-proxy-protocol'] ? ['proxy_protocol'] : []), ...defaultServerParameters]
+  // Newer versions of nginx enable HTTP/2 with a directive, and older ones with a parameter of `listen`.
   const usesHttp2Directive = hasHttp2Directive(options)
   const http2 = settings['use-http2'] && !usesHttp2Directive ? ['http2'] : []
   // With SSL passthrough, a stream server owns the HTTPS port. It forwards the other connections to
@@ -32,7 +30,7 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   const httpsPort = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
   const passthroughProxyProtocol = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   const addresses = listenAddresses(model)
-  const tls = (address: string): ConfigNode =>
+  const httpsListener = (address: string): ConfigNode =>
     directive(
       'listen',
       listenArgument(address, httpsPort),
@@ -47,9 +45,9 @@ function listenersOf(model: Model, isDefault: boolean): readonly ConfigNode[] {
   return [
     ...addresses.flatMap((address) => [
       directive('listen', listenArgument(address, options.httpPort), ...listenParameters),
-      tls(address),
+      httpsListener(address),
     ]),
-    ...(needsLoopback ? [tls('127.0.0.1')] : []),
+    ...(needsLoopback ? [httpsListener('127.0.0.1')] : []),
     ...(settings['use-http2'] && usesHttp2Directive ? [directive('http2', 'on')] : []),
   ]
 }

@@ -40,10 +40,8 @@ export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessi
   const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
   // If the HTTPS server reads forwarding headers, the first hop connects to it from one of two loopback addresses, to
   // signal whether the hop's own peer is a trusted proxy.
-  const source = renderHopSource(ingressAddressSource(model), options.httpsPort, {
-    variable: targetVariable,
-    terminating: httpsServer.text,
-  })
+  const source = renderHopSource(ingressAddressSource(model), options.httpsPort, targetVariable, httpsServer.text)
+  // `source` and `recorded` each have directives for the first hop, and in `stream` the maps that those need.
   const recorded = renderRecordedTarget(targetVariable, httpsServer.text, recordsSessions)
   return [
     ...source.stream,
@@ -70,7 +68,8 @@ function passthroughHost(
 ): PassthroughHost | undefined {
   if (passthrough === undefined) return undefined
   const target = joinHostPort(passthrough.address, passthrough.port)
-  // nginx must balance the endpoints of a headless Service itself.
+  // nginx must balance the endpoints of a headless Service itself: with the njs script if there is one, and otherwise
+  // with an `upstream` block.
   if (headlessBackend !== undefined) {
     if (streamScript !== undefined)
       return { host, target, pass: [connectTimeout, ...renderHeadlessPass(headlessBackend, options)], nodes: [] }

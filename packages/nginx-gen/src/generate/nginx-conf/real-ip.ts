@@ -92,6 +92,7 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
 export function renderSenderTrust(source: ClientSource, variable: string, peerTrustVariable: string): ConfigNode {
   // With two sources or the hop, `$remote_addr` is not final before the second try, and nginx would cache it too early.
   if (usesProtocolAndHeader(source)) {
+    // Both the peer and the address in its PROXY header must be trusted (see `renderInternalHeader`).
     const entries = [directive('default', 0), directive('1:1', 1)]
     return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
   }
@@ -138,14 +139,17 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
 
 /**
  * Renders the directives that make the hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
- * Returns one list for the `stream` block and one for the hop's server. `port` makes the variable names unique.
- * `variable` is the nginx variable that holds the hop's target, and `terminating` is the address of the HTTPS server
- * that terminates TLS.
+ * Returns one list for the `stream` block and one for the hop's server.
+ *
+ * @param port - the hop's port, which makes the variable names unique
+ * @param targetVariable - the nginx variable that holds the address to which the hop connects
+ * @param httpsServer - the address of the HTTPS server that terminates TLS
  */
 export function renderHopSource(
   source: ClientSource,
   port: number,
-  { variable: target, terminating }: { readonly variable: string; readonly terminating: string },
+  targetVariable: string,
+  httpsServer: string,
 ): Record<'stream' | 'server', readonly ConfigNode[]> {
   if (!isHiddenByHop(source)) return { stream: [], server: [] }
   const sourceAddress = `$hop_address_${port}`
@@ -155,7 +159,7 @@ export function renderHopSource(
     stream: [
       block('geo', [sourceAddress], [directive('default', hop.untrusted), ...entries]),
       // Binds only when connecting to the HTTPS server, because the other targets are Unix sockets.
-      block('map', [target, bindAddress], [directive(terminating, sourceAddress)]),
+      block('map', [targetVariable, bindAddress], [directive(httpsServer, sourceAddress)]),
     ],
     server: [directive('proxy_bind', bindAddress)],
   }

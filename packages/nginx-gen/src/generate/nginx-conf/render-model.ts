@@ -76,7 +76,7 @@ const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response'
 
 /**
  * Computes the values that all locations share. The caches of `previous` are reused if the options, settings and paths
- * are unchanged.
+ * are unchanged. For `hoists`, see `RenderModel`.
  */
 export function renderModelOf(
   model: Model,
@@ -85,24 +85,11 @@ export function renderModelOf(
   hoists: boolean,
 ): RenderModel {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend]))
-  if (previous?.hoists === hoists && hasSameGlobalInputs(previous, model, paths)) {
-    // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
-    if (!hasLua(model.options))
-      return {
-        ...previous,
-        model,
-        paths,
-        backends,
-        rendered: new WeakMap(),
-        servers: unchangedServers(previous, model, backends),
-      }
-    // The annotations that an extension adds (`extraFamilies`) may depend on parts of a location that the cache key
-    // does not cover, so the cache is dropped if there are any.
-    const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
-    return { ...previous, model, paths, backends, rendered }
-  }
+  if (previous?.hoists === hoists && hasSameGlobalInputs(previous, model, paths))
+    return { ...previous, model, paths, backends, ...reusableCaches(previous, model, backends) }
   const headers = commonRequestHeaders(model)
   const filePath = (name: string): string => `${paths.filesDir}/${name}`
+  // Even without `hoists`, two defaults are written in the `http` block.
   const defaults = hoists
     ? [
         ...defaultDirectives(model, paths, filePath),
@@ -127,6 +114,20 @@ export function renderModelOf(
     servers: new WeakMap(),
     lastLocation: { last: undefined },
   }
+}
+
+/** Returns what is still valid of the caches of `previous`, whose options, settings and paths are unchanged. */
+function reusableCaches(
+  previous: RenderModel,
+  model: Model,
+  backends: RenderModel['backends'],
+): Pick<RenderModel, 'rendered' | 'servers'> {
+  // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
+  if (!hasLua(model.options)) return { rendered: new WeakMap(), servers: unchangedServers(previous, model, backends) }
+  // The annotations that an extension adds (`extraFamilies`) may depend on parts of a location that the cache key does
+  // not cover, so that cache is dropped if there are any.
+  const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
+  return { rendered, servers: previous.servers }
 }
 
 /**
@@ -176,6 +177,7 @@ function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigP
     compared.settings,
     compared.global,
     compared.defaults,
+    // Whether an Ingress has changed the default server's TLS settings, so that every server needs its own.
     hasTenantDefaultContext(compared),
   ]
   // Without Lua, servers are compared by value, which is unreliable if an extension has stored arbitrary values in

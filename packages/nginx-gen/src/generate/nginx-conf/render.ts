@@ -66,8 +66,7 @@ export function createRenderer(): Renderer {
  */
 export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
   // nginx's realip module looks for the client's address twice: with the server's directives, and then with the
-  // location's. `withSecondTry` adds the latter to the locations if the ConfigMap's proxy settings (`ingressAddressSource`)
-  // need them. See real-ip.ts.
+  // location's. `withSecondTry` adds the latter if the ConfigMap's proxy settings need them. See real-ip.ts.
   const http = withSecondTry([renderHttp(withBlocksOnly, router)], ingressAddressSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }

@@ -28,24 +28,15 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
     }
     if (node.kind !== 'block') return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
     // The blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
-    if (isOwnVariable(node.args.at(-1))) return [node]
+    if (isKubewireVariable(node.args.at(-1))) return [node]
     const hasOwnHeader = node.children.some((child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'))
-    if (hasOwnHeader && !isAddressHidden) {
-      // A snippet here sets its own `real_ip_header`. It relies on the ConfigMap's trusted proxies unless it lists its
-      // own.
-      const hasProxies = node.children.some((child) => hasDirective(child, 'set_real_ip_from'))
-      const proxies = hasProxies
-        ? []
-        : realIpDirectives.filter((directive) => hasDirective(directive, 'set_real_ip_from'))
-      return [{ ...node, children: [...node.children, ...proxies] }]
-    }
-
+    if (hasOwnHeader && !isAddressHidden) return [withTrustedProxies(node, realIpDirectives)]
     // nginx rejects a location that has these directives twice.
     const needsDirectives =
       node.name === 'location' &&
       !node.children.some((child) => hasDirective(child, 'real_ip_header', 'real_ip_recursive'))
     const children = node.children.flatMap((child) =>
-      isServer(child) ? withSecondTryOnce(child, source) : rewriteNode(child),
+      isServer(child) ? cachedWithSecondTry(child, source) : rewriteNode(child),
     )
     if (needsDirectives) children.push(...realIpDirectives)
     return [{ ...node, args: isAddressHidden ? argsWithClientAddress(node) : node.args, children }]
@@ -53,8 +44,18 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
   return nodes.flatMap(rewriteNode)
 }
 
+/**
+ * For a block in which a snippet sets its own `real_ip_header`: adds only the trusted proxies of `realIpDirectives`,
+ * unless the block lists its own.
+ */
+function withTrustedProxies(node: Block, realIpDirectives: readonly ConfigNode[]): Block {
+  const isProxy = (child: ConfigNode): boolean => hasDirective(child, 'set_real_ip_from')
+  const proxies = node.children.some(isProxy) ? [] : realIpDirectives.filter(isProxy)
+  return { ...node, children: [...node.children, ...proxies] }
+}
+
 /** Cached, so that an unchanged server remains the same object and is not printed again. */
-const withSecondTryOnce = oncePerObjectAndInput((node: ConfigNode, source: ClientSource) =>
+const cachedWithSecondTry = oncePerObjectAndInput((node: ConfigNode, source: ClientSource) =>
   withSecondTry([node], source),
 )
 
@@ -70,7 +71,7 @@ function argsWithClientAddress({ name, args, children }: Block): readonly Argume
   return explicitArgs.map((arg) => (arg.kind === 'list' ? arg : replaceRemoteAddr(arg)))
 }
 
-function isOwnVariable(argument: Argument | undefined): boolean {
+function isKubewireVariable(argument: Argument | undefined): boolean {
   return argument?.kind === 'word' && argument.text.startsWith('$kubewire_')
 }
 
@@ -80,6 +81,7 @@ function hasDirective(node: ConfigNode, ...names: readonly string[]): boolean {
   return directives.some((directive) => 'name' in directive && names.includes(directive.name))
 }
 
+/** Replaces `$remote_addr` with `$kubewire_remote_addr`, except in a `literal`, where `$` begins no variable. */
 function replaceRemoteAddr(argument: TextArgument): TextArgument {
   const text = argument.text.replaceAll(/\$\{?remote_addr\b/g, (variable) =>
     variable.replace('remote_addr', 'kubewire_remote_addr'),

@@ -60,12 +60,14 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
   if (!watchesSessions(options)) return []
   const requirements = readAccessRequirements(location.features, location.route.path, settings, server.snippet)
   const addressMayChange = mayChangeAddress(context)
+  // The leading `@` distinguishes a request from the other record formats.
   const fields = [
     `@${listRuleTokens(requirements, context).join(' ')}`,
     addressMayChange ? '' : '$remote_addr',
     server.clientAuth?.kind === 'verify' ? '$ssl_client_s_dn' : '',
     '$kubewire_request',
   ]
+  // `at` places a directive in a section of the location, and `inHttp` in the `http` block.
   const record = at('variables', directive('set', '$kubewire_session', interpolated(fields.join('\t'))))
   // Under `satisfy any`, only one check has to pass, so the record must also say which one did.
   if (requirements.satisfiesAny && requirements.logins.length > 0)
@@ -122,6 +124,7 @@ function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed
   const hasAllowList = requirements.allowed.length > 0
   const placed = [at('variables', directive('set', '$kubewire_login', hasAllowList ? byAddress : firstMethod))]
   if (hasAllowList) placed.push(inHttp(renderAuthMethodByAddress(`$${byAddress}`, requirements, firstMethod)))
+  // If there are two methods, the second is external auth. `auth_request_set` takes effect only if nginx gets that far.
   if (secondMethod !== undefined)
     placed.push(at('auth', directive('auth_request_set', '$kubewire_login', secondMethod)))
   return placed
@@ -211,15 +214,15 @@ export function renderPassthroughRecording(model: Model): readonly ConfigNode[] 
  * HTTPS server, so the script does not run for them.
  *
  * @param target - the nginx variable that contains the connection's destination
- * @param terminating - the value of `target` for the HTTPS server, which terminates TLS
+ * @param httpsServer - the value of `target` for the HTTPS server, which terminates TLS
  */
 export function renderRecordedTarget(
   target: string,
-  terminating: string,
+  httpsServer: string,
   recordsSessions: boolean,
 ): { readonly pass: ConfigNode; readonly stream: readonly ConfigNode[] } {
   if (!recordsSessions) return { pass: directive('proxy_pass', target), stream: [] }
-  const entries = [directive(terminating, target), directive('default', interpolated(`${target}$stream_note`))]
+  const entries = [directive(httpsServer, target), directive('default', interpolated(`${target}$stream_note`))]
   return {
     pass: directive('proxy_pass', `${target}_noted`),
     stream: [block('map', [target, `${target}_noted`], entries)],

@@ -82,18 +82,19 @@ export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
  * the weight: each map uses the result of the next rule as its default.
  */
 function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
-  const canaryBackend = canaryOf(main.name, backends)
-  if (canaryBackend === undefined) return []
-  const { canary, policy } = canaryBackend
+  const found = canaryOf(main.name, backends)
+  if (found === undefined) return []
+  const { canary, policy } = found
   const id = idOf(main.name)
-  const names: Choice = { id, main: literal(main.name), canary: literal(canary) }
-  const byWeight = renderWeight(policy, names)
-  const resultOfWeight = byWeight === undefined ? names.main : word(`$canary_weight_${id}`)
-  const byCookie = renderSwitch('cookie', cookieVariable(policy.cookie), resultOfWeight, [], names)
+  const choice: Choice = { id, main: literal(main.name), canary: literal(canary) }
+  const byWeight = renderWeight(policy, choice)
+  const resultOfWeight = byWeight === undefined ? choice.main : word(`$canary_weight_${id}`)
+  const byCookie = renderChoiceByValue('cookie', cookieVariable(policy.cookie), resultOfWeight, [], choice)
   const resultOfCookie = byCookie === undefined ? resultOfWeight : word(`$canary_cookie_${id}`)
   const header = policy.header === undefined ? undefined : headerVariable(policy.header)
-  const byHeader = renderSwitch('header', header, resultOfCookie, headerKeys(policy), names)
+  const byHeader = renderChoiceByValue('header', header, resultOfCookie, headerKeys(policy), choice)
   const resultOfHeader = byHeader === undefined ? resultOfCookie : word(`$canary_header_${id}`)
+  // A rule that the canary does not use has no map.
   const nodes = [byWeight, byCookie, byHeader].filter((node) => node !== undefined)
   // This map has only a default, so its source is irrelevant. It serves to define the variable.
   return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', resultOfHeader)])]
@@ -119,7 +120,7 @@ function renderWeight({ weight, weightTotal }: CanaryPolicy, { id, main, canary 
  * Renders a map that chooses the backend by a cookie or header. A value in `keys` selects the canary. If `keys` is
  * empty, `always` selects the canary and `never` the main backend. Any other value gives `fallback`.
  */
-function renderSwitch(
+function renderChoiceByValue(
   kind: 'cookie' | 'header',
   source: string | undefined,
   fallback: TextArgument,
@@ -134,6 +135,7 @@ function renderSwitch(
   return block('map', [word(source), `$canary_${kind}_${id}`], [directive('default', fallback), ...decisions])
 }
 
+/** Returns the map key for `canary-by-header-value` or `canary-by-header-pattern`, or none if neither is set. */
 function headerKeys({ headerValue, headerPattern }: CanaryPolicy): readonly string[] {
   // The backslash stops nginx from reading the value as a map keyword, such as `default`, or as a regex.
   if (headerValue !== undefined) return [`\\${headerValue}`]

@@ -58,12 +58,7 @@ export function renderStreamTables(
   // Adds a backend's file and returns its name, or an empty string if the backend has no usable endpoint.
   const addBackend = (name: string, isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
     if (tables.has(name)) return name
-    const endpoints = listed
-      .flatMap(({ address: host, port }) => {
-        const addresses = parseIp(host) ? [host] : resolve(host)
-        return addresses.map((address) => ({ address, port }))
-      })
-      .filter((endpoint) => whyForbidden({ ...endpoint, use: 'endpoint' }, model.options) === undefined)
+    const endpoints = usableEndpoints(listed, resolve, model)
     if (endpoints.length === 0) return ''
     const targets = isUdp
       ? endpoints.map(({ address, port }) => joinHostPort(address, port))
@@ -71,6 +66,7 @@ export function renderStreamTables(
     tables.set(name, printRows(targets))
     return name
   }
+  // A port of the TCP and UDP ConfigMaps has one backend, for any hostname.
   for (const { protocol, port, endpoints } of model.stream) {
     const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol === 'UDP', endpoints)
     tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
@@ -96,17 +92,32 @@ export function renderStreamTables(
     )
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
     const portFile = `${transport}-${stream.localPort}`
-    const { allowed, denied } = rangesOf(stream, model)
-    const ranges = [
-      ...rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0']),
-      ...rangeRows('deny', denied),
-    ]
-    tables.set(`${portFile}.ranges`, printRows(ranges))
+    tables.set(`${portFile}.ranges`, printRanges(rangesOf(stream, model)))
     tables.set(portFile, printRows(rows.sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
   for (const backend of headless) if (backendFile(backend) === '') tables.set(tableName(backend), '')
   return tables
+}
+
+/** Resolves DNS names to addresses, and omits the addresses that backends may not use. */
+function usableEndpoints(
+  endpoints: readonly BackendEndpoint[],
+  resolve: (name: string) => readonly string[],
+  { options }: Model,
+): readonly BackendEndpoint[] {
+  return endpoints
+    .flatMap(({ address: host, port }) => {
+      const addresses = parseIp(host) ? [host] : resolve(host)
+      return addresses.map((address) => ({ address, port }))
+    })
+    .filter((endpoint) => whyForbidden({ ...endpoint, use: 'endpoint' }, options) === undefined)
+}
+
+/** Prints a `.ranges` file. An empty `allowed` list allows all addresses. */
+function printRanges({ allowed, denied }: ReturnType<typeof rangesOf>): string {
+  const allowRows = rangeRows('allow', allowed.length > 0 ? allowed : ['0.0.0.0/0', '::/0'])
+  return printRows([...allowRows, ...rangeRows('deny', denied)])
 }
 
 /** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */

@@ -83,6 +83,7 @@ export function renderChoice(
     const passTarget = hopOf(target) ?? targetOf(target, options)
     return { ...passTarget, weight: target.weight }
   })
+  // `shares` is hashed for the variable's name below, so it has only what decides the split.
   const shares = weighted.map(({ address, weight }) => ({ address, weight }))
   const upstreams = weighted.flatMap(({ upstream }) => upstream ?? [])
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
@@ -106,6 +107,7 @@ export function renderChoice(
   }
 }
 
+/** Returns the address for a target. A single endpoint is used directly, and several need an `upstream` block. */
 function targetOf({ backend }: StreamTarget, options: ControllerOptions): PassTarget {
   const [first, second] = backend?.endpoints ?? []
   if (backend === undefined || first === undefined) return { address: noEndpoints, upstream: closingUpstream }

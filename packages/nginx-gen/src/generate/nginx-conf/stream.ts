@@ -16,7 +16,6 @@ import { renderPassthrough } from './passthrough.ts'
 import type { ConfigPaths } from './paths.ts'
 import { type RenderModel, unique } from './render-model.ts'
 import { renderResolver } from './resolver.ts'
-
 import { recordsPassthrough, renderPassthroughRecording } from './sessions.ts'
 import { renderScript, renderScriptedPass } from './stream-script.ts'
 import { renderNamedTarget, renderUpstream, type StreamMode } from './stream-target.ts'
@@ -46,6 +45,7 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
         ...(hasMaps ? renderMapSizes(hostnameCount) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isStreamOnly: false, isScripted: false }),
+          // The script's DNS server needs a UDP port. It takes the number of the default server's TCP port.
           ...(paths.streamScript === undefined
             ? []
             : renderScript(paths.streamScript, options.defaultServerPort, options)),
@@ -135,14 +135,12 @@ function renderService(service: StreamService, model: Model, paths: ConfigPaths,
   const { settings } = model
   const isUdp = service.protocol === 'UDP'
   // Without `reuseport`, the datagrams of one UDP session would reach different workers.
-  const options = [...(isUdp ? ['udp', 'reuseport'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
+  const listen = [...(isUdp ? ['udp', 'reuseport'] : []), ...(service.acceptsProxyProtocol ? ['proxy_protocol'] : [])]
   return block(
     'server',
     [],
     [
-      ...listenAddresses(model).map((address) =>
-        directive('listen', listenArgument(address, service.port), ...options),
-      ),
+      ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, service.port), ...listen)),
       ...renderProxyProtocolTimeout(service.acceptsProxyProtocol, settings),
       ...renderSessionLimits(isUdp, model, mode.isStreamOnly),
       isUdp ? directive('proxy_responses', settings['proxy-stream-responses']) : directive('proxy_half_close', 'on'),

@@ -28,8 +28,7 @@ export function renderTlsContext(server: Server, { model, paths }: ModelAndPaths
   // Without Lua, nginx reads the host's certificate from a file. With Lua, the default certificate is a placeholder
   // that the hook replaces.
   const hasFile = !hasLua(model.options) && hasOwnCertificate(server)
-  const file = literal(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
-  const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
+  const pair = renderPair(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   if (!hasLua(model.options)) return pair
   // The ClientHello hook runs before nginx selects a server, so it covers all names. A server with its own context
   // chooses the certificate again in its own hook.
@@ -42,9 +41,14 @@ export function renderRedirectContext(host: string, { model, paths }: ModelAndPa
   const certificate = model.tls.hosts[host]
   const hasFile = !hasLua(model.options) && hasOwnCertificate({ certificate })
   if (!hasFile && !needsEveryContext(model)) return []
-  const file = literal(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
-  const pair = [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
+  const pair = renderPair(hasFile ? `${paths.filesDir}/pair-${certificate}.pem` : paths.defaultCertificate)
   return hasLua(model.options) ? [...pair, luaCertificate(model.settings['enable-ocsp'])] : pair
+}
+
+/** Renders the directives for a PEM file that contains both a certificate and its key. */
+function renderPair(path: string): readonly ConfigNode[] {
+  const file = literal(path)
+  return [directive('ssl_certificate', file), directive('ssl_certificate_key', file)]
 }
 
 function ownsTlsContext(server: Server, model: Model): boolean {

@@ -35,9 +35,10 @@ export function withTlsPool(
     (node): node is Directive => node.kind === 'directive' && /^(?:proxy|grpc)_pass$/.test(node.name),
   )
   const target = pass?.args[0]
+  // The scheme is `undefined` if the backend cannot be reached over TLS. `$scheme` follows the client's scheme.
   const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
   if (pass === undefined || scheme === undefined) return { body, http: [] }
-  const prefix = pass.name.replace('pass', 'ssl')
+  const prefix = pass.name === 'grpc_pass' ? 'grpc_ssl' : 'proxy_ssl'
   const snippetNodes = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet].flatMap(
     snippetDirectives,
   )

@@ -110,8 +110,11 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
     const routerNodes = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
     const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
       const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
-      return routerServer(head, classes, matchesEverySni && name === catchAllHost, routerNodes.router)
+      // `~.` matches every name. nginx takes the first regex that matches, and the default server comes last.
+      if (matchesEverySni && name === catchAllHost) head.push(directive('server_name', regex('~.')))
+      return routerServer(head, classes, [routerNodes.router])
     }
+    // If the router is not the default server, `listing` is its only server, and is needed even without names.
     const listing =
       names.length > 0 || !isDefaultServer ? serverOf(placeholderServerName, renderNames(names)) : undefined
     const defaultServer = isDefaultServer
@@ -161,8 +164,10 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
   if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
   // Requests that match no rule get the default server's responses, unless an Ingress without a host uses that server.
   const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
+  // A route's hostname must be listed only if a wildcard or regex `server-alias` would otherwise capture it.
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
+  // In this variant, `planModel` routes no hosts other than those of solvers.
   const solvers = servers.filter((_, index) => hosts[index]?.kind === 'routed')
   const blocksRender = {
     ...render,
@@ -175,6 +180,7 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const listing =
       names.length > 0 ? { server: renderListingServer(renderNames(names), classes, render), names } : undefined
+    // A comment takes the place of the Ingresses' router.
     const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
     return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, classes), [
       // `withSecondTry` adds realip directives to the locations, for the realip module's second attempt to replace the
@@ -191,6 +197,7 @@ function withoutRouter({ render }: Routing): RenderedParts {
   return { treeWith: () => tree, table: {}, used: new Map() }
 }
 
+/** Decides for each server whether it is `routed`, or is `static` and keeps its server block. */
 function planModel({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
   const noRouterReason = whyNoRouter(model)
   const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
@@ -211,6 +218,7 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
   const isRouteHost = createOverlapTest(names)
   // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
   const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
+  // `one-label` is the pattern of a wildcard Ingress host, such as `*.example.org`.
   const isUnderWildcardHost = createOverlapTest(
     blockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
   )
@@ -222,6 +230,7 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
   })
 }
 
+/** Appends `extraNodes`, and the directives that the router needs, to the `http` block. */
 function withRouterHttp(tree: ConfigTree, extraNodes: readonly ConfigNode[]): ConfigTree {
   // Each worker compiles a path regex once and caches it, so the cache must be large.
   const regexCache = directive('lua_regex_cache_max_entries', 16384)

@@ -16,7 +16,7 @@ import { redirectsAfterAccessCheck } from './target-features.ts'
 
 /**
  * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
- * `headers` are the "managed" request headers, which nginx sets itself. A filter changes such a header through a
+ * `managedHeaders` are the request headers that nginx sets itself. A filter changes such a header through a
  * variable.
  */
 export function actionOf(
@@ -25,9 +25,10 @@ export function actionOf(
   isGrpc: boolean,
   { headers: managedHeaders, settings }: { readonly headers: readonly RequestHeader[]; readonly settings: Settings },
 ): ActionEntry | undefined {
-  // gRPC clients interpret 503 as UNAVAILABLE.
+  // A target with a `failure`, such as a missing Service, answers an error. gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
   const { redirect, rewrite, cors } = filters
+  // Both filters can replace the path, and the action stores that apart from the rest of a redirect.
   const { path, ...redirectTarget } = redirect ?? rewrite ?? {}
   const hostChange: readonly HeaderChange[] =
     rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
@@ -67,6 +68,7 @@ export function actionOf(
   return isEmpty ? undefined : { ...action, isHttp2: backend?.isHttp2 }
 }
 
+/** Converts an ExternalAuth filter. gateway-entry.ts describes the fields of the result. */
 function authOf(
   { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
   managedHeaders: readonly RequestHeader[],
@@ -126,6 +128,7 @@ function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRew
     : { value: escaped, isPrefix: false }
 }
 
+/** Converts a CORS filter. In its origins, `*` may match several DNS labels (`many-labels`). */
 function corsOf({
   allowOrigins = [],
   allowMethods = [],

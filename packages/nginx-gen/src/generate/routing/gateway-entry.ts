@@ -13,7 +13,7 @@ import type { CorsHeader } from '../../read/model/cors-policy.ts'
 import type { IdentityHeaders } from './client-identity.ts'
 import { type IndexedPath, type IndexedRoute, indexPaths, type PathIndex } from './path-index.ts'
 import type { RouteEntry } from './route.ts'
-import { emptyParts, type RouteTable, withoutEmptyPaths } from './table.ts'
+import { entryDefaults, type RouteTable, withoutEmptyPaths } from './table.ts'
 
 /**
  * A pseudo-socket for ACME challenges on the shared address. It uses the listeners of `http`, but has its own rules:
@@ -206,7 +206,12 @@ export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'patte
 }
 
 /**
- * Serializes a `RulesEntry`. `matches` must be in order of precedence. Matches with the same path are linked by `next`.
+ * Serializes a `RulesEntry`. Matches with the same path are linked by `next`.
+ *
+ * @param name - the route hostname
+ * @param matches - in order of precedence
+ * @param classes - the names of the settings classes (shared named locations) that the entry uses
+ * @param parts - the number of further parts, if this is the main entry of a split hostname
  */
 export function printRulesEntry(
   name: string,
@@ -225,6 +230,7 @@ export function printRulesEntry(
   for (const chain of chains.values()) {
     const route = routes.length
     const { exact, prefix, pattern } = chain[0] as StoredMatch
+    // `start` is text that a URI must begin with for the regex to be tried. Empty means that it is always tried.
     if (pattern !== undefined) paths.push({ start: '', pattern, route })
     else if (exact !== undefined) paths.push({ match: 'exact', path: exact, route })
     else paths.push({ match: 'prefix', path: `${prefix}/`, route })
@@ -234,9 +240,9 @@ export function printRulesEntry(
     }
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  // `needs` lists the settings classes (shared named locations) that the entry uses. The controller's `classesIn` finds
-  // them by searching the text for `"class"` fields.
+  // The controller's `classesIn` finds an entry's settings classes by searching the text for `"class"` fields.
   const needs = classes.map((className) => ({ class: className }))
+  // The matches are already JSON, so `routes` is left out here and appended as text.
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return withJsonField(head, 'routes', `[${routes.join()}]`)
 }
@@ -270,6 +276,7 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
     if (!parsed.has(key)) parsed.set(key, JSON.parse(table[key] ?? ''))
     return parsed.get(key) as T
   }
+  // `set` is a flat list of the names and values of nginx variables. `$location_path` is restored from the match.
   const withTargets = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
     const { source, targets } = readJson<StoredTargets>(key)
     const withPath = targets.map(({ action, ...target }) => ({
@@ -279,12 +286,12 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
     }))
     return { ...match, source, targets: withPath }
   }
-  const { parts = 0, ...head } = { ...emptyParts, ...readJson<PrintedEntry>(entryKey) }
+  const { parts = 0, ...head } = { ...entryDefaults, ...readJson<PrintedEntry>(entryKey) }
   const exact = { ...head.exact }
   const prefix = { ...head.prefix }
   const routes = head.routes.map(withTargets)
   for (let part = 1; part <= parts; part++) {
-    const partEntry = { ...emptyParts, ...readJson<PrintedEntry>(partKey(entryKey, part)) }
+    const partEntry = { ...entryDefaults, ...readJson<PrintedEntry>(partKey(entryKey, part)) }
     // Each part counts its routes from 0, so its indexes are shifted when the parts are merged.
     const offset = routes.length
     for (const [path, routeIndex] of Object.entries(partEntry.exact)) exact[path] = offset + routeIndex

@@ -83,6 +83,7 @@ export function matchEntries(
   request: Omit<GatewayRequest, 'headers'> & { readonly headers: ReadonlyMap<string, string | undefined> | undefined },
   isUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
+  // The host itself, and then ever broader wildcards, down to `anyHostname`.
   const names = coveringHostnames(request.host)
   // `challengeSocket` is a pseudo-socket for ACME challenges. It has its own rules, but uses the listeners of `http`.
   const listenerSocket = socket === challengeSocket ? 'http' : socket
@@ -96,6 +97,7 @@ export function matchEntries(
   const isRejectedHost = hasOnlyCatchAllRules && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isRejectedHost) return undefined
   const { uri } = request
+  // A path regex can make the result uncertain, and so can each header or query regex that `isSatisfied` tests.
   let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
   const isSatisfied = ({ value, pattern }: ValueEntry, actual: string | undefined): boolean => {
     if (actual === undefined) return false
@@ -118,11 +120,8 @@ export function matchEntries(
   // On the shared address, a route without hostnames must not serve a host that another namespace owns.
   const isSharedAddress = socket.startsWith('http')
   const isHostless = first !== undefined && entries.find(({ routes }) => routes.includes(first))?.name === anyHostname
-  let isOwnedByOtherNamespace = false
-  if (isSharedAddress && isHostless) {
-    const [, routeNamespace] = first.source
-    isOwnedByOtherNamespace = names.some((name) => hasEntry(foreignKey(routeNamespace, name)))
-  }
+  const isOwnedByOtherNamespace =
+    isSharedAddress && isHostless && names.some((name) => hasEntry(foreignKey(namespaceOf(first), name)))
   return {
     listener,
     hostnames: entries.map(({ name }) => name),
@@ -130,6 +129,10 @@ export function matchEntries(
     all: () => entries.flatMap(({ routes }) => routes),
     isUncertain,
   }
+}
+
+function namespaceOf({ source: [_kind, namespace] }: MatchEntry): string {
+  return namespace
 }
 
 /** Reports whether JavaScript and nginx's PCRE could disagree about whether the pattern matches the text. */

@@ -1,6 +1,9 @@
 // Reports what keeps Gateway API objects from working in nginx. It converts status conditions into problems, and adds
 // conditions to routes whose hosts are taken by an Ingress or whose access rules conflict. Used by the controller's
 // pipeline and by offline translation.
+//
+// An `ObjectFault` is a failed condition together with its object. A `Problem` is a warning or error for the user, and
+// its `fallback` says what happens as a result. A *resolution* is the set of Gateways and routes with their conditions.
 
 import { groupBy, type Problem, printRef } from '@kubewire/kube-model'
 import {
@@ -110,6 +113,7 @@ export interface IngressHost {
 export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
   let routing: Routing | undefined
+  // Reports whether a server's host is unavailable to routes.
   const keepsHost = (server: Server): boolean => {
     if (solverPaths(server) === undefined || whyNoGateways(model) !== undefined) return true
     routing ??= routingOf(model, defaultConfigPaths, undefined)
@@ -229,24 +233,24 @@ export function withAccessConflicts(
   const parents = route.parents.map((parent) => {
     const listener = listeners.find(({ ref }) => printRef(ref) === parentKey(route.ref, parent.parentRef))
     if (listener === undefined) return parent
-    for (const { index, targets } of route.rules)
-      for (const target of targets) {
-        const message = conflictOf({ features, policy: listener.policy, settings }, route.ref.namespace, target)
-        if (message === undefined) continue
-        const condition = {
-          status: 'False',
-          reason: 'IncompatibleFilters',
-          path: `spec.rules[${index}]`,
-          message,
-        } as const
-        const conditions = parent.conditions.map((existing) =>
-          existing.type === 'ResolvedRefs' ? { type: existing.type, ...condition } : existing,
-        )
-        return { ...parent, conditions }
-      }
-    return parent
+    const conflict = firstAccessConflict(route, { features, policy: listener.policy, settings })
+    if (conflict === undefined) return parent
+    const conditions = parent.conditions.map((existing) => (existing.type === conflict.type ? conflict : existing))
+    return { ...parent, conditions }
   })
   return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
+}
+
+/** Returns the `ResolvedRefs` condition for the first rule of a route whose access rules conflict. */
+function firstAccessConflict(route: ResolvedRoute, context: Parameters<typeof conflictOf>[0]): Condition | undefined {
+  for (const { index, targets } of route.rules)
+    for (const target of targets) {
+      const message = conflictOf(context, route.ref.namespace, target)
+      if (message === undefined) continue
+      const path = `spec.rules[${index}]`
+      return { type: 'ResolvedRefs', status: 'False', reason: 'IncompatibleFilters', path, message }
+    }
+  return undefined
 }
 
 /** Applies `withAccessConflicts` to every route of a resolution. */

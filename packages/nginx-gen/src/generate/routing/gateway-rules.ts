@@ -1,6 +1,9 @@
 // Renders the rules of one HTTPRoute or GRPCRoute for the routing table: its matches, the targets and actions (filters
 // as data) that they refer to, and the settings classes (shared named locations) that serve them. Called by
 // gateway-table.ts and by the controller's pipeline.
+//
+// A *target* is one backendRef of a rule. Its *features* are the parsed annotations that apply to it, from ExtensionRef
+// filters and the Gateway's policy. Its *transport* is what else needs directives in nginx.conf, such as backend TLS.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
@@ -83,6 +86,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
   // `foreignHosts` are hostnames of other namespaces, which a route without hostnames must not serve.
   const { ref, rules, foreignHosts = [] } = route
   const output = new RouteOutput(context.headers)
+  // Only the presence of these keys matters, so their value is empty.
   for (const name of foreignHosts) output.shared.set(foreignKey(ref.namespace ?? '', name), '{}')
   const targetContext = { ...context, features: context.gateway.features }
   const routeHasAccessRules = hasAccessRules(route, context.gateway.features)
@@ -145,16 +149,18 @@ interface MatchSource {
 }
 
 function renderTarget(
-  { route: { ref, hasClientValidation }, rule, match }: MatchSource,
+  source: MatchSource,
   served: ServedTarget,
   storedAction: StoredAction,
   context: RulesContext,
   output: RouteOutput,
 ): StoredTargets['targets'][number] {
+  const { ref, hasClientValidation } = source.route
   const { action, key: actionKey } = storedAction
   const { backend, weight } = served.target
+  // Returns the target's table entry, and adds the settings class and shared values that it needs to `output`.
   const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
-    const { route: entry, settingsClass, data } = splitTarget(ref, rule, match, served, action, context, change)
+    const { route: entry, settingsClass, data } = splitTarget(source, served, action, context, change)
     output.classes.add(settingsClass)
     if (data !== undefined) output.shared.set(data.key, data.text)
     return {
@@ -232,18 +238,18 @@ function actionsOf(
       ({ target: { filters, failure, backend } }) =>
         filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
     )
-    const create = (): StoredAction => {
-      // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
-      const action =
-        context.gateway.denied === undefined
-          ? actionOf(rule, servedTarget, ref.kind === 'GRPCRoute', context)
-          : { status: 503 }
-      const text = JSON.stringify(action ?? null)
-      return { action, text, key: action && sharedKey(text) }
-    }
-    actions.push(actions[sameActionIndex] ?? create())
+    // If the target finds only itself, `actions` has no element at that index yet.
+    actions.push(actions[sameActionIndex] ?? storedActionOf(ref, rule, servedTarget, context))
   }
   return actions
+}
+
+function storedActionOf(ref: ObjectRef, rule: ResolvedRule, target: ServedTarget, context: RulesContext): StoredAction {
+  // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
+  const action =
+    context.gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', context) : { status: 503 }
+  const text = JSON.stringify(action ?? null)
+  return { action, text, key: action && sharedKey(text) }
 }
 
 function conditionsOf({
@@ -276,9 +282,7 @@ function pathCondition(
 
 /** Splits a target into its settings class and its table entry. `change` overrides parts of its transport settings. */
 function splitTarget(
-  ref: ObjectRef,
-  rule: ResolvedRule,
-  match: ResolvedMatch,
+  { route: { ref }, rule, match }: MatchSource,
   { target: { backend, filters }, features }: ServedTarget,
   action: ActionEntry | undefined,
   { clientPairFile, policy, split }: RulesContext,

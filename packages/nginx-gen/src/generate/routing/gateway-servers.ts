@@ -123,17 +123,18 @@ export function renderSharedServers(
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
+  // Any name but the catch-all host gives `listen` directives without `default_server`. The name is replaced below.
   const { head } = routerParts(render, '')
   const shared = ports.filter(({ localPort }) => localPort === undefined)
   return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
     const names = serverNames(group, render.model)
-    // Keeps the `listen` directives of this scheme only, and drops the template's `server_name`.
+    if (names.length === 0) return []
+    // Keeps the `listen` directives of this scheme only, and drops the empty `server_name`.
     const isKept = (node: ConfigNode): boolean => {
       if (node.kind !== 'directive') return true
       const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
       return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
     }
-    if (names.length === 0) return []
     const { head: headerDirectives, router } = renderSharedRouter(render.model)
     return gatewayServer(
       [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...headerDirectives],
@@ -179,6 +180,7 @@ function serverNames(ports: readonly GatewayPort[], model: Model): readonly stri
     .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
 }
 
+/** Renders a server from the directives before its locations (`head`), and those that run the Lua `router`. */
 function gatewayServer(
   head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
@@ -190,8 +192,7 @@ function gatewayServer(
   // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
   // location.
   const routerBody = [...withoutModsecurity(settings, options), ...router]
-  const matchesEverySni = false
-  return routerServer([...setRouteHost, ...head], classes, matchesEverySni, ...routerBody).server
+  return routerServer([...setRouteHost, ...head], classes, routerBody).server
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */

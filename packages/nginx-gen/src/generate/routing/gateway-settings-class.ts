@@ -4,7 +4,7 @@
 //
 // A class contains the directives that annotations would produce, plus those needed for filters, mirrors, retries and
 // backend TLS. Everything that Lua can read from the routing table is kept out of it, because a new class needs a
-// reload.
+// reload. `features` are the parsed annotations of a target, from its ExtensionRef filters and its Gateway's policy.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
 import { upstreaming } from '../../read/annotations/backend-protocol.ts'
@@ -73,14 +73,15 @@ const maxCachedTransports = 256
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
-  // A target with an action takes the standard request headers from variables, so that a filter can change them.
+  // Each variant needs its own cache of rendered locations (`rendered`).
   const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
+  // A target with an action takes the standard request headers from variables, so that a filter can change them.
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
   const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
   const transportCacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
-  const buffered = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
+  const cachedWithHeaderBuffer = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
   return (route, routeFeatures, transport) => {
-    const features = buffered(routeFeatures)
+    const features = cachedWithHeaderBuffer(routeFeatures)
     const location: Location = {
       route,
       field: '',
@@ -88,6 +89,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
       denied: undefined,
       features: transport.isHttp2 ? overHttp2(features) : features,
     }
+    // `common` has the directives from annotations. The transport's directives are added to them, with a cache.
     const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
     const key = JSON.stringify(transport)
     const byTransport = transportCacheOf(common)

@@ -55,18 +55,25 @@ export function renderGatewayTable(
       for (const settingsClass of result.classes) classes.set(settingsClass.name, settingsClass)
       return result
     })
+    // `socket` identifies the port in table keys: `http` or `https` if it is shared with Ingresses, or else its local
+    // number.
+    const socket = socketName(port)
     for (const listener of port.listeners) {
-      // `socket` identifies the port in table keys: `http` or `https` if it is shared with Ingresses, or else its local
-      // number.
-      const socket = socketName(port)
-      entries.set(
-        listenerKey(socket, listener.hostname),
-        JSON.stringify({ name: listener.hostname, port: listener.object.port }),
-      )
+      entries.set(listenerKey(socket, listener.hostname), printListener(listener))
       for (const [key, routes] of routesByKey(listener, socket))
         for (const source of splitEntry(key, routes.map(renderOnce))) entries.set(source.key, entryOf(source))
     }
   }
+  addListenersWithoutRules(entries, gateway)
+  return { entries, classes: [...classes.values()] }
+}
+
+function printListener({ hostname, object }: ResolvedListener): string {
+  return JSON.stringify({ name: hostname, port: object.port })
+}
+
+/** Adds the entries of listeners that serve no HTTP rules, so that other listeners do not get their requests. */
+function addListenersWithoutRules(entries: Map<string, string>, gateway: GatewayModel): void {
   // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent if the Gateway shares the
   // address of the Ingresses.
   for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? [])
@@ -76,16 +83,13 @@ export function renderGatewayTable(
         JSON.stringify({ name, port, isPassthrough: true }),
       )
   for (const { listener, socket } of idleListeners(gateway)) {
-    // An idle listener has no rules. Its entry only stops a less specific listener from getting its requests.
     const key = listenerKey(socket, listener.hostname)
-    const text = JSON.stringify({ name: listener.hostname, port: listener.object.port })
-    if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, text)
+    if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, printListener(listener))
   }
   // "Closed" listeners are the invalid ones on the address shared with Ingresses. The hosts of their routes answer 503.
   for (const listener of closedListeners(gateway))
     for (const route of listener.routes)
       for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
-  return { entries, classes: [...classes.values()] }
 }
 
 type ListenerSource = Pick<GatewayModel, 'resolution' | 'ports'>
@@ -98,10 +102,11 @@ function idleListeners({
   resolution,
   ports,
 }: ListenerSource): readonly { listener: ResolvedListener; socket: string }[] {
-  const names = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
+  // Maps the resolver's name for each port to the one in table keys.
+  const socketNames = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
   return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
     // `heldSocket` is the port on which the listener reserves its hostname, even while it is invalid.
-    const socket = names.get(listener.heldSocket)
+    const socket = socketNames.get(listener.heldSocket)
     const isIdle = listener.fault !== undefined || listener.object.protocol === 'TLS'
     return isIdle && socket !== undefined ? { listener, socket } : []
   })

@@ -103,6 +103,7 @@ export function withAllLostTies(
   features: GatewayModel['features'],
 ): GatewayResolution {
   const matchesOf = oncePerObject((route: ResolvedRoute) => contendersOf(route, features))
+  // One element for each GRPCRoute on each listener.
   const attachments = ports
     .flatMap(({ listeners }) => listeners)
     .flatMap(({ ref, hostname, routes }) => {
@@ -121,6 +122,7 @@ export function withAllLostTies(
   }
 }
 
+/** Returns a condition for each hostname and rule of a GRPCRoute that loses a tie on this listener. */
 function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedListener): readonly Condition[] {
   return hostnames
     .filter((name) => hostnamesIntersect(name, listener.hostname))

@@ -4,6 +4,9 @@
 // nginx selects a server block before the Lua router runs. A block with a wildcard or regex name, or an Ingress's
 // default server, could therefore take requests for a host in the table. Such names are listed in an additional server
 // that runs the router.
+//
+// A name's `match` says how it matches: `exact`, `one-label` (the wildcard of an Ingress host), `unclaimed` (the
+// catch-all), or as another wildcard or a regex.
 
 import { compareText } from '@kubewire/kube-model'
 import { coversHostname, type ResolvedListener, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -65,8 +68,7 @@ export function blockPatterns(blocks: readonly Server[]): readonly NamePattern[]
 
 /** Returns a function that reports whether a server block with one of these patterns could take requests for a name. */
 export function createNeedsListing(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
-  // `unclaimed` is the catch-all pattern. A default server could take any name, and the catch-all itself is never
-  // listed.
+  // A default server could take any name, and the catch-all itself is never listed.
   const overlaps = patterns.some(({ match }) => match === 'unclaimed') ? () => true : createOverlapTest(patterns)
   return (name) => name.match !== 'unclaimed' && overlaps(name)
 }

@@ -3,7 +3,7 @@
 // classes depends only on the ConfigMap and the flags. Used by base-config.ts and gateway-servers.ts.
 
 import { hashText } from '../../language/encoding/hash.ts'
-import { block, type ConfigNode, directive, literal, regex } from '../../language/syntax/node.ts'
+import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { catchAllHost } from '../../read/model/server.ts'
 import { defaultServer, type RenderedServer, type RenderModel, unique } from '../nginx-conf/render-model.ts'
 import { renderServer } from '../nginx-conf/server.ts'
@@ -45,20 +45,17 @@ export function routerParts(render: RenderModel, name: string = catchAllHost): R
 /**
  * Renders the router's server with the given settings classes.
  *
- * @param matchesEverySni - whether to add a `server_name` that matches every name; this must then be the last server.
- * It is needed because nginx answers 421 for a host with client certificates only if the connection's SNI matched a
- * `server_name`.
+ * @param head - the directives that precede the locations
+ * @param router - the directives that run the Lua router
  */
 export function routerServer(
   head: readonly ConfigNode[],
   classes: readonly SettingsClass[],
-  matchesEverySni: boolean,
-  ...router: readonly ConfigNode[]
+  router: readonly ConfigNode[],
 ): RenderedServer {
   const sorted = [...classes].sort((a, b) => (a.name < b.name ? -1 : 1))
   const children = [
     ...head,
-    ...(matchesEverySni ? [directive('server_name', regex('~.'))] : []),
     // The body size is unlimited here, because the router applies the limit of the matched route.
     block('location', ['/'], [directive('client_max_body_size', 0), ...router]),
     // Shortly before a reload, the router restarts HTTP/1 requests in this location, which disables keep-alive.

@@ -40,9 +40,8 @@ export interface Routing {
  * Prepares a model for dynamic routing. The caches of `previous` are reused if the options and settings are unchanged.
  */
 export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | undefined): Routing {
-  // The argument `false` stops the location defaults from being moved up into the `http` block, so that each settings
-  // class contains all its directives.
-  const render = renderModelOf(model, paths, previous?.render, false)
+  // The location defaults are not hoisted into the `http` block, so each settings class contains all its directives.
+  const render = renderModelOf(model, paths, previous?.render, /* hoists */ false)
   // `rendered` caches the rendered settings of locations. `classRender` needs a cache of its own. Reuse the previous
   // one only if `renderModelOf` has reused the cache of `render`.
   const rendered = previous?.render.rendered === render.rendered ? previous.classRender.rendered : new WeakMap()
@@ -55,6 +54,7 @@ export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | 
   // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
   if (previous !== undefined && render.servers === previous.render.servers)
     return { ...previous, render, classRender, inspectServer }
+  // A settings class may inherit its `client_max_body_size` from these.
   const enclosingDirectives: readonly ConfigNode[] = [
     ...render.defaults,
     { kind: 'raw', text: model.settings['http-snippet'] },

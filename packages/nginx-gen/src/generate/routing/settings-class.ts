@@ -4,6 +4,10 @@
 // Values that belong to a single route, such as a rewrite target, are replaced by variables and stored ("carried") with
 // the route in the routing table. Routes that differ only in such values share a class, so changing the values needs no
 // reload.
+//
+// The code that renders an annotation marks such an argument with a `carrier`. The kind `variable` names the variable
+// that replaces the argument, and has a `pattern` if the argument uses that regex's capture groups. The kind `matched`
+// marks the regex of a `rewrite` itself.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -57,7 +61,7 @@ export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large
 /**
  * Splits the settings part of a location into its class and the values that are stored with the route.
  *
- * @param enclosingDirectives - the directives of the enclosing `http` and `server` blocks, for an inherited `client_max_body_size`
+ * @param enclosingDirectives - those of the `http` and `server` blocks, for an inherited `client_max_body_size`
  */
 export function splitSettings(settings: RenderedSettings, enclosingDirectives: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
@@ -66,7 +70,6 @@ export function splitSettings(settings: RenderedSettings, enclosingDirectives: r
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || mustKeepPattern(settings)
-  // `carrier` marks an argument that may be stored with the route. Its kind is `matched` for the regex of a `rewrite`.
   const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
     if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return withoutCarrier(text)

@@ -26,7 +26,7 @@ export interface SplitLocation extends Pick<SplitSettings, 'data'> {
 export type SplitOnce = (settings: RenderedSettings) => SplitSettings
 
 /**
- * Creates a `SplitOnce`. `enclosingDirectives` contains the directives of the enclosing `http` and `server` blocks, for an inherited
+ * Creates a `SplitOnce`. `enclosingDirectives` are those of the `http` and `server` blocks, for an inherited
  * `client_max_body_size`.
  */
 export function createSplitter(enclosingDirectives: readonly ConfigNode[]): SplitOnce {
@@ -62,7 +62,10 @@ function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, re
   return { ...settings, body: [...inherited, ...settings.body] }
 }
 
-/** Returns the index entry for a regex location whose route is at index `routeIndex`. */
+/**
+ * Returns the index entry for a regex location whose route is at index `routeIndex`. `start` is the regex's literal
+ * prefix, with which the router rules out most URIs without running the regex.
+ */
 export function patternOf({ route }: Location, routeIndex: number): PathPattern {
   return { start: literalStart(route.path), pattern: `^${route.path}`, route: routeIndex }
 }

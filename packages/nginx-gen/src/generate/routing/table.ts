@@ -42,14 +42,14 @@ export function lookupIn(table: RouteTable): RouteLookup {
     const text = Object.hasOwn(table, host) ? table[host] : undefined
     if (text === undefined) return undefined
     const entry = JSON.parse(text) as HostEntry
-    return entry.kind === 'host' ? { ...emptyParts, ...entry } : entry
+    return entry.kind === 'host' ? { ...entryDefaults, ...entry } : entry
   }
 }
 
 // The defaults for the fields of an entry. Most hosts have only a path or two, so empty fields are not serialized.
 // `lookupIn` and lua/kubewire/routes.lua restore them. `prefix` has the path prefixes that end in a slash, and `odd`
 // has the other prefixes.
-export const emptyParts: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
+export const entryDefaults: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
   redirects: [],
   exact: {},
   prefix: {},

@@ -5,6 +5,9 @@
 // A route can add to its Gateway's access rules but cannot override them. If nginx cannot apply both together, the
 // target denies all requests. Redirects and ACME challenges are exempt from some rules; see `forRedirects` and
 // `forChallenges`.
+//
+// Features are the parsed values of Ingress annotations, by *family* (a group of related annotations). They include
+// what the controller's ConfigMap sets, so `isSetExplicitly` tests whether a filter or policy names a key itself.
 
 import { type Cidr, deepEqual } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -74,6 +77,7 @@ export function redirectsAfterAccessCheck(
 ): boolean {
   const { allowed, denied } = featureOf(features, sourceRanges)
   const hasRanges = allowed.length + denied.length > 0 && !satisfiesAny(features)
+  // `before` has the filters that precede the ExternalAuth filter in the rule.
   const authenticatesFirst = filter !== undefined && filter.before?.redirect === undefined
   return redirect !== undefined && (hasRanges || authenticatesFirst)
 }
@@ -161,6 +165,7 @@ const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
 function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): SourceRanges {
   const gatewayRanges = featureOf(gateway, sourceRanges)
   const routeRanges = featureOf(routeFeatures, sourceRanges)
+  // `keys` are the annotations that set the list. `merge` is used if both the Gateway and the route set it.
   const combined = (
     list: 'allowed' | 'denied',
     keys: readonly string[],
@@ -231,6 +236,7 @@ function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
  * ConfigMap's authentication applies is left to `no-auth-locations`.
  */
 const forChallenges = oncePerObject((settings: Settings) => {
+  // If these snippets have `deny all`, the other ranges that they deny; otherwise `undefined`.
   const snippetDenials = explicitlyDeniedRanges([
     settings['http-snippet'],
     settings['server-snippet'],
@@ -238,6 +244,7 @@ const forChallenges = oncePerObject((settings: Settings) => {
   ])
   return oncePerObject((features: FeatureValues): FeatureValues => {
     const { allowed, denied } = featureOf(features, sourceRanges)
+    // `underPolicy` has marked the Gateway's authentication with `isMandatory`.
     const mandatory = [externalAuth, basicAuth].filter(
       (family) => featureOf<{ readonly isMandatory?: boolean } | undefined>(features, family)?.isMandatory,
     )

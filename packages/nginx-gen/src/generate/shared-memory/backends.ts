@@ -47,6 +47,15 @@ export type ResolveName = (name: string) => readonly string[]
  */
 export function dynamicData(model: Model, resolve: ResolveName = () => [], routes: RouteTable = {}): DynamicData {
   const certificates = model.tls.certificates.map((certificate) => [certificate.id, pemOf(certificate)] as const)
+  return {
+    backends: backendTexts(model.backends, resolve, model.options),
+    servers: certificateIdsByName(model),
+    certificates: Object.fromEntries(certificates),
+    routes,
+  }
+}
+
+function certificateIdsByName(model: Model): DynamicData['servers'] {
   const servers = Object.entries(model.tls.hosts).map(([host, id]) => [host.toLowerCase(), id] as const)
   // The value is a placeholder: only the presence of the key matters.
   for (const name of namesUnderAliases(model)) servers.push([`C ${name}`, 'claimed'])
@@ -57,12 +66,7 @@ export function dynamicData(model: Model, resolve: ResolveName = () => [], route
       for (const [index, id] of ids.entries())
         servers.push([`M${index + 1} ${listenerKey(socketName(port), hostname)}`, id])
   }
-  return {
-    backends: backendTexts(model.backends, resolve, model.options),
-    servers: Object.fromEntries(servers.sort(([a], [b]) => (a < b ? -1 : 1))),
-    certificates: Object.fromEntries(certificates),
-    routes,
-  }
+  return Object.fromEntries(servers.sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
 /**
@@ -84,6 +88,7 @@ export function backendTexts(
       const entry = [backend.name, json] as const
       // Two Services can have the same backend name, such as `shop/eu-api` and `shop-eu/api`. Their backends then have
       // a suffix, and an `ambiguous` entry under the plain name tells Lua to add the route's namespace and Service.
+      // `backendLabel` removes the suffix.
       const name = backendLabel(backend.name)
       return name === backend.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
     }),

@@ -75,10 +75,11 @@ export function reloadCauses(before: Model, after: Model): readonly ReloadCause[
     Object.fromEntries(stream.map((service) => [`${service.protocol} ${service.port}`, service]))
   const causes = [
     ...changedKeys(before.settings, after.settings).map((key) => cause('setting', `setting ${key} changed`)),
-    ...serverReasons(before.servers, after.servers),
+    ...serverCauses(before.servers, after.servers),
     ...changedKeys(streamsOf(before), streamsOf(after)).map((port) =>
       cause('stream', `stream service ${port} changed`),
     ),
+    // A file's name is derived from its content.
     ...ifChanged(({ files }) => namesOf(files), 'file', 'content of a file'),
     ...ifChanged(({ tls }) => tls.defaultCertificate?.id, 'certificate', 'default certificate'),
     ...ifChanged(gatewayPortsOf, 'other', 'ports of Gateways'),
@@ -99,20 +100,20 @@ function gatewayPortsOf({ gateway }: Model): unknown {
   )
 }
 
-function serverReasons(before: readonly Server[], after: readonly Server[]): ReloadCause[] {
+function serverCauses(before: readonly Server[], after: readonly Server[]): ReloadCause[] {
   const oldByHost = new Map(before.map((server) => [server.host, server]))
   const newByHost = new Map(after.map((server) => [server.host, server]))
-  const reasons: ReloadCause[] = []
-  for (const host of oldByHost.keys()) if (!newByHost.has(host)) reasons.push(cause('host', `host ${host} removed`))
+  const causes: ReloadCause[] = []
+  for (const host of oldByHost.keys()) if (!newByHost.has(host)) causes.push(cause('host', `host ${host} removed`))
   for (const [host, server] of newByHost) {
     const oldServer = oldByHost.get(host)
-    if (oldServer === undefined) reasons.push(cause('host', `host ${host} added`))
-    else if (!deepEqual(oldServer, server)) reasons.push(...hostReasons(oldServer, server))
+    if (oldServer === undefined) causes.push(cause('host', `host ${host} added`))
+    else if (!deepEqual(oldServer, server)) causes.push(...hostCauses(oldServer, server))
   }
-  return reasons
+  return causes
 }
 
-function hostReasons(before: Server, after: Server): ReloadCause[] {
+function hostCauses(before: Server, after: Server): ReloadCause[] {
   const paths = changedKeys(byPath(before), byPath(after))
   if (paths.length > 0) return paths.map((path) => cause('path', `host ${after.host} path ${path} changed`))
   return [cause('host', `host ${after.host} changed`)]
