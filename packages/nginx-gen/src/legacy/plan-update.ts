@@ -49,7 +49,7 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     return {
       kind: 'reload',
       reasons: reasonsOf(running, wanted, isNewClass),
-      early: earlyChange(change, isNewClass, running.model, wanted.model, running.routed),
+      early: earlyChange(change, isNewClass, running, wanted),
     }
   }
   return isEmptyChange(change) ? { kind: 'nothing' } : { kind: 'data', change }
@@ -88,9 +88,8 @@ const noChange: DataChange = { backends: {}, servers: {}, certificates: {}, rout
 function earlyChange(
   change: DataChange,
   isNewClass: (name: string) => boolean,
-  before: Model,
-  after: Model,
-  routingTableHosts: ReadonlySet<string>,
+  { model: before, routed: routingTableHosts }: NginxState,
+  { model: after }: NginxState,
 ): DataChange {
   // If a backend's name now refers to a Service in another namespace, it must not change while old routes still use it.
   const namespaces = new Map(before.backends.map(({ name, service }) => [name, service?.namespace]))
@@ -147,7 +146,8 @@ function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: s
     // listed only once.
     .filter(([key, text]) => !key.startsWith('P') && classesIn(text).some(isNewClass))
     .slice(0, maxReasons)
-    .map(([host]) => `host ${host.split(' ').at(-1)} has settings that are new`)
+    // The last word of a key is its host.
+    .map(([key]) => `host ${key.split(' ').at(-1)} has settings that are new`)
   if (running.frame === wanted.frame) return hostReasons.length > 0 ? hostReasons : ['settings of routes are new']
   return [...hostReasons, ...reloadReasons(withOnlyServerBlocks(running), withOnlyServerBlocks(wanted))].slice(
     0,

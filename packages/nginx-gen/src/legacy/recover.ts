@@ -71,6 +71,7 @@ async function applyFirstRemedy<R extends Rejection>(parts: RecoveryParts<R>, st
   const served = [...state.served.values()]
   if (await rejectSetting(parts, served)) return true
   if (await rejectInvalid(parts, served)) return true
+  // Unused classes are dropped here only if that is known to help, and otherwise as the last resort.
   if (await isValidWithoutUnusedClasses(parts, state)) return dropUnusedClasses(parts, state)
   if (await rejectConflicting(parts, served)) return true
   return dropUnusedClasses(parts, state)
@@ -119,6 +120,7 @@ async function rejectSetting<R extends Rejection>(
     )(sample)
   const rejection = await test(keys)
   if (rejection === undefined) return false
+  // Bisects for the first key that nginx rejects. `item` is that key, and `refusal` is nginx's error.
   const [found] = (await findGuilty(keys, rejection, test, 1)).guilty
   const value = found && mainConfigMap(parts.snapshot, parts.configMap)?.data?.[found.item]
   const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
@@ -132,6 +134,7 @@ async function rejectSetting<R extends Rejection>(
   return true
 }
 
+/** Quarantines the Ingresses that nginx rejects by themselves. Returns false if there are none. */
 async function rejectInvalid<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
@@ -167,6 +170,7 @@ function dropUnusedClasses<R extends Rejection>({ renderer }: RecoveryParts<R>, 
   return true
 }
 
+/** Quarantines the Ingresses that nginx rejects in combination with earlier ones. Returns false if there are none. */
 async function rejectConflicting<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
@@ -188,9 +192,6 @@ async function rejectConflicting<R extends Rejection>(
 function quarantine<R extends Rejection>(parts: RecoveryParts<R>, version: Ingress, rejection: R): void {
   const { renderer, snapshot } = parts
   const current = snapshot.ingresses.get(version.metadata?.name ?? '', version.metadata?.namespace) ?? version
-  parts.quarantine(
-    current,
-    renderer.hasGood(keyOf(version)) && !renderer.isAccepted(version) ? 'previous' : 'drop',
-    rejection,
-  )
+  const hasOtherGoodVersion = renderer.hasGood(keyOf(version)) && !renderer.isAccepted(version)
+  parts.quarantine(current, hasOtherGoodVersion ? 'previous' : 'drop', rejection)
 }

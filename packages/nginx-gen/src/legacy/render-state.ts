@@ -92,6 +92,7 @@ export interface StateRenderer {
   giveUpExtension(): NamedExtension | undefined
 }
 
+/** `all` lists the settings classes in the running nginx.conf, and `entered` those that its routes use. */
 const noClasses: RunningClasses = { all: [], entered: [] }
 
 /**
@@ -121,6 +122,8 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   }
   const render = (cachedRenderer: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
     const configMapKey = options.configMap as ObjectKey | undefined
+    // `kept` is the snapshot with last valid settings in place of unparsable access restrictions, and `used` also has
+    // last valid Ingresses in place of rejected ones.
     const { value: kept, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
     const translation = cachedRenderer.translator.translate(kept)
     const rejectedKeys = translation.refused
@@ -145,6 +148,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
       return goodSettings
     },
     forgetSetting: (key) => {
+      // An empty value counts as having no last valid value.
       goodSettings = { ...goodSettings, [key]: '' }
     },
     isAccepted: (ingress) => lastGoodIngresses.get(keyOf(ingress)) === ingress,
@@ -158,7 +162,6 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
     },
     accept: (state) => {
       lastGoodIngresses = state.served
-      // `entered` lists the settings classes that the routes of the running nginx send requests to.
       runningClasses = { ...runningClasses, entered: state.classes }
       goodSettings = state.settingTexts
       goodExtension = extension

@@ -47,6 +47,7 @@ export function isCompleteBundle(pem: string, label: RegExp): boolean {
       return false
     }
   }
+  // A damaged block still has its BEGIN line, so there are then more of those lines than complete blocks.
   const beginLines = pem.match(/^-----BEGIN (?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)-----/gm) ?? []
   const completeBlocks = pemBlocks(pem, /^(?:[A-Z0-9]+ )?(?:CERTIFICATE|CRL)$/).filter(isComplete)
   return pemBlocks(pem, label).length > 0 && completeBlocks.length >= Math.max(beginLines.length, 1)
@@ -88,21 +89,21 @@ export function keyMatches(certificatePem: string, keyPem: string): boolean {
 /** Reports whether the certificate is valid for `host`, by a subject alternative name or else by its common name. */
 export function coversHost(facts: CertificateFacts, host: string): boolean {
   if (listsHost(facts, host)) return true
-  return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), hostText(host))
+  return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), normalizeHost(host))
 }
 
 /**
  * Reports whether a subject alternative name matches `host`. Go's verification ignores the common name in the same way.
  */
 export function listsHost(certificate: CertificateFacts, host: string): boolean {
-  const name = hostText(host)
+  const name = normalizeHost(host)
   return (
     certificate.ipAddresses.includes(name) ||
     certificate.dnsNames.some((pattern) => matchesName(pattern.toLowerCase(), name))
   )
 }
 
-function hostText(host: string): string {
+function normalizeHost(host: string): string {
   return host.toLowerCase().replace(/\.$/, '')
 }
 
@@ -128,7 +129,10 @@ function algorithmOid(algorithmIdentifier: DerElement | undefined): string {
   return readOid(childrenOf(algorithmIdentifier)[0])
 }
 
-/** Returns the fields of the first certificate's signed part (TBSCertificate), starting at the serial number. */
+/**
+ * Returns the fields of the first certificate's signed part (TBSCertificate): serial number, signature algorithm,
+ * issuer, validity, subject, public key info, and then the optional ones.
+ */
 function certificateFields(pem: string): DerElement[] {
   const [certificate] = pemBlocks(pem, /^(?:X509 |TRUSTED )?CERTIFICATE$/)
   if (certificate === undefined) throw new RangeError('no certificate')
@@ -184,6 +188,7 @@ function alternativeNames(fields: readonly DerElement[]): Pick<CertificateFacts,
   for (const extension of childrenOf(extensionList)) {
     const parts = childrenOf(extension)
     if (readOid(parts[0]) !== oids.subjectAltName) continue
+    // An extension consists of its OID, an optional `critical` flag, and its value.
     const [nameList] = childrenOf(parts.at(-1))
     const names = childrenOf(nameList)
     return {

@@ -7,7 +7,7 @@ import type { NginxProblemCode } from '../../problem-codes.ts'
 import type { ArgumentPosition } from './argument-position.ts'
 import { byteLength } from './byte-length.ts'
 import { type DirectiveRule, directiveRule, expandsVariables, hasKeys, type NginxContext } from './directives.ts'
-import type { Argument, Block, ConfigNode, ConfigTree, Directive, Origin } from './node.ts'
+import type { Argument, Block, ConfigNode, ConfigTree, Directive, LuaBlock, Origin } from './node.ts'
 import { argumentText } from './quote.ts'
 
 /**
@@ -49,6 +49,7 @@ type Report = (message: string) => void
 
 interface EnclosingBlock {
   readonly context: NginxContext
+  /** The block's directive name. It is empty at the top level of the file. */
   readonly name: string
   /**
    * The origin of the nearest enclosing block that has one. Nodes that several locations share have no origin of their
@@ -60,7 +61,7 @@ interface EnclosingBlock {
 function checkChildren(nodes: ConfigTree, parent: EnclosingBlock, problems: Problem[]): void {
   for (const node of nodes) {
     if (node.kind === 'directive' || node.kind === 'block') checkNode(node, parent, problems)
-    else if (node.kind === 'lua') checkLua(node.name, node, parent, problems)
+    else if (node.kind === 'lua') checkLua(node, parent, problems)
   }
 }
 
@@ -140,7 +141,8 @@ const upstreamServer: DirectiveRule = {
   isFlag: false,
 }
 
-function checkLua(name: string, node: ConfigNode, parent: EnclosingBlock, problems: Problem[]): void {
+function checkLua(node: LuaBlock, parent: EnclosingBlock, problems: Problem[]): void {
+  const { name } = node
   const rule = directiveRule(name)
   if (rule === undefined) problems.push(problemAt(node, `unknown directive ${quoteFound(name)}`, parent.origin))
   else if (!rule.contexts.includes(parent.context)) {
@@ -169,6 +171,7 @@ function contextInside(name: string, outer: NginxContext): NginxContext {
   }
 }
 
+/** Describes where an argument is, which decides how it is escaped and whether nginx expands variables in it. */
 function argumentPosition(node: Directive | Block, index: number, parent: string): ArgumentPosition {
   return { directive: node.name, index, parent }
 }

@@ -23,6 +23,7 @@ export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems
     if (state.depth > maxDepth) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: state.problems }
+    // There is no block to close at the top level, so report the brace and continue after it.
     report(state, 'unexpected "}"', state.offset - 1)
   }
 }
@@ -48,6 +49,7 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
     state.offset = statement.next
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
+    // For an error, the lexer returns the message as the only word. For a comment, it returns the text in that way.
     if (statement.kind === 'error') report(state, statement.words[0] ?? '', statement.start)
     else children.push(parseStatement(state, statement))
   }
@@ -73,6 +75,7 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
   return { kind: 'block', name, args: name === 'if' ? conditionOf(state, statement) : args, children, position }
 }
 
+/** Parses the body of a Lua block, which has Lua's syntax. `endOfLua` returns -1 if the block is never closed. */
 function parseLua(state: ParserState, name: string, position: ConfigPosition): ConfigNode {
   const end = endOfLua(state.text, state.offset)
   if (end === -1) report(state, `expected "}" that closes ${name}, found the end of the file`, state.offset)

@@ -23,6 +23,7 @@ export function printConfig(tree: ConfigTree): string {
 interface LastLocationCache {
   nodes: ConfigTree
   indent: string
+  /** The text of each of `nodes`. */
   readonly texts: string[]
   /** The text of the location's whole body. */
   text: string
@@ -34,6 +35,10 @@ const serverTextCache = new WeakMap<
   { readonly parent: string; readonly indent: string; readonly text: string }
 >()
 
+/**
+ * Appends the text of the nodes to `out`. `parent` is the name of the enclosing block, or empty at the top level. It
+ * affects how arguments are escaped.
+ */
 function printNodes(
   nodes: ConfigTree,
   parent: string,
@@ -125,6 +130,7 @@ function printHead(node: Directive | Block, parent: string): string {
   return args.length === 0 ? quoteText(name) : printArguments(node, parent, quoteText(name))
 }
 
+/** Returns `before`, which may be empty, and the quoted arguments, all separated by spaces. */
 function printArguments({ name, args }: Directive | Block, parent: string, before: string): string {
   let text = before
   for (let index = 0; index < args.length; index++) {

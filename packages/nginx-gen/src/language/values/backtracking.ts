@@ -45,6 +45,7 @@ const tokenPattern =
  */
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(tokenPattern) ?? []
+  // The recursive calls of `alternatives` share this iterator, so each continues where the last one stopped.
   const remaining = tokens.values()
   // Consumes the tokens up to the next `)`, and returns one part for each alternative.
   const alternatives = (): Part[] => {
@@ -52,7 +53,7 @@ export function backtrackingSteps(source: string): (length: number) => number {
     for (const text of remaining) {
       if (text === ')') break
       const items = options.at(-1) as Part[]
-      const counts = countsOf(text)
+      const counts = parseQuantifier(text)
       if (text === '|') options.push([])
       else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
       else if (text.startsWith('(')) {
@@ -72,7 +73,7 @@ export function backtrackingSteps(source: string): (length: number) => number {
 }
 
 /** Parses a quantifier, such as `*` or `{2,5}`. Returns `undefined` for any other token. */
-function countsOf(text: string): readonly [min: number, max: number] | undefined {
+function parseQuantifier(text: string): readonly [min: number, max: number] | undefined {
   if (text.startsWith('*')) return [0, Infinity]
   if (text.startsWith('+')) return [1, Infinity]
   if (text.startsWith('?')) return [0, 1]
@@ -84,7 +85,7 @@ function countsOf(text: string): readonly [min: number, max: number] | undefined
 
 function atom(text: string): Part {
   if (text === '^' || text === '\\b' || text === '\\B') return empty
-  // A back reference.
+  // A back reference can match any text, of any length up to that of the subject.
   if (/^\\(?:[1-9]|k<)/.test(text))
     return { first: anyCharacter, mayBeEmpty: true, matchCount: () => (length) => length + 1 }
   // `$` also matches before a final newline.
@@ -164,6 +165,7 @@ function groupTotals(
   return groups.map((group) => group.reduce((sum, option) => sum + (values.get(option) ?? 1), 0))
 }
 
+/** A lookahead or lookbehind consumes nothing, but each attempt at it may scan the subject. */
 function lookAround(body: Part): Part {
   const matchCount = body.matchCount(endOfPattern)
   return { ...empty, matchCount: () => (length) => matchCount(length) * (length + 1) }

@@ -72,6 +72,7 @@ export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
  * directive or open a block, or has a control character in an argument.
  */
 export function argumentsOf(text: string): readonly string[] | undefined {
+  // `next` is the offset after the statement. It is past `text` only if the appended `;` is what ended the statement.
   const { kind, words, next } = lexStatement(`${text};`, 0)
   const isOneStatement = kind === 'simple' && next > text.length
   if (!isOneStatement || text.length > maxValueLength) return undefined
@@ -316,9 +317,10 @@ export const snippet: ValueParser<string> = {
 
 /**
  * Returns the host of an http or https URL. Returns `undefined` for any other text, and for a host that has an empty
- * label or is `unix`.
+ * label or is `unix`, which nginx takes as the start of a Unix socket path.
  */
 export function hostOfUrl(text: string): string | undefined {
+  // The scheme; a host or a bracketed IPv6 address; an optional port, which may be or end in a variable; and the rest.
   const match =
     /^https?:\/\/(\[[0-9a-fA-F:]+\]|[^/:?#@[\] ]+)(?::(?:[0-9]{1,5}(?:\$[a-z_]+)?|\$[a-z_]+))?(?:[/?].*)?$/i.exec(text)
   // In `http://host$request_uri`, the variable is the path and not part of the host.
