@@ -44,19 +44,22 @@ async function main(argv: readonly string[]): Promise<void> {
   // The primary process of `-workers` sets this variable in its children. 0 means that this process is not a worker.
   const workerNumber = Number(process.env[workerNumberVariable] ?? 0)
   if (workerNumber > 0) await runAsWorker(workerNumber, flags, log)
-  else {
-    // `handleSignals` returns the function to call once the server has started. The callback runs after a graceful
-    // shutdown.
-    const onRunning = handleSignals(process, log, () => {
-      if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
-    })
-    const running = flags.workers === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workers, log)
-    if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
-    onRunning(running)
-    watchThrottling(() => throttledPeriods(readText), log)
-    // Print the startup lines last, because a supervisor may send a signal as soon as it reads them.
-    log.announce(running.startText)
+  else await runAsPrimary(flags, log)
+}
+
+/** Runs the process that receives signals and owns the PID file. It either serves queries or starts the workers. */
+async function runAsPrimary(flags: CorednsFlags, log: DaemonLog): Promise<void> {
+  const afterShutdown = (): void => {
+    if (flags.pidFile !== '') rmSync(flags.pidFile, { force: true })
   }
+  // `handleSignals` returns the function to call once the server has started.
+  const onRunning = handleSignals(process, log, afterShutdown)
+  const running = flags.workers === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workers, log)
+  if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
+  onRunning(running)
+  watchThrottling(() => throttledPeriods(readText), log)
+  // Print the startup lines last, because a supervisor may send a signal as soon as it reads them.
+  log.announce(running.startText)
 }
 
 /**
@@ -83,6 +86,7 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group
     return { startText, reload, shutDown: () => shutDownWithExitCode(serving) }
   } catch (error) {
     const message = describeStartError(error)
+    // Both paths exit with status 1: a JSON log gets the error as a record, and otherwise it is printed as plain text.
     if (log.isJson) fatal(message)
     log.flush()
     fail(message)
@@ -95,7 +99,7 @@ function tuneV8(): void {
     cpuLimitMillicores: cpuLimitMillicores(readText),
     // The V8 flags that the user has set. Node accepts none of the chosen flags in NODE_OPTIONS, so only the command
     // line is checked.
-    ownFlags: process.execArgv,
+    userFlags: process.execArgv,
   })
   for (const flag of flags) setFlagsFromString(flag)
 }
@@ -112,14 +116,15 @@ async function shutDownWithExitCode(serving: Serving): Promise<number> {
 }
 
 async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
-  const workers = await runWorkers(count, (workerNumber, exitCode) => {
+  // The result is a handle on the workers, or the exit code of a worker that failed to start.
+  const workersOrExitCode = await runWorkers(count, (workerNumber, exitCode) => {
     log.error(`worker ${workerNumber} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
-    // `runWorkers` resolves to a handle on the workers, or to an exit code if one of them failed to start.
-    if (typeof workers === 'object') void workers.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
+    if (typeof workersOrExitCode === 'object')
+      void workersOrExitCode.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
   })
-  if (typeof workers === 'number') process.exit(workers)
-  return workers
+  if (typeof workersOrExitCode === 'number') process.exit(workersOrExitCode)
+  return workersOrExitCode
 }
 
 /**
@@ -129,12 +134,14 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
 async function runAsWorker(workerNumber: number, flags: CorednsFlags, log: DaemonLog): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => {})
   let running: Running | undefined
-  const group = joinGroup(workerNumber === 1, () => {
+  const shutDownAndExit = (): void => {
     void (running?.shutDown() ?? Promise.resolve(0)).then((exitCode) => {
       log.flush()
       process.exit(exitCode)
     })
-  })
+  }
+  const isFirstWorker = workerNumber === 1
+  const group = joinGroup(isFirstWorker, shutDownAndExit)
   running = await serveInProcess(flags, log, group)
   group.reportServing(running.startText)
 }

@@ -1,5 +1,8 @@
 // The top-level wiring of the daemon, called by main.ts and `startDnsServer`. It watches the cluster, builds a DNS
 // server from the Corefile, opens the ports, and rebuilds the server whenever the Corefile changes.
+//
+// An `Instance` is one loaded Corefile with its running plugins. The frontend owns the listening sockets, and serves
+// one instance at a time. With `-workers`, each worker process runs `serve`, and `options.group` connects them.
 
 import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
@@ -42,7 +45,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   // configuration if the file disappeared.
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
-  // Watch the Corefile, and the Kubernetes objects that its plugins need.
+  // The services outlive reloads. They include the metrics and the Kubernetes watches.
   const services = createProcessServices(options)
   const corefileChanges$ = new Subject<void>()
   const countFailure = (): void => services.metrics.add('coredns_reload_failed_total', [])
@@ -52,23 +55,22 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   }
   const corefileWatch = createCorefileWatch({ ...options, conf, onUnreadable }, () => corefileChanges$.next())
 
-  // Generate a server from the Corefile. Its plugins receive cluster changes directly, without being regenerated.
-  const generate = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), services)
-  const first = await generate()
+  // Only a Corefile change needs a new instance. The running plugins receive cluster changes directly.
+  const loadInstance = async (): Promise<Instance> => startInstance(readCorefile(conf, defaultPort), services)
+  const first = await loadInstance()
 
-  // Apply: serve that configuration on the ports until a reload replaces it.
   const frontend = createFrontend(first, services, options)
   options.onLoaded?.()
   const reload = createReload({
     log,
     running: frontend.running,
-    prepare: generate,
+    prepare: loadInstance,
     async switchTo(next) {
       // Fail the reload if a file that is being served, such as a zone file, has become unreadable.
       next.files.requireFilesOf(frontend.running().files)
       await frontend.switchTo(next)
       // Record `next` as the running configuration, and poll the Corefile as its `reload` plugin specifies.
-      corefileWatch.enter(next)
+      corefileWatch.setRunning(next)
     },
     onStart: corefileWatch.stop,
     onFailure() {
@@ -76,7 +78,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
       corefileWatch.resume()
     },
     // Called when a configuration that failed for lack of a sync with the API server has now synced. With `-workers`,
-    // `group` connects the worker processes, and all of them reload.
+    // all workers reload.
     retry: () => (group === undefined ? corefileChanges$.next() : group.reportChange()),
   })
   corefileChanges$.subscribe(() => void reload(reloadFailedPrefix))
@@ -88,7 +90,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   })
 
   await frontend.open()
-  corefileWatch.enter(frontend.running())
+  corefileWatch.setRunning(frontend.running())
   return {
     startText: options.isQuiet ? '' : `${startLines(frontend.running().server)}${versionText}\n`,
     boundary: services.boundary,

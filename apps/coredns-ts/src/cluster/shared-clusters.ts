@@ -16,7 +16,8 @@ export interface ClusterFactories<C> {
 
 /**
  * One configuration's reference to the shared connections and watches. Each of them is closed when its last user
- * releases it.
+ * releases it. `sharedIndex` gives a `kubernetes` plugin its zone index, and `watchObjects` sends the objects of one
+ * resource to any other plugin.
  */
 export interface ClusterLease extends Required<Pick<Ports, 'sharedIndex'>> {
   /**
@@ -51,39 +52,45 @@ export function shareClusters<C extends { close(): Promise<void> }>(
 ): () => ClusterLease {
   // All open connections, keyed by access settings and credentials.
   const connections = new Map<string, Connection<C>>()
-  return () => {
-    // The connections of this lease, keyed by access settings only.
-    const leasedConnections = new Map<string, Connection<C>>()
-    const connectionOf = (access: ClusterAccess): Connection<C> => {
-      const connection = leasedConnections.get(JSON.stringify(access))
-      if (connection === undefined) throw new Error('every plugin was connected before')
-      return connection
-    }
-    return {
-      async connect(access) {
-        if (leasedConnections.has(JSON.stringify(access))) return
-        const key = JSON.stringify([access, credentialsOf(access)])
-        const connection = connections.get(key) ?? {
-          key,
-          cluster: await factories.connect(access),
-          indexes: new Map(),
-          objectWatches: new Map(),
-          leases: 0,
-        }
-        connection.leases++
-        connections.set(key, connection)
-        leasedConnections.set(JSON.stringify(access), connection)
-      },
-      sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
-      watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
-      async close() {
-        for (const connection of leasedConnections.values()) connection.leases--
-        const unused = [...leasedConnections.values()].filter(({ leases }) => leases === 0)
-        leasedConnections.clear()
-        for (const { key } of unused) connections.delete(key)
-        await Promise.all(unused.map(({ cluster }) => cluster.close()))
-      },
-    }
+  return () => openLease(connections, factories)
+}
+
+function openLease<C extends { close(): Promise<void> }>(
+  connections: Map<string, Connection<C>>,
+  factories: ClusterFactories<C>,
+): ClusterLease {
+  // The connections of this lease, keyed by access settings only.
+  const leasedConnections = new Map<string, Connection<C>>()
+  const connectionOf = (access: ClusterAccess): Connection<C> => {
+    const connection = leasedConnections.get(JSON.stringify(access))
+    // A missing connection is a bug in the caller, which must call `connect` first.
+    if (connection === undefined) throw new Error('every plugin was connected before')
+    return connection
+  }
+  return {
+    async connect(access) {
+      if (leasedConnections.has(JSON.stringify(access))) return
+      const key = JSON.stringify([access, credentialsOf(access)])
+      const connection = connections.get(key) ?? {
+        key,
+        cluster: await factories.connect(access),
+        indexes: new Map(),
+        objectWatches: new Map(),
+        leases: 0,
+      }
+      connection.leases++
+      connections.set(key, connection)
+      leasedConnections.set(JSON.stringify(access), connection)
+    },
+    sharedIndex: (request, keepsZones) => useIndex(connectionOf(request.access), request, keepsZones, factories),
+    watchObjects: (access, resource, sink) => useObjects(connectionOf(access), resource, sink, factories),
+    async close() {
+      for (const connection of leasedConnections.values()) connection.leases--
+      const unused = [...leasedConnections.values()].filter(({ leases }) => leases === 0)
+      leasedConnections.clear()
+      for (const { key } of unused) connections.delete(key)
+      await Promise.all(unused.map(({ cluster }) => cluster.close()))
+    },
   }
 }
 

@@ -79,12 +79,13 @@ function watchKind(
   const indexedObjects = new Map<string, { readonly namespace: string; readonly name: string }>()
   // The keys received since the latest list began. When the list ends, every other object has been deleted.
   let listedKeys = new Set<string>()
-  const apply = (object: KubeObject): string => {
+  const apply = (object: KubeObject): void => {
     const { namespace = '', name = '' } = object.metadata ?? {}
     const key = `${namespace}/${name}`
     indexedObjects.set(key, { namespace, name })
     try {
       index.apply({ kind, namespace, name, object }, Date.now())
+      // The DNS programming latency is the time from the change of the endpoints until DNS serves it.
       const latency = kind === 'EndpointSlice' ? programmingLatency(index, object, Date.now()) : undefined
       if (latency !== undefined) {
         const { serviceKind, seconds } = latency
@@ -93,7 +94,7 @@ function watchKind(
     } catch (cause) {
       boundary.report(`${kind} ${key}`, cause)
     }
-    return key
+    listedKeys.add(key)
   }
   const remove = (key: string): void => {
     const identity = indexedObjects.get(key)
@@ -107,18 +108,17 @@ function watchKind(
   })
   return watchResource(source, { ...compressedList, onError }).subscribe((event) => {
     switch (event.type) {
+      // A list is reported as `init`, one `initApply` per object, and `initDone`. The other events come from the watch.
       case 'init':
         listedKeys = new Set()
         return
       case 'initApply':
-        listedKeys.add(apply(event.object))
+      case 'apply':
+        apply(event.object)
         return
       case 'initDone':
         for (const key of [...indexedObjects.keys()]) if (!listedKeys.has(key)) remove(key)
         onSynced()
-        return
-      case 'apply':
-        listedKeys.add(apply(event.object))
         return
       case 'delete': {
         const { namespace = '', name = '' } = event.object.metadata ?? {}

@@ -32,12 +32,13 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
   let listedKeys = new Set<string>()
   let hasSynced = false
   let hasFailed = false
-  // Stores an object, or deletes it if `object` is omitted, and notifies the sinks. Returns `key`.
-  const apply = (key: string, object?: KubeObject): string => {
-    if (object === undefined) objects.delete(key)
-    else objects.set(key, object)
+  const store = (key: string, object: KubeObject): void => {
+    objects.set(key, object)
     for (const sink of sinks) sink.apply(key, object)
-    return key
+  }
+  const remove = (key: string): void => {
+    objects.delete(key)
+    for (const sink of sinks) sink.apply(key, undefined)
   }
   const markSynced = (): void => {
     hasSynced = true
@@ -59,12 +60,16 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     }
   }
   const subscription = watchResource(reporting.source, { ...compressedList, onError }).subscribe((event) => {
+    // A list is reported as `init`, one `initApply` per object, and `initDone`. The other events come from the watch.
     if (event.type === 'init') listedKeys = new Set()
-    else if (event.type === 'initApply') listedKeys.add(apply(keyOf(event.object), event.object))
-    else if (event.type === 'apply') apply(keyOf(event.object), event.object)
-    else if (event.type === 'delete') apply(keyOf(event.object))
+    else if (event.type === 'initApply') {
+      const key = keyOf(event.object)
+      store(key, event.object)
+      listedKeys.add(key)
+    } else if (event.type === 'apply') store(keyOf(event.object), event.object)
+    else if (event.type === 'delete') remove(keyOf(event.object))
     else if (event.type === 'initDone') {
-      for (const key of objects.keys()) if (!listedKeys.has(key)) apply(key)
+      for (const key of objects.keys()) if (!listedKeys.has(key)) remove(key)
       listedKeys.clear()
       markSynced()
     }

@@ -1,6 +1,6 @@
-// Evaluates the ES module of `-extension` for `loadExtension`. Node never frees a module that `import()` has loaded, so
-// every changed version would leak. A module whose only module syntax is `export default` is therefore compiled as a
-// function body, which is garbage-collected once its plugins are unused.
+// Evaluates the ES module of `-extension`, which defines custom plugins, for `loadExtension`. Node never frees a module
+// that `import()` has loaded, so every changed version would leak. A module whose only module syntax is
+// `export default` is therefore compiled as a function body, which is garbage-collected once its plugins are unused.
 
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -52,10 +52,13 @@ function compileBody(file: string, text: string, timers: Timers): Body | undefin
   const hasOneDefaultExport = text.match(/\bexport\s+default\b/g)?.length === 1 && exportDefault.test(text)
   const hasDynamicImport = /\bimport\s*\(/.test(text)
   if (!hasOneDefaultExport || hasDynamicImport) return undefined
+  // The semicolon ends the preceding statement, as `export` did.
   const body = text.replace(exportDefault, ';__exported.default =')
   try {
     const source = `return async function (__exported) { 'use strict'; ${body}\n}`
-    return compileFunction(source, Object.keys(timers), { filename: resolve(file) })(...Object.values(timers)) as Body
+    // The parameters of this outer function shadow the global timer functions inside the module.
+    const bindTimers = compileFunction(source, Object.keys(timers), { filename: resolve(file) })
+    return bindTimers(...Object.values(timers)) as Body
   } catch {
     return undefined
   }
@@ -83,6 +86,7 @@ function createTimers(): { readonly timers: Timers; close(): void } {
     (start: typeof setInterval) =>
     (callback: (...args: unknown[]) => void, delayMs?: number, ...args: unknown[]): NodeJS.Timeout => {
       const timer = start(() => {
+        // A timeout fires only once. An interval stays pending until it is cleared.
         if (start !== setInterval) pending.delete(timer)
         callback(...args)
       }, delayMs)

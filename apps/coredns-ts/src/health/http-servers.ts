@@ -19,6 +19,7 @@ export interface HttpServers {
 }
 
 interface OpenHttpSocket {
+  /** The socket's address and port, the plugins that it serves, and the path of its web configuration (`tlsConfig`). */
   spec: HttpSocketSpec
   /**
    * Switches to the routes of a reloaded configuration, and rereads the web configuration file of `prometheus { tls
@@ -34,6 +35,7 @@ const webConfigPollMs = 1000
 /** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
   const routes = httpRoutes(state)
+  // The open sockets, by the key that `httpSocketSpecsOf` gives their specs.
   const open = new Map<string, OpenHttpSocket>()
   let stopProbing: (() => void) | undefined
   const closeWhere = async (shouldClose: (spec: HttpSocketSpec, key: string) => boolean): Promise<void> => {
@@ -101,6 +103,8 @@ async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[]
   const handlerOf =
     ({ plugin, answer }: HttpRoute): EndpointHandler =>
     ({ localAddress = '', headers }) => {
+      // A plugin is served if it is configured for the wildcard, this socket's address or the request's local address.
+      // `opened.spec` is read on each request, because a reload replaces it.
       const addresses = ['', opened.spec.address, canonicalAddress(localAddress)]
       const isServed = opened.spec.routes.some((route) => route.plugin === plugin && addresses.includes(route.address))
       if (!isServed) return { status: 404, body: '404 page not found\n' }

@@ -1,6 +1,8 @@
 // Records the `coredns_dns_*` request and response metrics of the `prometheus` plugin (CoreDNS plugin/metrics/vars
-// Report). The listeners call this for every query, including those answered with a pre-encoded response, so
-// each time series is looked up once and then cached.
+// Report). The listeners call this for every query, so each time series is looked up once and then cached.
+//
+// A query either runs through the plugin chain (`finished`), or is answered with a pre-encoded response, the cached
+// bytes of an earlier reply (`countInGroup`). dns-core's types for that fast path begin with `Hot`.
 
 import {
   type HotArrival,
@@ -109,6 +111,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     durationMs,
   ) => {
     if (!group.facts.isMeasured) return
+    // `counters` is an untyped slot that dns-core reserves for this cache.
     group.counters ??= []
     const seriesByTransport = group.counters as GroupSeries[]
     const series = seriesByTransport[queryTransport.index] ?? createGroupSeries(group, queryTransport, seriesOf)

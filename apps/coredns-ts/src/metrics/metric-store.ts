@@ -19,6 +19,7 @@ export interface TimeSeries {
 
 /** The store that plugins write to and that `/metrics` prints. */
 export interface MetricStore extends MetricsPort {
+  /** Returns the time series with these label values, and creates it on first use. */
   series(name: string, labels: readonly string[]): TimeSeries
   /** Deletes every time series of these metrics, so that a reload can set them from scratch. */
   forget(names: readonly string[]): void
@@ -70,7 +71,7 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
       node = child
     }
     if (node.series === undefined) {
-      const created = printable(definition, labels)
+      const created = createSeries(definition, labels)
       node.series = created.series
       allSeries.push(created)
     }
@@ -115,12 +116,13 @@ function printFamily({ definition, allSeries }: MetricFamily): string {
   // COMPAT: a metric without labels is printed from the start. A metric with labels appears only once it has been used.
   if (allSeries.length === 0 && labels.length > 0) return ''
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
-  for (const { series, linePrefixes } of allSeries.length === 0 ? [printable(definition, [])] : allSeries) {
+  const printedSeries = allSeries.length === 0 ? [createSeries(definition, [])] : allSeries
+  for (const { series, linePrefixes } of printedSeries) {
     let line = 0
-    let sum = 0
+    let cumulativeCount = 0
     for (const count of series.counts) {
-      sum += count
-      text += `${linePrefixes[line++]}${sum}\n`
+      cumulativeCount += count
+      text += `${linePrefixes[line++]}${cumulativeCount}\n`
     }
     // A histogram ends with the `+Inf` bucket, `_sum` and `_count`.
     for (const value of kind === 'histogram' ? [series.count, series.value, series.count] : [series.value]) {
@@ -130,7 +132,7 @@ function printFamily({ definition, allSeries }: MetricFamily): string {
   return text
 }
 
-function printable(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
+function createSeries(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
   const { name, kind, labels, buckets = [] } = definition
   const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
   const bucket = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `

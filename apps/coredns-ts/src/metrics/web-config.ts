@@ -48,13 +48,14 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   }
   let tls = pair && { ...pair, ...settings.handshake }
   let isDenied = settings.unsupported.length > 0
-  // The messages of the previous refresh, which are not logged again.
+  // The messages of the previous refresh, which are not logged again. An empty string means that there was none.
   const logged = { warn: '', error: '' }
   const takeToken = createTokenBucket(nowMs)
   let authenticate = createBasicAuth(settings.users, nowMs)
   return {
     tls,
     refresh(applyTls, log) {
+      // An unusable certificate is a warning. Any other problem is an error, and denies all scrapes.
       const messages = { warn: '', error: '' }
       try {
         const { users } = settings
@@ -86,6 +87,7 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
       const { rateLimit, headers } = settings
       if (rateLimit !== undefined && !takeToken(rateLimit)) return tooMany
       const result = await authenticate(authorization)
+      // `busy` means that the password was not checked, because another one for this user was checked too recently.
       if (result !== 'accepted') return result === 'busy' ? tooMany : unauthorized
       return { ...(await answer()), headers }
     },

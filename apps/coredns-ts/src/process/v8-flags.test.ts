@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { chooseV8Flags } from './v8-flags.ts'
 
-const choose = (runtime) => chooseV8Flags({ nodeMajor: 24, cpuLimitMillicores: 100, ownFlags: [], ...runtime })
+const choose = (runtime) => chooseV8Flags({ nodeMajor: 24, cpuLimitMillicores: 100, userFlags: [], ...runtime })
 
 test.each([
   [100, true],
@@ -24,6 +24,6 @@ test.each([
   ['--maglev_inlining', '--no-maglev-inlining'],
   ['--heap-growing-percent=100', '--heap-growing-percent=40'],
 ])('omits only the conflicting flag when the user passes %s', (own, replaced) => {
-  const kept = choose({ ownFlags: [own] })
+  const kept = choose({ userFlags: [own] })
   expect(choose({}).filter((flag) => !kept.includes(flag))).toEqual([replaced])
 })

@@ -6,7 +6,7 @@ export interface Runtime {
   readonly nodeMajor: number
   readonly cpuLimitMillicores: number | undefined
   /** The options that Node was started with. */
-  readonly ownFlags: readonly string[]
+  readonly userFlags: readonly string[]
 }
 
 /**
@@ -16,7 +16,7 @@ export interface Runtime {
 const smallLimitMillicores = 250
 
 /** Returns the flags to set. A flag that the user passed to Node, with any value, is omitted. */
-export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, ownFlags }: Runtime): string[] {
+export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, userFlags }: Runtime): string[] {
   // By default the heap may grow to four times its live size, which can exceed a small memory limit.
   const flags = ['--heap-growing-percent=40']
   // Node versions before 24 lack Maglev, the cheaper of the two optimizing compilers, or have it turned off.
@@ -27,7 +27,7 @@ export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, ownFlags }: Runti
     if (cpuLimitMillicores !== undefined && cpuLimitMillicores <= smallLimitMillicores)
       flags.push('--no-turbofan', '--no-maglev-inlining')
   }
-  const given = new Set(ownFlags.map(settingName))
+  const given = new Set(userFlags.map(settingName))
   return flags.filter((flag) => !given.has(settingName(flag)))
 }
 

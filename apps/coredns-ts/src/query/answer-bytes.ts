@@ -21,10 +21,12 @@ import type { InFlight } from './in-flight.ts'
 /** The state needed to answer the queries of one listener. Each reload creates a new one. */
 export interface QueryHandler {
   readonly listener: Listener
-  /** The cache of pre-encoded responses, from which the fast path answers. */
+  /** The cache of pre-encoded responses (the bytes of earlier replies), from which the fast path answers. */
   readonly preEncoded: HotAnswers
   readonly count: CountRequest
+  /** Logs and counts unexpected exceptions. */
   readonly boundary: ErrorBoundary
+  /** Counts the unfinished queries, which shutdown waits for, and limits the memory of zone transfers. */
   readonly inFlight: InFlight
 }
 
@@ -62,8 +64,10 @@ export function answerBytes(
   queryHandler.inFlight.queries++
   let answer: Answer | Promise<Answer>
   try {
-    // `true` lets forwarded records stay in wire format, because the reply is only encoded here.
-    answer = queryHandler.listener.answer(request.query, undefined, true)
+    // The reply is only encoded here, so forwarded records may stay in wire format.
+    const acceptsEncoded = true
+    const noObserver = undefined
+    answer = queryHandler.listener.answer(request.query, noObserver, acceptsEncoded)
   } catch (cause) {
     fail(request, cause)
     return
@@ -85,6 +89,9 @@ interface PendingQuery {
 
 const serverFailure = { ...emptyReply, rcode: rcode.SERVFAIL }
 
+/**
+ * Sends and counts the plugin chain's answer: one reply, a zone transfer (`stream`), or nothing for a dropped query.
+ */
 function finish(request: PendingQuery, answer: Answer): void {
   if (answer.kind === 'stream') {
     sendTransfer(request, answer).then(
@@ -132,11 +139,13 @@ function send({ query, target }: PendingQuery, reply: Reply): number {
  */
 async function sendTransfer(request: PendingQuery, answer: Answer & { readonly kind: 'stream' }): Promise<void> {
   const { inFlight } = request.queryHandler
+  // `facts` identifies the server block that answered, for the metric labels.
   const { replies, facts } = answer
   // A transfer that fits into one message needs no memory reservation.
   const records = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
   if (records > 0 && !inFlight.startTransfer(records)) {
-    countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, send(request, serverFailure))
+    const failureBytes = send(request, serverFailure)
+    countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, failureBytes)
     return
   }
   try {

@@ -19,6 +19,7 @@ import type { UpstreamClient, UpstreamOptions } from '../upstream/upstream.ts'
 /** The dependencies of `daemonPorts`. */
 export interface PortsOptions extends UpstreamOptions {
   readonly log: DaemonLog
+  /** The memory limit of each `cache` plugin. */
   readonly cacheBytes: number
   readonly files: PluginFiles['ports']
   readonly metrics: MetricStore
@@ -46,6 +47,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     nowMs: monotonicMs,
     wallMs,
     random: Math.random,
+    // Scales 48 random bits to the range [0, 1), like `Math.random`.
     secureRandom: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,
     log: (level, message) => {
       if (level !== 'debug' || isDebugging) log[level === 'warning' ? 'warn' : level](message)
@@ -55,6 +57,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     cacheBytes,
     pendingQueries: options.limits.pendingQueries,
     interfaceAddresses,
+    // A JSON log gets the `log` plugin's queries as structured records.
     ...(log.isJson ? { logQuery: log.info } : {}),
     ...options.files,
     ...options.watches,
@@ -71,6 +74,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     hostName: hostname,
     // Records the metrics of a query that a plugin sent to this server internally, without a socket.
     askedItself(query, facts, { reply, plugin }, durationMs) {
+      // As in CoreDNS, the size is 0 if the query was dropped or no plugin wrote the response.
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length
       requestCounter.finished({
         query,

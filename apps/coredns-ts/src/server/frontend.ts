@@ -46,10 +46,12 @@ export function createFrontend(
     // With `-workers`, `group` connects the worker processes. `/metrics` and `/ready` gather the state of all workers,
     // whichever of them receives the request.
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
+    // A worker's `waiting` report lists its plugins that are not ready.
     ...(group === undefined ? {} : { notReadyInWorkers: async () => (await group.gather('waiting')).flat() }),
   }
   // With `-workers`, only the first worker checks that a UDP port is unused, because the others share its ports.
   const socketOptions = { backend: services.udpBackend(), checksPortIsUnused: group === undefined || group.isFirst }
+  // `inFlight` tracks the unfinished queries, which shutdown waits for, and the zone transfers among them.
   // Zone transfers in progress have their own memory budget, which is as large as that of the caches (`cacheBytes`). A
   // transfer that does not fit is rejected. `kubewire_dns_shed_total` has no label value for transfers, so it counts
   // the rejection under `query`.

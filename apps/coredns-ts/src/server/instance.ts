@@ -103,12 +103,14 @@ async function startPlans(
   // A second client, without metrics, for the probes of the `loop` plugin.
   const probeClient = createUpstreamClient(options)
   // The memory for caching is divided equally among the server blocks that have the `cache` plugin.
+  // (A plan's `facts` describe its block, such as its zone and the names of its directives.)
   const cacheCount = plans.filter(({ facts }) => facts.directives.includes('cache')).length
   let onListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
     onListening = resolve
   })
   const files = createPluginFiles()
+  // "Ports" are the functions through which plugins do their I/O, not network ports.
   const ports = daemonPorts({
     ...options,
     files: files.ports,
@@ -121,6 +123,7 @@ async function startPlans(
     addressOf: (block) => listening.then(() => addressOf(server, block)),
   })
   const server: DnsServer = createDnsServer(plans, ports)
+  // Leaves the extension open, because `startInstance` closes it after a failed start.
   const close = async (): Promise<void> => {
     server.close()
     upstreams.close()
@@ -139,7 +142,7 @@ async function startPlans(
     files,
     extension,
     waitForClusters: () => waitForSync(server, log),
-    hasSynced: () => watchersOf(server).every(({ hasSynced }) => hasSynced()),
+    hasSynced: () => clusterPluginsOf(server).every(({ hasSynced }) => hasSynced()),
     onListening,
     async close() {
       await close()
@@ -159,10 +162,10 @@ export function configsOf<C>(instance: Instance, name: string): C[] {
  * arguments, or errors of the plugins.
  */
 function startErrorsOf({ blocks }: DnsServer): string[] {
-  const files = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingFile)
-  if (files.length > 0) return files
-  const invalidBinds = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddress(text)))
-  if (invalidBinds.length > 0) return invalidBinds.map(notAnAddress)
+  const tlsErrors = blocks.flatMap(({ plan }) => plan.plugins).flatMap(missingTlsFileErrors)
+  if (tlsErrors.length > 0) return tlsErrors
+  const invalidBinds = blocks.flatMap(({ plan }) => plan.bind.filter((text) => !isAddressOrInterface(text)))
+  if (invalidBinds.length > 0) return invalidBinds.map(invalidBindError)
   const plugins = blocks.flatMap((block) => block.plugins)
   return plugins.flatMap(({ name, plugin: { startError } }) =>
     startError === undefined ? [] : [`plugin/${name}: ${startError}`],
@@ -170,7 +173,7 @@ function startErrorsOf({ blocks }: DnsServer): string[] {
 }
 
 /** Returns CoreDNS's error message if this is a `tls` plugin whose certificate, key or CA file does not exist. */
-function missingFile({ definition, config }: ServerPlan['plugins'][number]): string[] {
+function missingTlsFileErrors({ definition, config }: ServerPlan['plugins'][number]): string[] {
   if (definition.name !== 'tls') return []
   const { cert, key, ca } = config as TlsConfig
   if (ca !== undefined && !existsSync(ca))
@@ -181,11 +184,11 @@ function missingFile({ definition, config }: ServerPlan['plugins'][number]): str
     : [`plugin/tls: could not load TLS cert: open ${missing}: no such file or directory`]
 }
 
-function isAddress(text: string): boolean {
+function isAddressOrInterface(text: string): boolean {
   return isIP(text.replace(/%.*$/, '')) !== 0 || interfaceAddresses(text) !== undefined
 }
 
-function notAnAddress(text: string): string {
+function invalidBindError(text: string): string {
   return `plugin/bind: not a valid IP address or interface name: ${JSON.stringify(text)}`
 }
 
@@ -224,7 +227,7 @@ function forwardConfigs(plans: readonly ServerPlan[]): ForwardConfig[] {
 const startupTimeoutMs = 5000
 
 /** Returns the plugins that read the cluster, each with how long the server waits for its initial lists. */
-function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; hasSynced(): boolean }[] {
+function clusterPluginsOf({ blocks }: DnsServer): { name: string; timeoutMs: number; hasSynced(): boolean }[] {
   return blocks
     .flatMap((block) => block.plugins)
     .flatMap(({ name, plugin }) => {
@@ -238,11 +241,11 @@ function watchersOf({ blocks }: DnsServer): { name: string; timeoutMs: number; h
 }
 
 /**
- * Waits until each plugin has synced or timed out. Polls every 100 ms, and logs every 500 ms (CoreDNS
- * plugin/kubernetes/kubernetes.go InitKubeCache).
+ * Waits until each plugin has synced or timed out. Polls every 100 ms after three quicker polls, and logs at every
+ * fifth poll (CoreDNS plugin/kubernetes/kubernetes.go InitKubeCache).
  */
 async function waitForSync(server: DnsServer, log: Log): Promise<void> {
-  for (const { name, timeoutMs, hasSynced } of watchersOf(server)) {
+  for (const { name, timeoutMs, hasSynced } of clusterPluginsOf(server)) {
     const deadlineMs = monotonicMs() + timeoutMs
     for (let pollCount = 1; !hasSynced(); pollCount++) {
       if (monotonicMs() >= deadlineMs) break

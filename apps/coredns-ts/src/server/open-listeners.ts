@@ -1,5 +1,7 @@
 // Opens and closes the DNS listening sockets for `createFrontend`. A socket that a reloaded Corefile still needs stays
 // open, and is only switched to the new plugin chains. An "endpoint" is one protocol, address and port.
+// A "listener" is the group of server blocks with the same scheme, port and `bind` addresses. One wildcard endpoint can
+// serve several listeners, and `handlerAt` selects among them by local address.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -53,6 +55,8 @@ const defaultHttpsConnections = 200
 
 /** Creates the set of sockets, which is empty until the first `switchTo`. */
 export function createOpenListeners(sharedServices: ListenerServices): OpenListeners {
+  // The open sockets, and the endpoints of the configuration that is being served. Both are keyed by `PROTOCOL PORT
+  // ADDRESS`, where the address of the wildcard is empty.
   const open = new Map<string, OpenEndpoint>()
   let active = new Map<string, ListenEndpoint>()
   const closeOne = async (key: string): Promise<void> => {
@@ -85,7 +89,6 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
   }
   // A TCP connection can outlive a reload, so it looks up the current handler on every read.
   const queryHandlerAt: StreamOptions['queryHandlerAt'] = ({ address, port }) => {
-    // A key is `PROTOCOL PORT ADDRESS`, and the address of the wildcard is empty.
     const wildcard = active.get(`tcp ${port} `)
     const endpoint = wildcard ?? active.get(`tcp ${port} ${address}`)
     return endpoint?.handlerAt(address).queryHandler
@@ -95,7 +98,9 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
       // Each listener gets an equal share of the memory for pre-encoded responses to repeated queries.
       const storeOptions = {
         maxBytes: sharedServices.limits.hotBytes / listeners.length,
+        // Store a response only once its name and type have been queried again.
         onlyRepeated: true,
+        // Also store responses that the `log` plugin applies to, because the UDP and TCP listeners log them.
         callsLogger: true,
       }
       const { count, boundary, inFlight } = sharedServices
@@ -111,6 +116,7 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
       try {
         await moveTo(wanted, active)
       } catch (error) {
+        // Roll back: close the new sockets, and reopen any old ones that were closed.
         await moveTo(active, wanted)
         throw error
       }
@@ -164,6 +170,7 @@ function createListenerHandler(
     buffers: limits.streamBuffers,
     onShed: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
+  // A reload that changes this value closes the listener's open connections (see `listenStreams`).
   const admissionFingerprint = `${listener.scheme} ${admissionFingerprintOf(tls)}`
   const connectionLimit = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')

@@ -33,7 +33,7 @@ function setUp(text: string) {
   })
   write(text)
   const { value: plans } = planCorefile({ text, fileName: conf }, 53)
-  watch.enter({ plans, hash: hashPlans(plans) } as unknown as Instance)
+  watch.setRunning({ plans, hash: hashPlans(plans) } as unknown as Instance)
   const after = (content: string): number => {
     write(content)
     vi.advanceTimersByTime(10_000)
@@ -85,7 +85,7 @@ it.each([true, false])(
     const [conf, extension] = [{ text: block('reload 2s 0'), fileName: 'Corefile' }, join(directory, 'own.mjs')]
     const [group, changed] = [{ isFirst, reportChange: vi.fn() }, vi.fn()]
     const { value: plans } = planCorefile(conf, 53)
-    createCorefileWatch({ conf, defaultPort: 53, extension, group, log: { info() {} } }, changed).enter({
+    createCorefileWatch({ conf, defaultPort: 53, extension, group, log: { info() {} } }, changed).setRunning({
       plans,
       hash: hashPlans(plans),
     })

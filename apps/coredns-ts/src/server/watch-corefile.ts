@@ -27,7 +27,7 @@ export interface CorefileWatch {
    * Records `instance` as the running configuration, and starts polling at the interval of its `reload` plugin, if it
    * has one.
    */
-  enter(instance: Instance): void
+  setRunning(instance: Instance): void
   stop(): void
   /** Resumes polling after a failed reload, without treating the same contents as a new change. */
   resume(): void
@@ -48,14 +48,16 @@ export function createCorefileWatch(
   let loadedExtension: LoadedExtension | undefined
   // The hash of the Corefile and the extension that are currently served.
   let servedHash = ''
-  // The time since the last failed reload, or `undefined` if the last load succeeded.
+  // The time since the last failed reload, counted in poll intervals, or `undefined` if the last load succeeded.
   let sinceFailureMs: number | undefined
   // A process without `-workers` counts as the first worker.
   const isFirstWorker = group?.isFirst ?? true
   const isReloadDue = (): boolean => {
     const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
     const currentExtensionHash = extensionHash(extension)
-    const hash = (problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)) + currentExtensionHash
+    // An invalid Corefile is identified by its problems, so it counts as changed only when they change.
+    const corefileHash = problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)
+    const hash = corefileHash + currentExtensionHash
     const isNew = hash !== lastSeenHash
     lastSeenHash = hash
     // A changed extension may define the plugin whose absence makes the Corefile invalid.
@@ -84,7 +86,7 @@ export function createCorefileWatch(
     if (isFirstWorker || sinceFailureMs !== undefined) timer = setInterval(poll, pollIntervalMs)
   }
   return {
-    enter(instance) {
+    setRunning(instance) {
       loadedExtension = instance.extension
       lastSeenHash = instance.hash + (loadedExtension?.hash ?? '')
       servedHash = lastSeenHash

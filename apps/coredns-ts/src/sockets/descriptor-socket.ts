@@ -12,6 +12,7 @@ import type { StreamEvent, StreamSocket } from './stream-socket.ts'
 const input = new Uint8Array(65_536)
 
 type Listener = (chunk: Buffer) => void
+/** The argument for every event other than `data`, so that all listeners have one type. */
 const noChunk = Buffer.alloc(0)
 
 /**
@@ -113,6 +114,7 @@ export class DescriptorSocket implements StreamSocket {
     this.listeners.close?.(noChunk)
   }
 
+  /** Hands the descriptor to a `net.Socket`, which Node's TLS and HTTP servers need. */
   toNodeSocket(): Socket {
     this.nodeSocket = new Socket({ fd: this.fd, readable: true, writable: true })
     return this.nodeSocket.on('error', () => this.destroy()).on('close', () => this.destroy())
@@ -168,6 +170,7 @@ export class DescriptorSocket implements StreamSocket {
     this.watch()
   }
 
+  /** Sends FIN once all data is written, or closes the socket if the client has already sent its own FIN. */
   private finishWriting(): void {
     if (this.readableEnded) this.destroy()
     else this.libc.shutdown(this.fd, linux.SHUT_WR)

@@ -47,7 +47,7 @@ export function boundsOf(maxConnections: number): ConnectionBounds {
 
 /**
  * Opens the socket, and calls `serve` for each connection that is within the limits. Rejects with Node's error if the
- * address cannot be bound.
+ * address cannot be bound. Tests pass `create` to replace `createServer` of `node:net`.
  */
 export async function listenBounded(
   listenAddress: ListenAddress,

@@ -31,7 +31,10 @@ type Request = IncomingMessage | Http2ServerRequest
 /** An HTTP/1.1 or HTTP/2 response. This file uses only the methods that both have. */
 type Response = ServerResponse | Http2ServerResponse
 
-/** Returns a handler that serves an accepted connection with HTTPS, or with plain HTTP if there is no certificate. */
+/**
+ * Returns a handler that serves an accepted connection with HTTPS, or with plain HTTP if there is no certificate. A
+ * `maxStreams` of 0 selects the default.
+ */
 export function acceptHttps(
   options: StreamOptions,
   maxStreams: number,
@@ -109,13 +112,10 @@ async function answerRequest(
   const keepFirst = (bytes: Uint8Array): void => {
     reply ??= Buffer.from(bytes)
   }
+  // The connection may have outlived a reload, so prefer the handler of the current configuration.
+  const queryHandler = options.queryHandlerAt(local) ?? options.queryHandler
   await new Promise<void>((resolve) => {
-    answerBytes(
-      options.queryHandlerAt(local) ?? options.queryHandler,
-      message,
-      { transport: 'https', client, local },
-      { send: keepFirst, done: resolve },
-    )
+    answerBytes(queryHandler, message, { transport: 'https', client, local }, { send: keepFirst, done: resolve })
   })
   if (reply === undefined) return sendError(500, 'No response')
   write(200, { 'content-type': contentType, 'cache-control': `max-age=${maxAgeSeconds(reply)}` }, reply)

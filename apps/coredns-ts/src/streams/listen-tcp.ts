@@ -1,5 +1,8 @@
 // Serves DNS over TCP and TLS (RFC 7766, RFC 7858) on the connections that open-listeners.ts accepts. Handles
 // length-prefixed messages, pipelining, timeouts and backpressure.
+//
+// Each query first tries the fast path, a pre-encoded response (the cached bytes of an earlier reply). If there is
+// none, it runs through the plugin chain, which calls `send` and `done` on the connection.
 
 import { createServer as createTlsServer } from 'node:tls'
 import type { Arrival, ByteBudget, PeerAddress, TimeoutsConfig, TlsConfig } from '@kubewire/dns-core'
@@ -46,9 +49,11 @@ export interface StreamOptions {
    * this configuration is activated.
    */
   readonly queryHandler: QueryHandler
+  /** Returns the handler of the current configuration, which changes if a reload happens during the connection. */
   queryHandlerAt(local: PeerAddress): QueryHandler | undefined
   readonly timeouts: TimeoutsConfig
   readonly tls: TlsConfig | undefined
+  /** The memory budget for the buffered input and output of all connections. */
   readonly buffers: ByteBudget
   /** Called when a connection is closed because the memory budget `buffers` is used up. */
   onShed(): void
@@ -168,6 +173,7 @@ class ClientConnection implements ReplyTarget {
 
   private answerInput(): void {
     const { socket, input } = this
+    // A query that finishes synchronously re-enters this method through `done`. The outer call then continues.
     if (this.isGathering || socket.destroyed) return
     const queryHandler = this.options.queryHandlerAt(this.arrival.local) ?? this.options.queryHandler
     let at = 0
@@ -212,6 +218,7 @@ class ClientConnection implements ReplyTarget {
     const expectsNoQueries = socket.readableEnded || this.queriesLeft === 0
     if (isIdle && expectsNoQueries) socket.end()
     if (socket.destroyed) return
+    // `input` is a view, which keeps its whole underlying buffer in memory.
     const bufferedBytes = input.buffer.byteLength + socket.writableLength + (isBlocked ? readAheadBytes : 0)
     if (!this.reserve(bufferedBytes)) {
       this.options.onShed()

@@ -15,6 +15,7 @@ const header = { words: 16, name: 0, nameLength: 2, iovec: 4, iovecCount: 6, con
 const iovec = { words: 4, length: 2 }
 // A "path" holds both addresses of a datagram: the client's socket address, followed by a control message with the
 // local address in `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
+// `control` is the offset of the control message, and `data` is that of the packet info, after the `cmsghdr`.
 const path = { words: 18, control: 8, data: 12 }
 const controlBytes = 40
 
@@ -55,13 +56,13 @@ export class DatagramBatch {
 
   /** Reads the waiting datagrams without blocking, and returns their number. */
   receive(fd: number): number {
-    const { headers, headersAt } = this.incoming
+    const { headers, headersAddress } = this.incoming
     // The previous `recvmmsg` overwrote these lengths in the slots that it filled, so restore the buffer sizes.
     for (let at = 0; at < this.received * header.words; at += header.words) {
       headers[at + header.nameLength] = socketAddressBytes
       headers[at + header.controlLength] = controlBytes
     }
-    this.received = Math.max(0, this.libc.recvmmsg(fd, headersAt, batchSlots, linux.MSG_DONTWAIT, null))
+    this.received = Math.max(0, this.libc.recvmmsg(fd, headersAddress, batchSlots, linux.MSG_DONTWAIT, null))
     return this.received
   }
 
@@ -124,7 +125,7 @@ export class DatagramBatch {
     this.queued = 0
     this.out = outgoing.buffers[0] as Buffer
     for (let at = 0; at < queued; ) {
-      const headers = at === 0 ? outgoing.headersAt : outgoing.headersAt + BigInt(4 * at * header.words)
+      const headers = at === 0 ? outgoing.headersAddress : outgoing.headersAddress + BigInt(4 * at * header.words)
       // `sendmmsg` returns -1 if the first message fails. Skip that message and continue with the rest.
       at += Math.max(1, this.libc.sendmmsg(fd, headers, queued - at, linux.MSG_DONTWAIT))
     }
@@ -135,6 +136,7 @@ export class DatagramBatch {
   }
 }
 
+/** Tests `sa_family`, the first 16 bits of the socket address. */
 function isIpv4(paths: Int32Array, at: number): boolean {
   return ((paths[at] as number) & 0xffff) === linux.AF_INET
 }
@@ -155,9 +157,10 @@ function isLinkLocal(firstWord: number): boolean {
 /** The structs and buffers of one direction, receiving or sending. */
 interface Slots {
   readonly headers: Int32Array
-  readonly headersAt: bigint
+  readonly headersAddress: bigint
   readonly iovecs: Int32Array
   readonly paths: Int32Array
+  /** The same memory as `paths`, as bytes. */
   readonly pathBytes: Uint8Array
   readonly buffers: readonly Buffer[]
 }
@@ -184,7 +187,7 @@ function layOut({ addressOf }: Libc): Slots {
   }
   return {
     headers,
-    headersAt: addressOf(headers.buffer),
+    headersAddress: addressOf(headers.buffer),
     iovecs,
     paths,
     pathBytes: new Uint8Array(paths.buffer),

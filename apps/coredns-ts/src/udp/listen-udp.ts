@@ -42,18 +42,20 @@ export async function listenUdp(
   // An empty address is the wildcard, which is served by several sockets on one port.
   const isWildcard = initialEndpoint.address === ''
   const sockets = new Map<string, DatagramSocket>()
-  const wildcards = machineAddresses().some((address) => address.includes(':')) ? ['0.0.0.0', '::'] : ['0.0.0.0']
+  const hasIpv6 = machineAddresses().some((address) => address.includes(':'))
+  const wildcards = hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0']
 
   const needsSocketPerAddress = isWildcard && !backend.knowsLocalAddress
   // The addresses that must be bound. Wildcard sockets suffice if the backend knows each datagram's local address.
   const requiredAddresses = (): string[] => {
     if (isWildcard && backend.knowsLocalAddress) return wildcards
+    // `handlers` is keyed by the `bind` addresses of the Corefile on this port.
     return [...endpoint.handlers.keys()].flatMap((address) => (address === '' ? wildcards : address))
   }
   const open = async (address: string): Promise<void> => {
     if (sockets.has(address)) return
     const family = address.includes(':') ? 6 : 4
-    const receiver = receiverOf(() => endpoint, family, wildcards.at(-1) ?? '')
+    const receiver = receiverOf(() => endpoint, family, hasIpv6 ? '::' : '0.0.0.0')
     sockets.set(address, await backend.open({ address, port, family, isWildcard }, receiver))
   }
   const closeExcept = async (kept: readonly string[]): Promise<void> => {
@@ -65,6 +67,8 @@ export async function listenUdp(
   }
   let timer: NodeJS.Timeout | undefined
   let scanning = Promise.resolve()
+  // Opens and closes sockets to match the machine's addresses, and schedules the next scan. It tries `::` even without
+  // an IPv6 address, because one may be added later.
   const scan = async (): Promise<void> => {
     const before = process.cpuUsage()
     try {
@@ -82,6 +86,7 @@ export async function listenUdp(
       scanning = scan()
     }, delayMs)
   }
+  // Without SO_REUSEPORT, the per-address sockets need SO_REUSEADDR to share the port with the wildcard socket.
   const usesReuseAddr = needsSocketPerAddress && !hasReusePort
   if (usesReuseAddr && checksPortIsUnused) await checkFree(port)
   try {
@@ -131,6 +136,8 @@ function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: stri
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
+    // The fast path: writes the cached bytes of an earlier reply to `out`, and returns their length, or 0 if it has
+    // none.
     answerPreEncoded(message, length, out, reusesEndTime, addresses) {
       const bound = bindAddressOf(addresses)
       const { queryHandler } = current().handlerAt(bound)

@@ -57,6 +57,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
       const { signal } = request.cancel
       pending.add(request)
       let pendingSession = sessions.get(upstream)
+      // Removes only this session, and not a newer one that has replaced it.
       const forgetSession = (): void => {
         if (sessions.get(upstream) === pendingSession) sessions.delete(upstream)
       }
@@ -73,7 +74,8 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
           session === undefined
             ? await requestHttp1(agentOf(upstream, options), upstream, body, options, signal)
             : await requestHttp2(session, authorityOf(upstream), body, options, signal)
-        return readResponse(reply, false, options.acceptsEncoded)
+        const isDatagram = false
+        return readResponse(reply, isDatagram, options.acceptsEncoded)
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
         if (cause instanceof TimeoutError) forgetSession()

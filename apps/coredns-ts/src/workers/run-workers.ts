@@ -42,12 +42,14 @@ export async function runWorkers(
   cluster.schedulingPolicy = cluster.SCHED_NONE
   const group = new WorkerGroup(onWorkerLost)
   const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
-  const first = await group.start(1)
-  const exitCodes = first === undefined ? await Promise.all(others.map((number) => group.start(number))) : [first]
-  const exitCode = exitCodes.find((code) => code !== undefined)
-  if (exitCode === undefined) return group
+  let startupExitCode = await group.start(1)
+  if (startupExitCode === undefined) {
+    const exitCodes = await Promise.all(others.map((number) => group.start(number)))
+    startupExitCode = exitCodes.find((code) => code !== undefined)
+  }
+  if (startupExitCode === undefined) return group
   await group.shutDown()
-  return exitCode
+  return startupExitCode
 }
 
 class WorkerGroup implements Workers {
@@ -59,7 +61,8 @@ class WorkerGroup implements Workers {
   private readonly pendingRequests = new Map<number, (value: unknown) => void>()
   private nextId = 1
   private isShuttingDown = false
-  private exitCode = 0
+  private highestExitCode = 0
+  /** The latest reload. The next one is chained to it, so that reloads never overlap. */
   private reloading: Promise<void> = Promise.resolve()
 
   constructor(onWorkerLost: (number: number, exitCode: number) => void) {
@@ -81,15 +84,15 @@ class WorkerGroup implements Workers {
       })
     })
     const ended = once(worker, 'exit').then(([code]) => Number(code ?? 1))
-    const exitCode = await Promise.race([serving, ended])
+    const startupExitCode = await Promise.race([serving, ended])
+    const hasStarted = startupExitCode === undefined
     void ended.then((code) => {
       this.workers.delete(number)
-      this.exitCode = Math.max(this.exitCode, code)
-      // `exitCode` is `undefined` if the worker had started. A failed start is reported through the return value
-      // instead.
-      if (!this.isShuttingDown && exitCode === undefined) this.onWorkerLost(number, code)
+      this.highestExitCode = Math.max(this.highestExitCode, code)
+      // A failed start is reported through the return value instead.
+      if (!this.isShuttingDown && hasStarted) this.onWorkerLost(number, code)
     })
-    return exitCode
+    return startupExitCode
   }
 
   reload(): Promise<void> {
@@ -110,7 +113,7 @@ class WorkerGroup implements Workers {
       await exit
     })
     await Promise.all(exits)
-    return this.exitCode
+    return this.highestExitCode
   }
 
   private receive(worker: Worker, message: Exclude<FromWorker, { kind: 'serving' }>): void {
