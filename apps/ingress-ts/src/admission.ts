@@ -48,15 +48,14 @@ const maxReviewBytes = 9 * 1024 * 1024 - 1
 
 /** Starts the HTTPS server. The certificate and key are reloaded when either file changes. */
 export async function serveAdmission(parts: AdmissionParts): Promise<Endpoints> {
-  const [address = '', port = '8443'] = splitListen(parts.listen)
-  const review = (body: string): Promise<EndpointReply> => answerReview(body, parts)
+  const { address, port } = splitListen(parts.listen)
   const endpoints = await serveEndpoints({
     address,
-    port: Number(port),
+    port,
     tls: await readPair(parts),
     maxBodyBytes: maxReviewBytes,
     log: parts.log,
-    routes: { '/': ({ body }) => review(body) },
+    routes: { '/': ({ body }) => answerReview(body, parts) },
   })
   const reload = merge(watchFile(parts.certificateFile), watchFile(parts.keyFile)).subscribe(() => {
     readPair(parts)
@@ -109,6 +108,11 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
       configBytes: 0,
     })
   }
+  return reply(review, uid, await checkIngress(object, parts))
+}
+
+/** Checks an Ingress against the other Ingresses of the cluster, updates the metrics, and logs a rejection. */
+async function checkIngress(object: Ingress, parts: AdmissionParts): Promise<Admission> {
   const admit = (): Admission =>
     admitAmong(withoutGatewayKinds(parts.snapshot(object)), object, parts.options, parts.ownershipError)
   const startMs = systemClock.nowMs()
@@ -132,7 +136,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
       ingress: `${namespace}/${name}`,
       reason: admission.message,
     })
-  return reply(review, uid, admission)
+  return admission
 }
 
 function parseReview(body: string): Review | undefined {
@@ -168,7 +172,8 @@ async function readPair({
   return { cert, key }
 }
 
-function splitListen(listen: string): readonly string[] {
+/** Splits `address:port`, and removes the brackets of an IPv6 address. */
+function splitListen(listen: string): { readonly address: string; readonly port: number } {
   const colon = listen.lastIndexOf(':')
-  return [listen.slice(0, colon).replaceAll(/[[\]]/g, ''), listen.slice(colon + 1)]
+  return { address: listen.slice(0, colon).replaceAll(/[[\]]/g, ''), port: Number(listen.slice(colon + 1)) }
 }

@@ -34,7 +34,7 @@ beforeAll(async () => {
       notAfterMs: Date.UTC(2030, 0),
     },
   ])
-  requests.countHosts(new Set(['tea.example.org']))
+  requests.setKnownHosts(new Set(['tea.example.org']))
   const row = (status: string) => ['tea.example.org', 'shop', 'front', 'tea', '', '/cups', 'GET', status]
   const numbers = [80, 0.05, 0.001, 0.01, 0.02, 200, 300]
   requests.take([

@@ -31,8 +31,8 @@ import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
 /** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
   // An nginx left by a previous controller is taken over. It has the ports open, so the port check is then skipped.
-  const found = await usableNginx(flags['run-directory'], log)
-  const foundStreamNginx = await usableNginx(streamDirectoryOf(flags['run-directory']), log)
+  const found = await findNginxToTakeOver(flags['run-directory'], log)
+  const foundStreamNginx = await findNginxToTakeOver(streamDirectoryOf(flags['run-directory']), log)
   const portErrors = found === undefined ? await checkPorts(flags) : []
   for (const error of portErrors) log.error(error)
   if (portErrors.length > 0) return 1
@@ -70,6 +70,7 @@ async function run(
   { found, foundStreamNginx, fallbackCertificate }: StartupState,
 ): Promise<void> {
   const { flags, log, shutdown } = context
+  // The module of `--extension` customizes the generated configuration.
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
   const files = await prepareRunDirectory(context, found !== undefined)
@@ -84,6 +85,7 @@ async function run(
 
   // Apply
   const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreamNginx })
+  // The sync controller decides when to push data to nginx and when to reload it. `note` tells it of a changed object.
   const { controller } = applying
   // Lets nginx's workers ask whether their open connections are still authorized.
   const sessions = await startSessions(context, applying, { pipeline, files })
@@ -114,7 +116,7 @@ async function run(
  * Returns the running nginx to take over, if any. One that is shutting down is killed instead: it cannot serve again,
  * and on exit it would remove its successor's PID file.
  */
-async function usableNginx(runDir: string, log: Log): Promise<RunningNginx | undefined> {
+async function findNginxToTakeOver(runDir: string, log: Log): Promise<RunningNginx | undefined> {
   const found = await findRunningNginx(runDir)
   if (!found?.isQuitting) return found
   log.warn('the nginx of an earlier controller is quitting, closing its last connections', { pid: found.pid })
@@ -147,7 +149,7 @@ interface InspectionParts extends Applying {
   readonly beforeScrape: () => void
 }
 
-/** Starts the socket for `/dbg`, and the health and metrics server. */
+/** Starts the socket for the debugging command `/dbg`, and the health and metrics server. */
 async function serveInspection(
   { flags, log, metrics, shutdown }: DaemonContext,
   parts: InspectionParts,

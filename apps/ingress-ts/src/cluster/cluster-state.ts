@@ -1,6 +1,6 @@
 // Starts the controller's informers, and combines their caches into one snapshot and one stream of changes. nginx-gen's
 // pipeline generates the nginx configuration from that snapshot. Secrets are read only if something references them.
-// The label selectors skip Helm's objects, as in ingress-nginx 1.15 store.go.
+// The selector `OWNER!=TILLER` skips the release data of Helm 2, as in ingress-nginx 1.15 store.go.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { compressedList } from '@kubewire/daemon-kit/internal'
@@ -106,6 +106,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   factory.start()
   // Try three times, because an API server that is starting may forbid everything for a moment.
   const hasIngressClasses = await mayListIngressClasses(cluster, 3)
+  // The keys are the plural resource names that `seenVersions` reports. `watchClasses` adds `ingressclasses`.
   const informers: typeof baseInformers & { ingressclasses?: Informer<IngressClass> } = { ...baseInformers }
   const classChanges = new Subject<StateChange>()
   const watchClasses = (): Informer<IngressClass> => {
@@ -117,12 +118,12 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   }
   const closing = new AbortController()
   if (hasIngressClasses) watchClasses()
-  // Otherwise start the watch once RBAC allows it. The promise rejects if the controller shuts down first, which is
-  // ignored.
-  else
+  else {
+    // Start the watch once RBAC allows it. The promise rejects if the controller shuts down first, which is ignored.
     void untilListable(cluster, closing.signal)
       .then(() => watchClasses().synced())
       .then(options.onIngressClasses, () => {})
+  }
   const slices = baseInformers.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
   return {
     slicesOf: (service) => slices.byIndex('service', service),

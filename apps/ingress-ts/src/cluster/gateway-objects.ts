@@ -41,12 +41,14 @@ export interface GatewayObjects {
   close(): Promise<void>
 }
 
+type KindAndVersion = readonly [kind: GatewayKind, version: string]
+
 const discoveryIntervalMs = 5000
 
 /** Starts API discovery, and an informer for each Gateway API kind that it finds. */
 export function watchGatewayObjects(cluster: Cluster, namespace: string | undefined, log: Log): GatewayObjects {
-  const factory = createInformerFactory(cluster)
-  const factories = [factory]
+  const mainFactory = createInformerFactory(cluster)
+  const factories = [mainFactory]
   const stores = new Map<GatewayKind, Store<GatewayRoute>>()
   const changes = new Subject<GatewayChange>()
   const closing = new AbortController()
@@ -63,29 +65,30 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     // Do not hold up the controller's startup for kinds that are forbidden or missing.
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
   }
-  factory.errors$.subscribe(onError)
+  mainFactory.errors$.subscribe(onError)
+  // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
+  // so that it cannot block the others. Resolves once the kind has synced or its first request has failed.
+  const watchStreamKind = (kindAndVersion: KindAndVersion): Promise<unknown> => {
+    const kindFactory = createInformerFactory(cluster)
+    factories.push(kindFactory)
+    kindFactory.errors$.subscribe(logError)
+    return Promise.race([watchKinds(kindFactory, [kindAndVersion]), firstValueFrom(kindFactory.errors$)]).catch(
+      () => {},
+    )
+  }
+  // The kinds whose informers have been created. Those that have also synced are in `stores`.
   const requested = new Set<GatewayKind>()
   const watchNewKinds = async (): Promise<void> => {
     const discovered = [...(await discoverGatewayKinds(cluster))].filter(([kind]) => !requested.has(kind))
     if (discovered.length === 0 || closing.signal.aborted) return
     for (const [kind] of discovered) requested.add(kind)
-    // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
-    // so that it cannot block the others.
-    const streamWatches = discovered
-      .filter(([kind]) => isStreamKind(kind))
-      .map((kindAndVersion) => {
-        const kindFactory = createInformerFactory(cluster)
-        factories.push(kindFactory)
-        kindFactory.errors$.subscribe(logError)
-        // Wait only until the kind has synced or its first request has failed.
-        return Promise.race([watch(kindFactory, [kindAndVersion]), firstValueFrom(kindFactory.errors$)]).catch(() => {})
-      })
+    const streamWatches = discovered.filter(([kind]) => isStreamKind(kind)).map(watchStreamKind)
     const otherKinds = discovered.filter(([kind]) => !isStreamKind(kind))
-    await Promise.all([watch(factory, otherKinds), ...streamWatches])
+    await Promise.all([watchKinds(mainFactory, otherKinds), ...streamWatches])
   }
-  const watch = async (
-    informerFactory: typeof factory,
-    discovered: readonly (readonly [GatewayKind, string])[],
+  const watchKinds = async (
+    informerFactory: typeof mainFactory,
+    discovered: readonly KindAndVersion[],
   ): Promise<void> => {
     if (discovered.length === 0) return
     const informers = discovered.map(([kind, version]) => {
@@ -96,8 +99,8 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       )
       return [kind, informerFactory.informer(resource, namespace === undefined ? {} : { namespace })] as const
     })
-    // Namespaces are watched once, by the main factory.
-    const namespaceInformer = informerFactory === factory ? factory.informer(Namespaces) : undefined
+    // Only the main factory watches Namespaces. It returns the same informer each time, so subscribe only once below.
+    const namespaceInformer = informerFactory === mainFactory ? mainFactory.informer(Namespaces) : undefined
     // Publish the kinds only when all are synced: a route must not be served before the BackendTLSPolicy of its backend
     // is known.
     await informerFactory.start().synced()

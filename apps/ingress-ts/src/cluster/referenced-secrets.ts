@@ -87,8 +87,8 @@ export function createReferencedSecrets(options: ReferencedSecretsOptions): Refe
 class SecretReader {
   readonly entries = new Map<ObjectKey, Entry>()
   readonly changes = new Subject<ObjectKey>()
-  readonly #options: ReferencedSecretsOptions
   readonly unread = new Set<ObjectKey>()
+  readonly #options: ReferencedSecretsOptions
   readonly #metadata: SecretMetadata
   readonly #timers = new Set<NodeJS.Timeout>()
   /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
@@ -102,7 +102,7 @@ class SecretReader {
   /** Resolves `#synced`. */
   #markSynced = (): void => {}
   /** Whether each Secret has its own watch, because the metadata watch is forbidden. */
-  #isByName = false
+  #watchesByName = false
   #isClosed = false
   /** The number of reads in flight. */
   #readsInFlight = 0
@@ -114,7 +114,7 @@ class SecretReader {
     this.#metadata = watchSecretMetadata({
       ...options,
       onEvent: (object) => this.#onMetadataEvent(object),
-      onAccess: (isAllowed) => this.#watchByName(!isAllowed),
+      onAccess: (isAllowed) => this.#setWatchesByName(!isAllowed),
     })
     this.#synced = new Promise<void>((resolve) => {
       this.#markSynced = resolve
@@ -171,16 +171,16 @@ class SecretReader {
   }
 
   /** Switches between one watch per Secret and the metadata watch of all Secrets. */
-  #watchByName(isByName: boolean): void {
+  #setWatchesByName(watchesByName: boolean): void {
     this.#markSynced()
-    if (this.#isByName === isByName || this.#isClosed) return
-    this.#isByName = isByName
+    if (this.#watchesByName === watchesByName || this.#isClosed) return
+    this.#watchesByName = watchesByName
     for (const entry of this.entries.values()) {
       void entry.watch?.close()
       entry.watch = undefined
-      if (isByName) this.#watch(entry)
+      if (watchesByName) this.#watch(entry)
       // Read again, because a deletion may have been missed while switching between the two kinds of watch.
-      void this.#read(entry, 0)
+      void this.#read(entry)
     }
   }
 
@@ -190,7 +190,7 @@ class SecretReader {
     if (entry === undefined) return
     const isDeleted = this.#metadata.informer.store.get(entry.name, entry.namespace) === undefined
     const hasNewVersion = entry.secret?.metadata?.resourceVersion !== metadata.resourceVersion
-    if (isDeleted || hasNewVersion) void this.#read(entry, 0)
+    if (isDeleted || hasNewVersion) void this.#read(entry)
   }
 
   /** Creates the entry for a newly referenced Secret, and starts its first read. */
@@ -198,8 +198,8 @@ class SecretReader {
     const entry: Entry = { namespace, name, secret: undefined, latestRead: 0, unreferencedSweeps: 0, watch: undefined }
     this.entries.set(objectKey(namespace, name), entry)
     this.unread.add(objectKey(namespace, name))
-    if (this.#isByName) this.#watch(entry)
-    this.#firstReads.push(this.#read(entry, 0))
+    if (this.#watchesByName) this.#watch(entry)
+    this.#firstReads.push(this.#read(entry))
     return entry
   }
 
@@ -214,7 +214,7 @@ class SecretReader {
   }
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
-  async #read(entry: Entry, failures: number): Promise<void> {
+  async #read(entry: Entry, failures = 0): Promise<void> {
     const readNumber = ++entry.latestRead
     this.#readsInFlight++
     try {
@@ -241,9 +241,9 @@ class SecretReader {
     this.#retry(entry, earlierFailures)
   }
 
-  /** Returns what the metadata watch knows about this Secret. */
+  /** Returns whether the metadata watch lists this Secret, or why it cannot say. */
   #listingOf({ name, namespace }: Entry): FailedRead['listing'] {
-    if (this.#isByName) return 'forbidden'
+    if (this.#watchesByName) return 'forbidden'
     const { hasSynced, store } = this.#metadata.informer
     if (!hasSynced) return 'pending'
     return store.get(name, namespace) ? 'present' : 'absent'

@@ -108,7 +108,7 @@ it('ignores --temp-directory when taking over an nginx whose cache is in the run
 it('creates no metric series for an unknown host or method', async () => {
   const metrics = createMetrics()
   const requests = requestMetricsOf(flagsOf('--enable-metrics'), metrics, {})
-  requests.countHosts(new Set(['tea.test']))
+  requests.setKnownHosts(new Set(['tea.test']))
   requests.take(['tea.test', 'invented.test'].map((host) => [host, 'shop', 'a', 'tea', '', '/', 'INVENTED', '200', 1]))
   expect(await metrics.text()).toContain('invalid_method')
   expect(await metrics.text()).not.toMatch(/invented/i)

@@ -130,7 +130,8 @@ export function requestMetricsOf(
 export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
   const runDir = flags['run-directory']
   // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.
-  if (isTakeover && readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))) return undefined
+  const hasCacheInRunDir = (): boolean => readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))
+  if (isTakeover && hasCacheInRunDir()) return undefined
   if (flags['temp-directory']) return flags['temp-directory']
   // The default temporary directory applies only together with the default run directory.
   return runDir === ingressFlags['run-directory'].default ? defaultConfigPaths.tempDir : undefined

@@ -85,6 +85,7 @@ function countConnections(config: string, read: (path: string) => string): numbe
   const listens = listensOf(config)
   const socketsOf = (protocol: string): readonly KernelSocket[] =>
     `${read(`/proc/net/${protocol}`)}${read(`/proc/net/${protocol}6`)}`.split('\n').map(parseSocket)
+  // The `port` of a `listen` directive includes its protocol, as in `TCP 80`.
   const ports = new Set(listens.map(({ port }) => port))
   const accepted = socketsOf('tcp')
     .filter(({ localPort }) => ports.has(`TCP ${localPort}`))

@@ -19,7 +19,7 @@ export interface ControllerLabels {
   readonly controller_pod: string
 }
 
-/** The functions that update the controller's metrics. */
+/** The functions that update the controller's metrics. `isAccepted` says whether nginx accepted the change. */
 export interface ControllerMetrics {
   /** Records a reload and whether it succeeded. `nginx` defaults to the HTTP instance. */
   reloaded(isAccepted: boolean, causes: readonly ReloadCause['kind'][], nginx?: Nginx): void
@@ -27,11 +27,13 @@ export interface ControllerMetrics {
   oldWorkers(running: number, stopped: number): void
   /** Records that the desired configuration is active, whether or not that took a reload. */
   accepted(nginx?: Nginx): void
+  /** Sets the hash of the running configuration. */
   configHash(hash: number): void
   /** Records the result of pushing one kind of dynamic data to nginx. */
   pushed(kind: string, isAccepted: boolean): void
   /** Sets the ConfigMap keys whose values are not applied. */
   rejectedSettings(keys: readonly string[]): void
+  /** Records one check of an Ingress by the admission webhook. */
   admission(outcome: 'success' | 'error', namespace: string, ingress: string, cost: AdmissionCost): void
   /**
    * Removes the webhook's counters for Ingresses that are not served and were last checked five minutes ago or more.
@@ -44,6 +46,7 @@ export interface ControllerMetrics {
    * applying a change.
    */
   orphans(list: () => readonly Orphan[]): void
+  /** Replaces the expiry times and details of the served certificates. */
   certificates(list: readonly CertificateDetails[]): void
   /** Sets the Ingresses that are quarantined, that is, excluded because `nginx -t` fails with them. */
   quarantined(list: readonly { readonly namespace: string; readonly ingress: string }[]): void
@@ -94,6 +97,7 @@ export function createControllerMetrics(
   const { hash, build, lastReloadSuccessful, lastReloadTime, reloads, reloadErrors, reloadReasons } = series
   const { checks, cost, leader, setOrphans, setQuarantined, setExpiryTimes, setCertificateInfo } = series
   build.set({ ...labels, release: version, build: 'kubewire', repository: 'kubewire' }, 1)
+  // Adding 0 makes the counters appear before the first reload.
   reloads.inc({ ...labels }, 0)
   reloadErrors.inc({ ...labels }, 0)
   const pushFailing = metrics.gauge({

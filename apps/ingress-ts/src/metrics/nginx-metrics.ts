@@ -120,6 +120,7 @@ function singleFlight(read: () => Promise<void>): () => Promise<void> {
  */
 export function createStatusSum(): (statuses: readonly (Status | undefined)[]) => Status | undefined {
   const totals = { accepted: 0, handled: 0, requests: 0 }
+  // The latest status of each instance. Only the increase since then is added to the totals.
   const last: (Status | undefined)[] = []
   return (statuses) => {
     if (statuses.every((status) => status === undefined)) return undefined
@@ -176,7 +177,7 @@ function processUsage(masters: readonly number[]): ProcessUsage {
   const bootSeconds = Number(/^btime (\d+)/m.exec(readText('/proc/stat'))?.[1] ?? 0)
   return {
     count: stats.length,
-    cpuSeconds: sum((item) => item.ticks) / ticksPerSecond,
+    cpuSeconds: sum((item) => item.cpuTicks) / ticksPerSecond,
     readBytes: sum((item) => item.readBytes),
     writeBytes: sum((item) => item.writeBytes),
     residentBytes: sum((item) => item.residentPages) * pageBytes,
@@ -188,7 +189,7 @@ function processUsage(masters: readonly number[]): ProcessUsage {
 
 interface ProcessStat {
   readonly parent: number
-  readonly ticks: number
+  readonly cpuTicks: number
   readonly startTicks: number
   readonly virtualBytes: number
   readonly residentPages: number
@@ -216,7 +217,7 @@ function statOf(pid: string): ProcessStat | undefined {
   return {
     parent: field(4),
     // User time plus system time.
-    ticks: field(14) + field(15),
+    cpuTicks: field(14) + field(15),
     startTicks: field(22),
     virtualBytes: field(23),
     residentPages: field(24),

@@ -40,7 +40,7 @@ async function exposition(
 ): Promise<string> {
   const metrics = createMetrics()
   const requests = createRequestMetrics(metrics, { ...defaults, ...options })
-  requests.countHosts(new Set(['tea.example.org', '*.wild.example.org']))
+  requests.setKnownHosts(new Set(['tea.example.org', '*.wild.example.org']))
   requests.take(rows)
   return metrics.text()
 }
@@ -138,7 +138,7 @@ describe('request metrics', () => {
   it('drop the series of deleted Ingresses', async () => {
     const metrics = createMetrics()
     const requests = createRequestMetrics(metrics, defaults)
-    requests.countHosts(new Set(['tea.example.org']))
+    requests.setKnownHosts(new Set(['tea.example.org']))
     requests.take([row('tea.example.org', '200')])
     requests.sweep(() => false)
     expect(await metrics.text()).not.toContain('ingress="tea"')

@@ -33,7 +33,7 @@ export interface RequestMetrics {
    * Sets the hosts that Ingresses and routes define. With `perHost`, requests for other hosts are counted only if
    * `perUndefinedHost` is set.
    */
-  countHosts(hosts: KnownHosts): void
+  setKnownHosts(hosts: KnownHosts): void
   /** Removes the series whose host, Ingress, path or backend no longer exists. */
   sweep(isServed: (labels: SeriesLabels) => boolean): void
 }
@@ -52,7 +52,7 @@ const methods: ReadonlySet<string> = new Set(
 
 const labelCount = 8
 const valueCount = 7
-/** The position of each of a request's values. Position 5 is unused. */
+/** The position of each of a request's values. Position 5 is unused; workers of an older release send a value there. */
 const valueIndex = {
   requestLength: 0,
   requestTime: 1,
@@ -69,11 +69,13 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
+  // `at` is the position of the observed value among a request's values.
   const histogram = (name: string, at: number, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
     histogram: { buckets, at },
   })
+  // The table stores the series of all metrics together. Each metric is one of its columns.
   const columns = [
     { name: 'requests', help: 'The total number of client requests' },
     histogram(
@@ -113,7 +115,9 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
       'The response length (including request line, header, and request body)',
     ),
     histogram('bytes_sent', valueIndex.bytesSent, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
-  ].flatMap((column) => (excluded.has(column.name) ? [] : { ...column, name: prefix + column.name }))
+  ]
+    .filter(({ name }) => !excluded.has(name))
+    .map((column) => ({ ...column, name: prefix + column.name }))
   const table = createSeriesTable(metrics, labelNames, columns)
   let hosts: KnownHosts = new Set()
   const values = new Float64Array(valueCount)
@@ -129,7 +133,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         }
       }
     },
-    countHosts: (known) => {
+    setKnownHosts: (known) => {
       hosts = known
     },
     sweep: (isServed) =>
@@ -144,7 +148,7 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
 
 /**
  * Parses an nginx variable such as `$upstream_response_time`, which has a number or a dash for each attempt. Returns
- * the last number, or -1 if there is none.
+ * the last number, or -1 if there is none. The histograms ignore negative values.
  */
 function numberOf(value: string | number = '-'): number {
   if (typeof value === 'number') return value

@@ -33,6 +33,7 @@ export interface NameResolver {
 interface Entry {
   addresses: readonly string[]
   expiresMs: number
+  /** The lookup in flight, if any. */
   lookup: Promise<void> | undefined
 }
 
@@ -63,7 +64,9 @@ export function createNameResolver(
   const followed = new Map<string, Entry & { readonly stopRefreshing: AbortController }>()
   const caches = new Map<string, NamespaceCache>()
   const closing = new AbortController()
-  const refresh = (entry: Entry, host: string, isAbsoluteFirst: boolean): Promise<void> => {
+  // Starts a lookup for the entry, or joins the one in flight. With `isAbsoluteFirst`, the name is tried as it is
+  // before the search list of resolv.conf is applied.
+  const refresh = (entry: Entry, host: string, isAbsoluteFirst = false): Promise<void> => {
     entry.lookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasFailed }) => {
       // Keep the last known addresses if the name servers failed.
       if (!hasFailed || entry.addresses.length === 0) entry.addresses = addresses
@@ -75,7 +78,7 @@ export function createNameResolver(
   const keepFresh = async (name: string, entry: Entry, signal: AbortSignal): Promise<void> => {
     while (!signal.aborted) {
       const before = entry.addresses.join()
-      await refresh(entry, name, false)
+      await refresh(entry, name)
       if (!signal.aborted && entry.addresses.join() !== before) onChange(name)
       await clock.sleep(entry.expiresMs - clock.nowMs(), signal)
     }
@@ -126,6 +129,7 @@ export function createNameResolver(
           cache.inFlight++
           void refresh(entry, host, isAbsoluteFirst).then(() => cache.inFlight--)
         }
+        // Without a lookup in flight, the namespace is at its limit, so only the expired addresses are available.
         const hasAddresses = entry.addresses.length > 0
         if (entry.lookup === undefined) {
           if (!hasAddresses) return undefined

@@ -1,6 +1,9 @@
 // The HTTP client for nginx's control socket, which lua/kubewire/control.lua serves. The sync controller pushes
 // backends, certificates and routes through it into nginx's shared memory, which needs no reload. The health check and
 // the metrics read nginx's status through it.
+//
+// A restarted controller takes over the nginx that is already running. nginx accepts pushes only from its "owner", the
+// controller process that took over last.
 
 import { existsSync } from 'node:fs'
 import { request } from 'node:http'
@@ -67,10 +70,9 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       throw new PushError(`nginx answered ${result.status} to ${path}: ${result.body.trim()}`, result.status)
     return result.body
   }
-  const pushData = async (path: string, body: object): Promise<void> => {
-    const kind = path.slice(path.lastIndexOf('/') + 1)
+  const pushData = async (kind: 'servers' | 'backends' | 'routes', body: object): Promise<void> => {
     try {
-      await post(path, ownerId === undefined ? body : { owner: ownerId, ...body })
+      await post(`/configuration/${kind}`, ownerId === undefined ? body : { owner: ownerId, ...body })
       // `whole` marks a full push, which replaces all data of its kind. Only that repairs an earlier failure, so
       // incremental pushes do not report success.
       if ('whole' in body) onResult?.(kind, undefined)
@@ -92,24 +94,23 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     isOwner: async () => ownerId === undefined || Number(await get('/owner')) === ownerId,
     // A route must never refer to a missing backend, so backends are added before the routes and removed after them.
     pushAll: async ({ backends, servers, certificates, routes }) => {
-      await pushData('/configuration/servers', { whole: true, servers, certificates })
+      await pushData('servers', { whole: true, servers, certificates })
       if (routes !== undefined) {
-        await pushData('/configuration/backends', { backends })
-        await pushData('/configuration/routes', { whole: true, hosts: routes })
+        await pushData('backends', { backends })
+        await pushData('routes', { whole: true, hosts: routes })
       }
-      await pushData('/configuration/backends', { whole: true, backends })
+      await pushData('backends', { whole: true, backends })
     },
     pushChange: async ({ backends, servers, certificates, routes }) => {
-      if (!isEmpty(servers) || !isEmpty(certificates))
-        await pushData('/configuration/servers', { servers, certificates })
+      if (!isEmpty(servers) || !isEmpty(certificates)) await pushData('servers', { servers, certificates })
       if (isEmpty(routes)) {
-        if (!isEmpty(backends)) await pushData('/configuration/backends', { backends })
+        if (!isEmpty(backends)) await pushData('backends', { backends })
         return
       }
       const { updated, deleted } = splitDeletions(backends)
-      if (!isEmpty(updated)) await pushData('/configuration/backends', { backends: updated })
-      await pushData('/configuration/routes', { hosts: routes })
-      if (!isEmpty(deleted)) await pushData('/configuration/backends', { backends: deleted })
+      if (!isEmpty(updated)) await pushData('backends', { backends: updated })
+      await pushData('routes', { hosts: routes })
+      if (!isEmpty(deleted)) await pushData('backends', { backends: deleted })
     },
     refusedPatterns: async (patterns) => {
       const result = await sendRequest(socket, 'POST', '/patterns', JSON.stringify(patterns))

@@ -5,8 +5,10 @@
 // - control/: the control socket and its token, mode 0700
 // - files/: password files and CA certificates, named by a hash of their content
 // - temp/: buffered bodies
+// - stream/: the Unix sockets of SSL passthrough
+// - logs/, html/: nginx's default log directory and document root
 // - metrics.sock, sessions.sock: the controller's sockets for nginx's workers
-// - sessions/: a file for each worker (sessions/worker-files.ts)
+// - sessions/: a file for each worker, about its open requests and streams (sessions/worker-files.ts)
 // - streams/: the run directory of the TCP/UDP nginx (stream-files.ts)
 
 import { randomBytes } from 'node:crypto'
@@ -80,11 +82,7 @@ export interface NginxFiles {
  * root
  * @param wantedTemp - used instead of `temp/` if it is writable
  */
-export async function createNginxFiles(
-  runDir: string,
-  workerUser: string,
-  wantedTemp: string = 'temp',
-): Promise<NginxFiles> {
+export async function createNginxFiles(runDir: string, workerUser: string, wantedTemp = 'temp'): Promise<NginxFiles> {
   // Only root can give files to the workers' user. Otherwise the workers run as this process's user.
   const worker = process.getuid?.() === 0 ? await userIds(workerUser) : undefined
   const makeDirectory = (
@@ -103,10 +101,11 @@ export async function createNginxFiles(
   // owner, so its mode cannot be changed, but it is already accessible.
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
   const control = makeDirectory('control', 0o700)
-  const filesDir = makeDirectory('files', 0o750, worker && { uid: 0, gid: worker.gid })
+  const rootAndWorkerGroup = worker && { uid: 0, gid: worker.gid }
+  const filesDir = makeDirectory('files', 0o750, rootAndWorkerGroup)
   const usesRunDirTemp = wantedTemp === 'temp' || !isWritableDirectory(wantedTemp)
   const tempDir = usesRunDirTemp ? makeDirectory('temp', 0o700, worker) : resolve(wantedTemp)
-  const streamDir = makeDirectory('stream', 0o750, worker && { uid: 0, gid: worker.gid })
+  const streamDir = makeDirectory('stream', 0o750, rootAndWorkerGroup)
   const seedFile = join(control, 'seed.json')
   const routesFile = join(control, 'routes')
   for (const file of [seedFile, routesFile]) rmSync(file, { force: true })

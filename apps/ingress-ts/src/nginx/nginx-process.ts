@@ -66,6 +66,7 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
   // The check for missing workers applies only once nginx has served. A master that is still starting has no workers
   // either, and SIGHUP would terminate it.
   let hasServed = false
+  // Each `reload` replaces this with a check of that reload.
   let hasReloadFailed = (): boolean => false
   // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
   const supervise = (supervised: Master): void => {
@@ -74,6 +75,7 @@ export function createNginxProcess(options: NginxOptions, runningPid?: number): 
     hasServed = false
     let checksWithoutWorker = 0
     const timer = setInterval(() => {
+      // `undefined` means that /proc could not be read, which counts neither as serving nor as a missing worker.
       const isServing = hasWorker(supervised.pid)
       hasServed ||= isServing === true
       const expectsWorkers = hasServed && !isExitExpected
@@ -160,6 +162,7 @@ function startMaster(options: NginxOptions, file: string): Promise<Master> {
       { stdio: ['ignore', 'inherit', 'inherit'], detached: true },
       reject,
     )
+    // If the process could not be spawned, `startProgram` passes the error to `reject`.
     if (child === undefined) return
     const ended = new Promise<string>((onEnd) =>
       child.once('exit', (code, signal) => onEnd(signal ?? `status ${code}`)),

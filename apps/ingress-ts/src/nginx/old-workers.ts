@@ -16,7 +16,7 @@ interface Reporting {
 export interface OldWorkerCheck {
   /**
    * Stops the old workers that exceed a limit, and returns the remaining ones. `timeout` is `worker-shutdown-timeout`.
-   * Call it after each reload and every few seconds.
+   * `masters` are the PIDs of the nginx master processes. Call it after each reload and every few seconds.
    */
   check(masters: readonly number[], timeout: string): readonly OldWorker[]
   /** Reports whether the worker has been selected to stop, and so must end all its sessions. */
@@ -41,24 +41,24 @@ export function createOldWorkerCheck(
   // When each old worker was first seen shutting down, by PID.
   let replacedMs = new Map<number, number>()
   /** When each worker was ordered to stop, by PID. */
-  const stopping = new Map<number, number>()
+  const stopOrderedMs = new Map<number, number>()
   const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
-    for (const [pid, orderedMs] of stopping) {
+    for (const [pid, orderedMs] of stopOrderedMs) {
       // No memory means that the worker has exited.
-      if (bytesOf(pid) === 0) stopping.delete(pid)
+      if (bytesOf(pid) === 0) stopOrderedMs.delete(pid)
       else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }
-    const groups = masters.map((master) => {
-      const workers = workersOf(master).filter(({ pid }) => !stopping.has(pid))
-      const pidsOf = (isOld: boolean): readonly number[] =>
-        workers.filter(({ isExiting }) => isExiting === isOld).map(({ pid }) => pid)
-      return { master, old: pidsOf(true), current: pidsOf(false) }
+    const nginxInstances = masters.map((master) => {
+      const workers = workersOf(master).filter(({ pid }) => !stopOrderedMs.has(pid))
+      const old = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
+      const current = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
+      return { master, old, current }
     })
-    replacedMs = new Map(groups.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
+    replacedMs = new Map(nginxInstances.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
     // The kernel lists children in start order, so the last old workers belong to the most recently replaced
     // configuration (`isLatest`). That configuration is assumed to have as many workers as the current one.
-    const workers = groups.flatMap(({ old, current }) =>
+    const workers = nginxInstances.flatMap(({ old, current }) =>
       old.map(
         (pid, at): OldWorker => ({
           pid,
@@ -72,7 +72,7 @@ export function createOldWorkerCheck(
       controllerMetrics.oldWorkers(0, 0)
       return []
     }
-    const memory = memoryUse(groups.flatMap(({ master, current }) => [master, ...current]))
+    const memory = memoryUse(nginxInstances.flatMap(({ master, current }) => [master, ...current]))
     const stopped = workersToStop(workers, memory, timeout)
     for (const { pid, bytes, ageMs } of stopped) {
       const logFields = {
@@ -86,11 +86,11 @@ export function createOldWorkerCheck(
         'an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions',
         logFields,
       )
-      stopping.set(pid, nowMs)
+      stopOrderedMs.set(pid, nowMs)
       if (!endsOwnSessions(pid)) terminate(pid)
     }
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
-    return workers.filter(({ pid }) => !stopping.has(pid))
+    return workers.filter(({ pid }) => !stopOrderedMs.has(pid))
   }
   const checkIfPossible: OldWorkerCheck['check'] = (masters, timeout) => {
     try {
@@ -100,7 +100,7 @@ export function createOldWorkerCheck(
       return []
     }
   }
-  return { check: checkIfPossible, isStopping: (pid) => stopping.has(pid) }
+  return { check: checkIfPossible, isStopping: (pid) => stopOrderedMs.has(pid) }
 }
 
 function memoryUse(nginxPids: readonly number[]): MemoryUse {

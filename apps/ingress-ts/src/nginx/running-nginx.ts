@@ -18,10 +18,10 @@ export interface RunningNginx {
 
 /** Returns the nginx that runs in this directory, if there is one. */
 export async function findRunningNginx(runDir: string): Promise<RunningNginx | undefined> {
-  const pid = Number(readOr(join(runDir, 'nginx.pid'), '').trim())
+  const pid = Number(readOrEmpty(join(runDir, 'nginx.pid')).trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
   // The PID may have been reused by another program.
-  const title = readOr(`/proc/${pid}/cmdline`, '')
+  const title = readOrEmpty(`/proc/${pid}/cmdline`)
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
   const workers = workersOf(pid)
   const isQuitting = workers.length > 0 && workers.every(({ isExiting }) => isExiting)
@@ -33,7 +33,7 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
  * command line is empty. The real exit status is unavailable, so this resolves to a fixed text for the log.
  */
 export async function waitForExit(pid: number): Promise<string> {
-  while (ifReadable(() => readOr(`/proc/${pid}/cmdline`, '')) !== '') await systemClock.sleep(200)
+  while (undefinedOnError(() => readOrEmpty(`/proc/${pid}/cmdline`)) !== '') await systemClock.sleep(200)
   return 'not there any more'
 }
 
@@ -49,7 +49,7 @@ export function killGroup(pid: number): void {
 /** Returns the workers of a master. nginx marks an exiting worker in its process title (ngx_process_cycle.c). */
 export function workersOf(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
   return childrenOf(master).flatMap((pid) => {
-    const title = readOr(`/proc/${pid}/cmdline`, '')
+    const title = readOrEmpty(`/proc/${pid}/cmdline`)
     return title.startsWith('nginx: worker') ? { pid, isExiting: title.includes('is shutting down') } : []
   })
 }
@@ -62,7 +62,7 @@ export function hasWorker(master: number): boolean | undefined {
   // Every live child counts, except the cache processes and exiting workers. A newly forked worker still has the
   // master's title.
   const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
-  return ifReadable(() => childrenOf(master).some((pid) => isWorker(readOr(`/proc/${pid}/cmdline`, ''))))
+  return undefinedOnError(() => childrenOf(master).some((pid) => isWorker(readOrEmpty(`/proc/${pid}/cmdline`))))
 }
 
 /**
@@ -70,16 +70,16 @@ export function hasWorker(master: number): boolean | undefined {
  * forked no new child. Call this before sending SIGHUP. The function always returns false if the kernel hides `wchan`.
  */
 export function watchReload(master: number): () => boolean {
-  const before = ifReadable(() => childrenOf(master))
+  const before = undefinedOnError(() => childrenOf(master))
   const hasGivenUp = (): boolean =>
-    readOr(`/proc/${master}/wchan`, '').includes('sigsuspend') &&
+    readOrEmpty(`/proc/${master}/wchan`).includes('sigsuspend') &&
     childrenOf(master).every((pid) => before?.includes(pid))
-  return () => ifReadable(hasGivenUp) === true
+  return () => undefinedOnError(hasGivenUp) === true
 }
 
 /**
- * Returns the text of nginx.conf if the workers are running it. That is checked by the configuration ID, or for a file
- * without one, by whether all child processes started after the file was written.
+ * Returns the text of nginx.conf if the workers are running it. The controller writes an ID into each configuration,
+ * which the workers report. A file without an ID counts as running if all child processes started after it was written.
  */
 async function configOf(master: number, runDir: string): Promise<string | undefined> {
   const file = join(runDir, 'nginx.conf')
@@ -95,27 +95,31 @@ async function configOf(master: number, runDir: string): Promise<string | undefi
 
 /** Returns the PIDs of a master's children. nginx forks from its main thread, so only that task is read. */
 function childrenOf(pid: number): readonly number[] {
-  const listed = readOr(`/proc/${pid}/task/${pid}/children`, 'missing')
-  if (listed !== 'missing') return listed.split(' ').filter(Boolean).map(Number)
+  const listed = tryRead(`/proc/${pid}/task/${pid}/children`)
+  if (listed !== undefined) return listed.split(' ').filter(Boolean).map(Number)
   // Fall back to scanning /proc on a kernel without CONFIG_PROC_CHILDREN.
-  const isChild = (name: string): boolean => readOr(`/proc/${name}/status`, '').includes(`\nPPid:\t${pid}\n`)
+  const isChild = (name: string): boolean => readOrEmpty(`/proc/${name}/status`).includes(`\nPPid:\t${pid}\n`)
   return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && isChild(name) ? Number(name) : []))
 }
 
 /**
- * Reads a file, or returns `fallback` if that fails. Throws if the controller is short of file descriptors or memory,
+ * Reads a file, or returns `undefined` if that fails. Throws if the controller is short of file descriptors or memory,
  * which must not be mistaken for the exit of the inspected process.
  */
-function readOr(file: string, fallback: string): string {
+function tryRead(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8')
   } catch (error) {
     if (isShortage(error)) throw error
-    return fallback
+    return undefined
   }
 }
 
-function ifReadable<T>(read: () => T): T | undefined {
+function readOrEmpty(file: string): string {
+  return tryRead(file) ?? ''
+}
+
+function undefinedOnError<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch {

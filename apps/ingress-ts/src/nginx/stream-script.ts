@@ -4,6 +4,14 @@
 //
 // njs creates a VM for each session and frees nothing until the session ends. So the script reads single fixed-width
 // rows, never a whole table.
+//
+// - `withTable` opens a table, and passes its number of rows (`count`) and a function that reads one (`row`).
+// - A port's table, such as `tcp-5432`, has sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. `rowOf` picks a
+//   backend by weight: it draws a number below 10⁹, and takes the hostname's first row whose LAST-DRAW is not smaller.
+//   BACKEND names a table of endpoints, and ORIGIN names a file that identifies the route and its Service.
+// - `tcp-5432.ranges` has sorted rows of `allow4-LAST allow4-FIRST` in hexadecimal, and likewise `allow6`, `deny4` and
+//   `deny6`.
+// - `note` records each session, so that it can be ended if a later change revokes its access.
 
 /** The module's source code, for njs 0.7.7 and later. */
 export const streamScript = `const crypto = require('crypto');

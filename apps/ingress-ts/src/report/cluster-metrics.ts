@@ -31,7 +31,7 @@ export function createClusterMetrics(
       return pipeline.outputs.hosts.get(host) !== undefined || pipeline.gateway.hostnames.get(host) !== undefined
     },
   }
-  requestMetrics?.countHosts(hosts)
+  requestMetrics?.setKnownHosts(hosts)
   let isStale = false
   let isServed: Parameters<RequestMetrics['sweep']>[0] = () => true
   return {

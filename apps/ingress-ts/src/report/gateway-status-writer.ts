@@ -1,5 +1,6 @@
 // Writes the statuses of Gateway API objects, for gateway-writer.ts. Only the routes that may have changed are checked,
-// so that the cost does not grow with the cluster.
+// so that the cost does not grow with the cluster. The statuses describe the configuration that nginx has accepted,
+// which nginx-gen's `Pipeline` provides.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -38,7 +39,7 @@ export function createGatewayStatusWriter({
 }: GatewayStatusWriterParts): GatewayStatusWriter {
   let addresses: readonly LoadBalancerIngress[] | undefined
   /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
-  let routes: Set<string> | undefined
+  let staleRoutes: Set<string> | undefined
   /**
    * The last status written for each cached version of an object, keyed by its `metadata`. It prevents duplicate writes
    * while the cache lags behind.
@@ -46,14 +47,15 @@ export function createGatewayStatusWriter({
   const sent = new WeakMap<object, string>()
   const check = (keys: readonly string[] | undefined): void => {
     // A replica that is not the leader does not track changed routes, so it checks all routes if it becomes the leader.
-    if (keys === undefined || !isLeader()) routes = undefined
-    for (const key of keys ?? []) routes?.add(key)
+    if (keys === undefined || !isLeader()) staleRoutes = undefined
+    for (const key of keys ?? []) staleRoutes?.add(key)
     if (isLeader()) loop.markDirty()
   }
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
     const { metadata = {}, apiVersion = '' } = object
     if (!isLeader()) return
-    const path = resourcePath(gatewayResource(kind, apiVersion.split('/')[1] ?? ''), {
+    const version = apiVersion.split('/')[1] ?? ''
+    const path = resourcePath(gatewayResource(kind, version), {
       ...metadata,
       subresource: 'status',
     })
@@ -65,10 +67,12 @@ export function createGatewayStatusWriter({
     sent.set(metadata, textOf(object.status))
   }
   const loop = createWriteLoop('a Gateway API status', log, (queue) => {
-    const checkedRoutes = routes
+    const checkedRoutes = staleRoutes
     const state = pipeline.acceptedState(checkedRoutes)
+    // nginx has not accepted a configuration yet.
     if (state === undefined) return
-    routes = new Set()
+    staleRoutes = new Set()
+    // Kubernetes timestamps have no fractional seconds.
     const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
     const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
       const { object, kind } = update

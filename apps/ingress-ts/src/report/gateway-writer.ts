@@ -1,6 +1,7 @@
 // Makes the controller's Gateway API writes: statuses, GatewayClass finalizers, and the Services and EndpointSlices
 // that expose Gateways. nginx-gen plans the writes; this file decides when to plan and sends them. `startReporting`
-// creates the writer and notifies it of changes.
+// creates the writer and notifies it of changes. Each kind of write has a loop, which plans its writes again after
+// `markDirty`.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
@@ -29,6 +30,7 @@ export interface GatewayWriter {
   onLeader(isLeader: boolean): void
   /** Sets the controller's addresses, the same ones that are published in Ingress statuses. */
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
+  /** Called when nginx has accepted a configuration, with the routes that changed in it. */
   onAccepted(accepted: Pick<Accepted, 'routes' | 'haveGatewaysChanged'>): void
   onChange(change: StateChange): void
   /** Removes the GatewayClass finalizers. Called when the last replica shuts down. */
@@ -60,7 +62,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     )
   })
   // With `isLastReplicaStopping`, the writes remove this controller's finalizer from the GatewayClasses.
-  const finalizerWrites = (isLastReplicaStopping: boolean): readonly Write[] =>
+  const finalizerWrites = ({ isLastReplicaStopping }: { readonly isLastReplicaStopping: boolean }): readonly Write[] =>
     planClassFinalizers(pipeline.view.snapshot(), pipeline.options.options, isLastReplicaStopping).map((object) => {
       const { name = '', resourceVersion, finalizers } = object.metadata ?? {}
       const path = resourcePath(gatewayResource('GatewayClass', object.apiVersion?.split('/')[1] ?? 'v1'), { name })
@@ -72,7 +74,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       }
     })
   const finalizers = createWriteLoop('the finalizer of a GatewayClass', log, (queue) =>
-    queue.replace(isLeader ? finalizerWrites(false) : []),
+    queue.replace(isLeader ? finalizerWrites({ isLastReplicaStopping: false }) : []),
   )
   return {
     onLeader: (leads) => {
@@ -89,6 +91,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
       } else if (changed.length > 0) statuses.check(changed)
     },
     onChange: ({ kind, key, previous }) => {
+      // The change `kinds` means that the set of watched Gateway API kinds has changed.
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
       // `previous` is set if the spec is unchanged, as in a status update. Check that status again, unless this writer
       // made the update itself.
@@ -104,7 +107,7 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     release: async () => {
       isLeader = false
       await finalizers.close()
-      await Promise.all(finalizerWrites(true).map(({ send }) => send()))
+      await Promise.all(finalizerWrites({ isLastReplicaStopping: true }).map(({ send }) => send()))
     },
     close: async () => {
       await Promise.all([statuses.close(), infrastructure.close(), finalizers.close()])

@@ -8,6 +8,7 @@ import type { SeriesLabels } from '../metrics/series-table.ts'
 
 /** Returns a function that reports whether the path and backend of a request metric series still exist. */
 export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => boolean {
+  // The served paths of Ingresses and of Gateway API routes, each as `NAMESPACE,NAME,SERVICE,PATH`.
   const paths = new Set<string>()
   for (const { route } of model.servers.flatMap(({ locations }) => locations))
     paths.add([route.ingress?.namespace, route.ingress?.name, route.serviceName, route.rulePath].join())
@@ -25,25 +26,24 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
 export function servedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
+  // Maps from host to certificate ID: one for the Ingresses, and one for each Gateway port.
   const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
   return byHost
     .flatMap((hosts) => Object.entries(hosts))
     .flatMap(([host, id]) => {
       const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
-      return certificate === undefined ? [] : certificateDetails([host, certificate])
+      return certificate === undefined ? [] : certificateDetails(host, certificate)
     })
 }
 
 /** Extracts the metric labels and the expiry time from one host's certificate. */
-export function certificateDetails([host, { facts: parsed, secret }]: readonly [
-  string,
-  Certificate,
-]): CertificateDetails {
+export function certificateDetails(host: string, { facts: parsed, secret }: Certificate): CertificateDetails {
   const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = parsed
   return {
     host,
     namespace: secret.namespace ?? '',
     secretName: secret.name,
+    // COMPAT: the leading dash is part of the label's value in ingress-nginx.
     identifier: `-${serialNumber}`,
     issuerCommonName,
     issuerOrganization,
@@ -73,7 +73,7 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
   }
-  // A canary Ingress has no location of its own, so look up its backends by name.
+  // A canary Ingress has no location of its own, so look up its backends by name: `NAMESPACE-SERVICE-PORT`.
   for (const { metadata: { namespace = '', name = '' } = {}, spec } of ingresses) {
     if (byIngress.has(`${namespace}/${name}`)) continue
     const serviceRefs = (spec?.rules ?? [])

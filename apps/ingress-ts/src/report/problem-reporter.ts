@@ -32,8 +32,8 @@ export function createProblemReporter(
   pipeline: Pipeline,
   nowMs: () => number,
 ): ProblemReporter {
-  // Both are tables of the pipeline that computes the configuration. `accepted` has the problems of that configuration.
-  // `diagnostics` has further warnings, which do not wait for a sync to succeed.
+  // The pipeline computes the configuration, and stores its results in tables. `accepted` has the problems of that
+  // configuration. `diagnostics` has further warnings, which do not wait for a sync to succeed.
   const { problems: accepted, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
   // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the
@@ -42,12 +42,14 @@ export function createProblemReporter(
   let dueAtNextPoll: Problem[] = []
   const report = (problem: Problem): void => {
     const level = levelOf(problem)
-    const group = summaryMessageOf(problem)
+    const summaryMessage = summaryMessageOf(problem)
     const fix = suggestFix(problem, flags)
-    const isLogged = group === undefined || limiter.admits(group, level, printRef(problem.object))
+    // Beyond the rate limit, a problem is logged only at debug level, and `limiter.flush` counts it in a summary.
+    const isLogged = summaryMessage === undefined || limiter.admits(summaryMessage, level, printRef(problem.object))
     log[isLogged ? level : 'debug'](printProblem(problem), fix === undefined ? {} : { fix })
     const reason = eventReason(problem)
     if (reason === undefined) return
+    // `path` is the field with the problem, and `fallback` says what the controller does instead.
     const message = `${problem.path}: ${problem.message}; ${problem.fallback}${fix === undefined ? '' : `; ${fix}`}`
     events.record({ object: eventObject(problem.object, pipeline), type: 'Warning', reason, message })
   }

@@ -53,9 +53,11 @@ export function createReporter(
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    // `true` marks the list as partial. Otherwise the warnings already logged for unlisted certificates would be
+    // These are not all served certificates. Without `isPartial`, the warnings already logged for the others would be
     // forgotten, and logged again later.
-    warnAboutExpiry(certificates.map(certificateDetails), wallMs(), true)
+    const isPartial = true
+    const details = certificates.map(([host, certificate]) => certificateDetails(host, certificate))
+    warnAboutExpiry(details, wallMs(), isPartial)
     problemReporter.add(problems)
     // COMPAT: each new or changed Ingress gets a `Sync` Event (ingress-nginx 1.15 store.go).
     if (flags['disable-sync-events']) return
@@ -72,6 +74,7 @@ export function createReporter(
   }
   const report = (result: SyncReport): void => {
     switch (result.kind) {
+      // nginx now serves the desired configuration, with or without a reload.
       case 'accepted':
         reportAccepted(result)
         break
@@ -89,6 +92,7 @@ export function createReporter(
         metrics.configHash(hashOf(result.text))
         log.info('took over the running nginx without a reload')
         break
+      // `nginx -t` failed. `lastFailure` is set while syncs keep failing, so only then is a repeat logged quietly.
       case 'rejected': {
         const level = lastFailure !== undefined && result.message === lastRejection ? 'debug' : 'error'
         lastRejection = result.message

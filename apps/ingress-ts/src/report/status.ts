@@ -60,6 +60,8 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   let waker = new AbortController()
   /** The Ingresses to check in the next iteration. `undefined` means all. */
   let keysToCheck: Set<string> | undefined
+  // Runs while this replica is the leader. Each interval begins by reading the addresses and checking all Ingresses.
+  // Within the interval, `wake` triggers further checks.
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
@@ -92,7 +94,7 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
           parts.onAddresses?.(addresses)
         }
         const writes = dueWrites(parts, addresses, written, keysToCheckNow)
-        // Keep the pending writes of the Ingresses that were not checked this time.
+        // The callback selects the pending writes to replace. Those of Ingresses that were not checked now are kept.
         queue.replace(writes, ({ namespace, name }) => keysToCheckNow?.has(objectKey(namespace, name)) ?? true)
         lastError = undefined
       } catch (error) {
@@ -225,6 +227,7 @@ function dueWrites(
 /** The clusters where RBAC allows `update` but not `patch` on Ingress statuses, as the roles of ingress-nginx do. */
 const clustersWithoutPatch = new WeakSet<Cluster>()
 
+/** Sets the status with PATCH, or with GET and PUT if PATCH is forbidden. */
 async function writeIngressStatus(
   parts: StatusWriterParts,
   ingress: Ingress,
@@ -262,7 +265,8 @@ async function clearIfAlone(parts: StatusWriterParts): Promise<void> {
   const addresses = await currentAddresses(parts)
   if (addresses.length !== 1 || !(await isAlone(parts))) return
   const limit = limitParallel(10)
-  await Promise.allSettled(dueWrites(parts, [], new Map()).map(({ send }) => limit(send)))
+  const clearingWrites = dueWrites(parts, [], new Map())
+  await Promise.allSettled(clearingWrites.map(({ send }) => limit(send)))
 }
 
 async function isAlone(parts: StatusWriterParts): Promise<boolean> {

@@ -5,7 +5,10 @@
 import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } from '@kubewire/nginx-gen/internal'
 import type { DaemonContext } from '../daemon-context.ts'
 
-/** Observes the requests and responses of serve-sessions.ts. */
+/**
+ * Observes the requests and responses of serve-sessions.ts. Each nginx worker polls the controller to re-authorize its
+ * sessions, and reports how many are in their grace period (`refusedCount`) and how many it has ended (`ended`).
+ */
 export interface SessionReport {
   noteRequest(request: WorkerQuery): void
   noteResponse(answered: AnsweredQuery): void
@@ -50,8 +53,8 @@ export function createSessionReport({
     warn('SessionsNotEnded', `${text}: kubectl exec -n ${pod.namespace} ${pod.name} -- ${command}`)
   // The revoked sessions that the next Event will cover, counted by cause.
   const byCause = new Map<string, number>()
-  const warnOfGrace = (end: Date): void => {
-    warn('SessionsEnding', describeGrace(byCause, end))
+  const warnSessionsEnding = (end: Date): void => {
+    warn('SessionsEnding', describeEndingSessions(byCause, end))
     byCause.clear()
   }
   return {
@@ -66,7 +69,7 @@ export function createSessionReport({
     noteResponse: ({ answer, newDenials, stuck }) => {
       // The first revoked session starts the timer for the Event.
       if (newDenials.length > 0 && byCause.size === 0)
-        setTimeout(warnOfGrace, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
+        setTimeout(warnSessionsEnding, gatherMs, new Date(Date.now() + 1000 * answer.graceSeconds)).unref()
       for (const cause of newDenials.map(describeCause)) byCause.set(cause, (byCause.get(cause) ?? 0) + 1)
       for (const reason of stuck) {
         const text = `a refused stream stays open, because its HTTP/2 connection carries other requests (${reason}). This closes such connections`
@@ -77,7 +80,7 @@ export function createSessionReport({
 }
 
 /** Builds the Event's message: how many sessions will end, when, and the most frequent causes. */
-function describeGrace(byCause: ReadonlyMap<string, number>, end: Date): string {
+function describeEndingSessions(byCause: ReadonlyMap<string, number>, end: Date): string {
   const total = sumOf(byCause)
   const causes = [...byCause].sort(([, a], [, b]) => b - a).map(([cause, count]) => `${cause} (${count})`)
   const omittedCauses = causes.splice(maxCauses)

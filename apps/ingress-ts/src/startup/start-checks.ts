@@ -82,8 +82,8 @@ export async function checkCluster(
     delayMs *= 1.5
   }
   for (const name of ['default-backend-service', 'publish-service'] as const) {
-    const [namespace = '', service = ''] = flags[name].split('/')
     if (flags[name] === '') continue
+    const [namespace = '', service = ''] = flags[name].split('/')
     if (namespace === '' || service === '')
       throw new StartError(`expected namespace/name in --${name}, got ${flags[name]}`)
     await mustExist(cluster, resourcePath(Services, { namespace, name: service }), `Service ${flags[name]}`, name)
@@ -116,12 +116,14 @@ function mustBeRecent({ major, minor }: ServerVersion): void {
     throw new StartError(`expected Kubernetes 1.19 or newer, the API server is ${major}.${minor}`)
 }
 
-async function mustExist(cluster: Cluster, path: string, what: string, flag: string): Promise<void> {
+async function mustExist(cluster: Cluster, path: string, objectName: string, flag: string): Promise<void> {
   try {
     await cluster.request({ method: 'GET', path })
   } catch (error) {
     const isAbsent = error instanceof WatchError && error.status?.code === 404
-    throw new StartError(`${what} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${textOf(error)}`}`)
+    throw new StartError(
+      `${objectName} of --${flag} ${isAbsent ? 'does not exist' : `cannot be read: ${textOf(error)}`}`,
+    )
   }
 }
 

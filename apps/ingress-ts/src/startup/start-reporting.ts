@@ -1,5 +1,6 @@
 // The "report" step of `serve`. Sets up the log, Events and metrics of each sync, the receivers of request metrics and
-// OpenTelemetry spans, and the writers of statuses.
+// OpenTelemetry spans, and the writers of statuses. With `--host-ownership`, a host name belongs to one namespace, and
+// the owner writer records that in a ConfigMap.
 
 import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
@@ -19,13 +20,20 @@ import { createSpanQueue } from '../tracing/span-queue.ts'
 /** How often unreferenced Secrets and obsolete metric series are dropped. Each scrape also drops obsolete series. */
 const sweepMs = 300_000
 
+/** The callbacks for `serve`, and the Ingress status writer, which exists only with `--update-status`. */
+type Reporting = Omit<Reporter, 'poll'> & {
+  readonly status: StatusWriter | undefined
+  readonly onStreamPorts: () => void
+}
+
 /** Starts the reporter and the writers. The caller must close `status` before it stops the sync controller. */
 export async function startReporting(
   context: DaemonContext,
   { state, pipeline, runDir }: { readonly state: ClusterState; readonly pipeline: Pipeline; readonly runDir: string },
-): Promise<Omit<Reporter, 'poll'> & { readonly status: StatusWriter | undefined; readonly onStreamPorts: () => void }> {
+): Promise<Reporting> {
   const { flags, cluster, log, shutdown } = context
-  const reporter = createReporter(context, pipeline, await startRequestMetrics(context, join(runDir, 'metrics.sock')))
+  const requestMetrics = await startRequestMetrics(context, join(runDir, 'metrics.sock'))
+  const reporter = createReporter(context, pipeline, requestMetrics)
   const spans = createSpanQueue(context, () => pipeline.settings?.model.settings)
   const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
   shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))

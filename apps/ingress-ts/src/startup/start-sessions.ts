@@ -1,6 +1,8 @@
 // Starts the supervision of nginx's workers, for `serve`. It limits the memory of old workers that keep running after a
 // reload, and ends sessions (open requests and streams) whose access was revoked. It also registers the nginx process
 // metrics, which must be corrected after a worker crashes.
+//
+// Workers poll the controller to re-authorize their sessions. A revoked session is ended after a grace period.
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
@@ -61,7 +63,8 @@ export async function startSessions(
     noteCrashes()
     const settings = pipeline.settings?.model.settings
     const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
-    for (const { pid, ageMs } of oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')) {
+    const remainingOldWorkers = oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')
+    for (const { pid, ageMs } of remainingOldWorkers) {
       // Warn about an old worker that has outlived the grace period and cannot re-authorize its sessions, such as one
       // without Lua.
       if (!settings?.['end-refused-sessions']) continue
@@ -81,6 +84,7 @@ export async function startSessions(
   let endStuckUntilMs = 0
   await serveSessions(join(files.runDir, 'sessions.sock'), {
     log,
+    // The access rules that sessions are checked against. There are none until nginx has accepted a configuration.
     rules: () => (hasSynced ? pipeline.sessionRules() : undefined),
     instructionsFor: (pid): WorkerInstructions => ({
       stop: oldWorkers.isStopping(pid),

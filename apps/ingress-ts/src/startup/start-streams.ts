@@ -60,6 +60,7 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
     sync.noteExit()
   }
   const report = (result: StreamReport): void => {
+    // `accepted` means that nginx now serves the desired streams.
     if (result.kind === 'accepted') {
       if (lastError !== undefined) metrics.accepted('streams')
       lastError = undefined
@@ -79,6 +80,7 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
       })
     } else if (result.kind === 'stopped') log.info('the nginx for streams stopped, since there are none')
     else {
+      // nginx has `started` or `reloaded`.
       reloads++
       log.info(`the nginx for streams ${result.kind}`)
       metrics.reloaded(true, ['stream'], 'streams')
@@ -91,8 +93,8 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
   const sync = createStreamSync({
     nginx,
     wanted: () => pipeline.streams as WantedStreams,
-    // Only the HTTP nginx knows which controller owns it. If it is down or unresponsive, assume ownership, so that
-    // stream updates continue.
+    // A newer controller process may take over, and this one must then stop writing. Only the HTTP nginx knows which
+    // controller is the owner. If it is down or unresponsive, assume ownership, so that stream updates continue.
     isOwner: () => Promise.race([parts.push.isOwner(), sleep(1000, true, { ref: false })]).catch(() => true),
     reloadsPerSecond: flags['sync-rate-limit'],
     report,

@@ -42,9 +42,11 @@ export interface SyncController {
 /** Creates the controller. It does nothing until the first change is noted. */
 export function createController(parts: ControllerParts): SyncController {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
+  // The values that `/syncz` shows. `syncs` and `versions` advance only once both nginx instances are up to date.
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   // The resource versions of the cluster state from which the configuration was last generated.
   let renderedVersions = {}
+  // The number of syncs that the HTTP nginx has accepted.
   let syncs = 0
   // The duration of the last successful `nginx -t`, from which the reload timeout is derived.
   let testMs = 0
@@ -63,8 +65,8 @@ export function createController(parts: ControllerParts): SyncController {
     beforeUpdate: () => {
       renderedVersions = state.seenVersions()
     },
-    // `names` are the host names of ExternalName Services. Resolving to true makes the synchronizer generate the
-    // configuration again, with the Secrets and addresses that have arrived.
+    // `names` are the host names of ExternalName Services. `hasStarted` says whether nginx has started. Resolving to
+    // true makes the synchronizer generate the configuration again, with the Secrets and addresses that have arrived.
     settle: async (names, hasStarted) => {
       if (hasStarted) streams.note()
       const following = names && resolver.follow(names)
@@ -98,6 +100,7 @@ export function createController(parts: ControllerParts): SyncController {
         freeCandidateFiles.push(file)
       }
     },
+    // Provides `reload` and `amendReload`.
     ...createHandover(parts, () => testMs),
     takeOver: push.takeOver,
     hasOldWorkers: nginx.hasOldWorkers,
@@ -126,8 +129,8 @@ export function createController(parts: ControllerParts): SyncController {
       if (pipeline.note(change)) synchronizer.dispatch({ kind: 'changed' })
     },
     progress: () => {
-      // A sync counts once both nginx instances have applied it. A change that does not affect the configuration starts
-      // no sync, so an idle controller reports the latest resource versions that it has seen.
+      // A change that does not affect the configuration starts no sync, so an idle controller reports the latest
+      // resource versions that it has seen.
       const isIdle = synchronizer.state.phase === 'idle' && syncs > 0
       if (isIdle && streams.isSettled()) Object.assign(progress, { syncs, versions: state.seenVersions() })
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)

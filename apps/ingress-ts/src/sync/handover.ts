@@ -56,10 +56,10 @@ export function createHandover(
    * a failed reload, because the file then holds a configuration that nginx did not load.
    */
   let runningConfigText: string | undefined
-  const load = async (
-    { text, data: { routes: _, ...data }, isForeign, ...request }: ReloadRequest,
-    pending: PendingReload,
-  ): Promise<void> => {
+  const load = async (request: ReloadRequest, pending: PendingReload): Promise<void> => {
+    const { text, isForeign } = request
+    // The backends and certificates. The routes go through the routes file instead, from `pending.lines`.
+    const { routes: _, ...data } = request.data
     // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
     const loadBy = async (startOrReload: () => Promise<void>): Promise<void> => {
       const config = withConfigId(text, files.runDir)
@@ -119,6 +119,7 @@ export function createHandover(
   }
 }
 
+/** Formats routes for the routes file, as one JSON line of `[host, routes]` for each host. */
 function linesOf(routes: DataChange['routes']): string[] {
   return Object.entries(routes).map((entry) => `${JSON.stringify(entry)}\n`)
 }
@@ -134,17 +135,17 @@ function hasClients(statusPage: string): boolean {
  * responses for the duration of `--reload-drain`.
  */
 function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
-  let drainsUntilMs = Number.NEGATIVE_INFINITY
+  let drainEndMs = Number.NEGATIVE_INFINITY
   return async () => {
     const drainMs = flags['reload-drain']
     if (drainMs <= 0) return
     try {
       // During the previous reload's drain, all clients may be reconnecting, so a low connection count proves nothing.
-      const isDraining = systemClock.nowMs() < drainsUntilMs
+      const isDraining = systemClock.nowMs() < drainEndMs
       if (!isDraining && !hasClients(await push.status())) return
       // Add a second, because the old workers keep serving while the new ones start.
       await push.drain(drainMs + 1000)
-      drainsUntilMs = systemClock.nowMs() + drainMs + 1000
+      drainEndMs = systemClock.nowMs() + drainMs + 1000
       await systemClock.sleep(drainMs)
     } catch (error) {
       log.warn('connections are not drained before the reload', { error: error instanceof Error ? error.message : '' })

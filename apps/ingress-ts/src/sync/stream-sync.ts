@@ -53,6 +53,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   let written: WantedStreams | undefined
   // The desired state that nginx was last seen to serve.
   let accepted: WantedStreams | undefined
+  // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
   let nextReloadMs = 0
   // A stopped nginx counts as up to date if there are no streams to serve.
@@ -66,12 +67,13 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
   }
   const requireOwnership = async (): Promise<void> => {
     if (await parts.isOwner()) return
+    // The other controller may rewrite the tables, so what this one last wrote can no longer be relied on.
     nginx.files.forgetTables()
     throw new Error('another controller has taken over')
   }
   // Starts or reloads nginx if needed. A reload first waits for the rate limit and, with `enable-serial-reloads`, for
   // the old workers to exit.
-  const configure = async (signal: AbortSignal): Promise<void> => {
+  const startOrReload = async (signal: AbortSignal): Promise<void> => {
     const awaitsOldWorkers = (): boolean =>
       written?.model.settings['enable-serial-reloads'] === true && nginx.hasOldWorkers()
     while (!signal.aborted && nginx.pid !== undefined) {
@@ -101,6 +103,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     await nginx.quit(oldWorkersPollMs)
     report({ kind: 'stopped' })
   }
+  // Creates a loop that runs `apply` after `markDirty`, and retries it on failure. `apply` reads its own input, so the
+  // loop's `snapshot` and `plan` steps are placeholders.
   const loopOf = (apply: (signal: AbortSignal) => Promise<void>): SyncLoop =>
     createSyncLoop({
       snapshot: () => true,
@@ -111,7 +115,7 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       clock,
     })
   const processLoop = loopOf(async (signal) => {
-    await configure(signal)
+    await startOrReload(signal)
     hasExited = false
     acceptIfServed()
     await stopWhenEmpty(signal)

@@ -44,6 +44,7 @@ export function exportSpans(
 ): SpanExport {
   const host = settings['otlp-collector-host']
   const url = `http://${isIPv6(host) ? `[${host}]` : host}:${settings['otlp-collector-port']}`
+  // Without a host, the exporter uses its own default or the `OTEL_EXPORTER_OTLP_*` variables.
   const exporter = new OTLPTraceExporter({ ...(host !== '' && { url }), timeoutMillis: 5000 })
   const resource = detectResources({ detectors: [envDetector] }).merge(
     resourceFromAttributes({ 'service.name': settings['otel-service-name'] }),
@@ -58,6 +59,7 @@ export function exportSpans(
     onPartialSuccess((spans) => {
       rejected = Math.min(spans, rows.length)
     })
+    // The reason why the export failed, or `undefined` if it succeeded.
     const error = await new Promise((resolve) =>
       exporter.export(
         rows.map((row) => spanOf(row, resource)),
@@ -72,17 +74,17 @@ export function exportSpans(
     isFailing = error !== undefined
   }
   // Sends a batch if it is full or `isDue` is set. Otherwise starts the timer for a partial batch.
-  const sendNextBatch = (isDue: boolean): void => {
+  const sendNextBatch = ({ isDue = false } = {}): void => {
     if (exportInFlight !== undefined || queue.length === 0) return
     if (!isDue && queue.length < batchSize) {
-      timer ??= setTimeout(() => sendNextBatch(true), settings['otel-schedule-delay-millis']).unref()
+      timer ??= setTimeout(() => sendNextBatch({ isDue: true }), settings['otel-schedule-delay-millis']).unref()
       return
     }
     clearTimeout(timer)
     timer = undefined
     exportInFlight = send(queue.splice(0, batchSize)).then(() => {
       exportInFlight = undefined
-      sendNextBatch(false)
+      sendNextBatch()
     })
   }
   return {
@@ -90,14 +92,14 @@ export function exportSpans(
       const kept = rows.slice(0, settings['otel-max-queuesize'] - queue.length)
       count('dropped', rows.length - kept.length)
       for (const row of kept) queue.push(row)
-      sendNextBatch(false)
+      sendNextBatch()
     },
     close: async () => {
       // Send batches until the queue is empty or an export fails.
-      sendNextBatch(true)
+      sendNextBatch({ isDue: true })
       while (exportInFlight !== undefined && !isFailing) {
         await exportInFlight
-        sendNextBatch(true)
+        sendNextBatch({ isDue: true })
       }
       count('dropped', queue.splice(0).length)
       await exporter.shutdown().catch(() => {})
