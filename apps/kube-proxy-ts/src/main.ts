@@ -44,6 +44,7 @@ async function main(argv: readonly string[]): Promise<number> {
     process.stdout.write(`Kubernetes v${kubernetesVersion}\n`)
     return 0
   }
+  // Keep the file that `loadConfiguration` reads, so that `serve` can watch it for changes.
   let configFile: ProxyConfigFile | undefined
   const { configuration, problems } = await loadConfiguration(flags, async (path) => {
     configFile = await readConfigFile(path)
@@ -84,6 +85,7 @@ async function main(argv: readonly string[]): Promise<number> {
 }
 
 async function cleanUp(configuration: ProxyConfiguration, log: Log): Promise<number> {
+  // Whatever could not be removed, with the reason. `failedRemoval` turns an exception into such an entry.
   const leftovers = [...(await cleanUpEverything().catch(failedRemoval)), ...(await cleanUpIpvs(configuration))]
   for (const { reason } of leftovers)
     log.error('Failed to remove some rules; run --cleanup again after fixing the cause', { err: reason })

@@ -42,8 +42,10 @@ interface OpenPort {
   readonly port: number
   /** The HTTP servers by listening address. */
   readonly servers: Map<string, Endpoints>
-  count: number
-  /** The error of the last attempt to listen, kept so that a retry does not report the same error again. */
+  localEndpoints: number
+  /**
+   * The errors of the last attempt to listen, or empty if it succeeded. A retry does not report the same ones again.
+   */
   failure?: string
 }
 
@@ -62,7 +64,7 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
       const { addresses } = options
       isComplete = true
       for (const [key, service] of services) {
-        const entry: OpenPort = openPorts.get(key) ?? { port: service.port, servers: new Map(), count: 0 }
+        const entry: OpenPort = openPorts.get(key) ?? { port: service.port, servers: new Map(), localEndpoints: 0 }
         openPorts.set(key, entry)
         const errors = await syncListeners(service, entry, addresses, options)
         const previous = entry.failure
@@ -74,7 +76,7 @@ export function createHealthPorts(options: HealthPortsOptions): HealthPorts {
       }
     },
     setCounts(counts) {
-      for (const [key, entry] of openPorts) entry.count = counts.get(key) ?? 0
+      for (const [key, entry] of openPorts) entry.localEndpoints = counts.get(key) ?? 0
     },
     get ports() {
       const listening = [...openPorts.values()].filter(({ servers }) => servers.size > 0)
@@ -98,7 +100,7 @@ async function syncListeners(
 ): Promise<readonly string[]> {
   const { port, servers } = entry
   const respond = () => {
-    const { status, headers, body } = healthCheckAnswer(service, entry.count, isProxyHealthy())
+    const { status, headers, body } = healthCheckAnswer(service, entry.localEndpoints, isProxyHealthy())
     const { 'Content-Type': contentType = '', ...rest } = headers
     return { status, contentType, headers: rest, body }
   }

@@ -35,7 +35,10 @@ export function healthUpdated(health: ProxyHealth, family: string, nowMs: number
   return { families: { ...health.families, [family]: { updatedAtMs: nowMs } } }
 }
 
-/** Records a sync request. If one is already pending, its earlier time is kept. */
+/**
+ * Records a sync request. If one is already pending, its earlier time is kept. `isUnused` says that the family has no
+ * Services.
+ */
 export function healthQueued(health: ProxyHealth, family: string, nowMs: number, isUnused = false): ProxyHealth {
   const current = health.families[family]
   if (current?.queuedAtMs !== undefined && current.isUnused === isUnused) return health

@@ -27,6 +27,8 @@ export interface ServersOptions {
 /** Starts the server for `/healthz` and `/livez`. Rejects if the address cannot be bound. */
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
+  // `/healthz` also fails while the node is not eligible for load balancer traffic, such as during its deletion.
+  // `/livez` ignores that, and passes `undefined`.
   const currentResponse = (isEligible: boolean | undefined): HealthResponse =>
     healthResponse(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
   const reply = ({ status, headers, body }: HealthResponse) => {

@@ -1,6 +1,7 @@
 // Removes the iptables jumps, chains and canaries, and the nftables table, that a proxy has left on the node. Chains
 // that are shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other
-// proxy modes.
+// proxy modes. A canary is an empty chain whose disappearance shows that a table was flushed. A `Leftover` is something
+// that could not be removed, and `failedRemoval` turns an error into a list with one.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
 
 import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
@@ -66,6 +67,8 @@ async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<
   const named = createIptables(family, variant)
   if (isVariantInstalled(family, variant)) return named
   const plain = createIptables(family)
+  // `throwIfInconclusive` rethrows a temporary failure, and turns any other, such as a missing program, into
+  // `undefined`.
   const plainVersion = await plain.version().catch(throwIfInconclusive)
   return plainVersion?.backend === variant ? plain : named
 }

@@ -10,6 +10,7 @@ import { ConntrackError } from './conntrack.ts'
 const NLMSG = { ERROR: 2, DONE: 3 }
 const NLM_F = { REQUEST: 1, DUMP: 0x300 }
 const NLA_F_NESTED = 0x8000
+// Message types: the conntrack subsystem (1) in the high byte, and IPCTNL_MSG_CT_GET or IPCTNL_MSG_CT_DELETE below it.
 const CT = { GET: 0x101, DELETE: 0x102 }
 const CTA = { TUPLE_ORIG: 1, TUPLE_REPLY: 2, ID: 12, ZONE: 18, FILTER: 25 }
 const CTA_TUPLE = { IP: 1, PROTO: 2 }
@@ -84,14 +85,19 @@ export function decodeDatagram(data: Buffer, family: IpFamily, onEntry: (entry: 
   return false
 }
 
+/**
+ * Decodes the attributes of one message, or returns `undefined` if it is not a UDP entry. Each of the two tuples,
+ * original and reply, nests an IP attribute with the addresses, and a PROTO attribute with the protocol and the ports.
+ * Attributes are referred to by their offset in `data`.
+ */
 function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily): DumpedEntry | undefined {
   const childOffset = (parent: number, type: number): number =>
     parent === notFound ? notFound : findAttribute(data, valueOffset(parent), parent + data.readUInt16LE(parent), type)
   const original = findAttribute(data, start, end, CTA.TUPLE_ORIG)
   const reply = findAttribute(data, start, end, CTA.TUPLE_REPLY)
-  const ports = childOffset(original, CTA_TUPLE.PROTO)
-  if (reply === notFound || ports === notFound) return undefined
-  const protocol = data[valueOffset(childOffset(ports, CTA_PROTO.NUM))]
+  const originalProto = childOffset(original, CTA_TUPLE.PROTO)
+  if (reply === notFound || originalProto === notFound) return undefined
+  const protocol = data[valueOffset(childOffset(originalProto, CTA_PROTO.NUM))]
   if (protocol !== IPPROTO_UDP) return undefined
   const port = (parent: number, type: number): number => data.readUInt16BE(valueOffset(childOffset(parent, type)))
   const address = (tuple: number, type: number): string =>
@@ -105,7 +111,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
       source: '',
       sourcePort: 0,
       destination: address(original, CTA_IP[family].DST),
-      destinationPort: port(ports, CTA_PROTO.DST_PORT),
+      destinationPort: port(originalProto, CTA_PROTO.DST_PORT),
       replySource: address(reply, CTA_IP[family].SRC),
       replySourcePort: port(childOffset(reply, CTA_TUPLE.PROTO), CTA_PROTO.SRC_PORT),
     },
@@ -141,6 +147,7 @@ function printAddress(data: Buffer, offset: number, family: IpFamily): string {
   const hex = data.toString('hex', offset, offset + 16)
   let text = printed.get(hex)
   if (text === undefined) {
+    // Put a colon after every four digits, and let `parseIp` compress the zeros.
     text = parseIp(hex.replace(/.{4}(?!$)/g, '$&:'))?.text ?? hex
     if (printed.size >= maxPrinted) printed.clear()
     printed.set(hex, text)
@@ -148,6 +155,7 @@ function printAddress(data: Buffer, offset: number, family: IpFamily): string {
   return text
 }
 
+/** Encodes one message for each payload, which is a latin1 string of attributes. */
 function encodeRequests(type: number, flags: number, family: IpFamily, payloads: readonly string[]): Buffer {
   const data = Buffer.alloc(payloads.reduce((sum, payload) => sum + headerBytes + payload.length, 0))
   let offset = 0

@@ -1,5 +1,8 @@
 // Implements `Conntrack` by running the `conntrack` program. `chooseConntrack` falls back to it when netlink is
 // unavailable. Every `conntrack -D` scans the whole table, so this file minimizes the number of calls.
+//
+// A UDP flow is stale if its conntrack entry no longer matches the rules, such as when its endpoint was removed. Flows
+// are listed and deleted in groups. A group is all flows from any client to one destination and endpoint.
 
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { TrackedFlow } from '@kubewire/iptables-gen'
@@ -7,10 +10,7 @@ import { type IpFamily, parseIp } from '@kubewire/kube-model'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
 
 interface ListedGroup extends FlowGroup {
-  /**
-   * The number of groups in the listing that have this destination, including those that are not stale. A group is all
-   * flows from any client to one destination and endpoint.
-   */
+  /** The number of groups in the listing that have this destination, including those that are not stale. */
   readonly groupsAtDestination: number
 }
 
@@ -35,6 +35,7 @@ export function createConntrackProgram(run: Run = runConntrack): Conntrack<Liste
     async list(family, isStale) {
       const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
       for (let attempt = 1; ; attempt++) {
+        // The first line of each group and its number of flows, keyed by the fields that its flows share.
         const groups = new Map<string, { readonly line: string; count: number }>()
         const onOutputLine = (line: string): void => {
           const key = groupFields.exec(line)?.slice(1).join() ?? ''

@@ -1,5 +1,8 @@
 // The `RuleBackend` of iptables mode, created by `createBackend`. It remembers the installed ruleset, and sends only
 // the difference to iptables-restore. A full sync first reads the installed rules back from the kernel.
+//
+// Each sync calls `prepare`, which starts that read while the new rules are being generated, and then `apply`. Between
+// syncs, `audit` checks whether another program has changed the rules, and describes the first difference it finds.
 
 import {
   auditChain,
@@ -45,11 +48,12 @@ const auditedChains = { nft: 32, legacy: 4 } as const
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
   let installed: Ruleset | undefined
-  let reading: Promise<Ruleset> | undefined
+  let prefetchedRules: Promise<Ruleset> | undefined
   let auditPosition = 0
   const reader = createInstalledReader(options)
+  // Cleared after the first successful sync.
   let onListed = options.onFirstListing
-  const read = (isFull: boolean): Promise<Ruleset> => {
+  const currentRules = (isFull: boolean): Promise<Ruleset> => {
     const started = isFull || installed === undefined ? reader.read(onListed) : Promise.resolve(installed)
     // Avoid an unhandled rejection. `apply` awaits this promise later and gets the error.
     started.catch(() => {})
@@ -57,11 +61,11 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
   }
   return {
     prepare(isFull) {
-      reading = read(isFull)
+      prefetchedRules = currentRules(isFull)
     },
     async apply(built, _options, isFull) {
-      const before = await (reading ?? read(isFull))
-      reading = undefined
+      const before = await (prefetchedRules ?? currentRules(isFull))
+      prefetchedRules = undefined
       // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
       installed = undefined
       const written = await applySteps(planRestore(before, built.ruleset, { backend: options.variant }), options)

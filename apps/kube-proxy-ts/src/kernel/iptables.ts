@@ -124,11 +124,12 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   let canReuseProcess: Promise<boolean> | undefined
   const restore = async (pieces: Iterable<string>): Promise<void> => {
     const result = await run(`${name}-restore`, restoreArgs, { input: followedBy(pieces, `${doneLine}\n`), doneLine })
+    // `isDone` means that `doneLine` was echoed.
     if (result.isDone !== true && result.exitCode !== 0) throw restoreFailure(`${name}-restore`, result, pieces)
   }
   // Runs `iptables`. Throws if the result is inconclusive (exit status 4, or SIGKILL), and leaves other statuses to the
   // caller.
-  const command = async (args: readonly string[]): Promise<CommandResult> => {
+  const runIptables = async (args: readonly string[]): Promise<CommandResult> => {
     const result = await run(name, [...lockArgs, ...args])
     if (result.exitCode === 4)
       throw failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
@@ -143,6 +144,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     if (result.exitCode !== 0) throw failure('IPT_COMMAND', `nft ${args.join(' ')}`, result)
     return result.stdout
   }
+  // Returns the nft handle of the rule that jumps to the same chain as `ruleArgs`, which ends with `-j CHAIN`.
   const handleOfJump = async (
     table: string,
     chain: string,
@@ -163,7 +165,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       return { version, backend: stdout.includes('nf_tables') ? 'nft' : 'legacy' }
     },
     async assertUsable() {
-      const result = await command(['-t', 'nat', '-S', 'POSTROUTING'])
+      const result = await runIptables(['-t', 'nat', '-S', 'POSTROUTING'])
       // "Incompatible" means that the table exists and contains native nft rules.
       if (result.exitCode !== 0 && !isIncompatible(result))
         throw failure('IPT_COMMAND', `${name} -t nat -S POSTROUTING`, result)
@@ -185,23 +187,23 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       if (result.isDone !== true) throw restoreFailure(`${name}-restore`, result, [text], result.linesBefore)
     },
     async ensureChain(table, chain) {
-      const result = await command(['-t', table, '-N', chain])
+      const result = await runIptables(['-t', table, '-N', chain])
       if (result.exitCode === 0) return true
       if (result.exitCode === 1) return false
       throw failure('IPT_COMMAND', `${name} -N ${chain}`, result)
     },
     async hasChain(table, chain) {
-      return (await command(['-t', table, '-S', chain])).exitCode === 0
+      return (await runIptables(['-t', table, '-S', chain])).exitCode === 0
     },
     async listChain(table, chain) {
-      const result = await command(['-t', table, '-S', chain])
+      const result = await runIptables(['-t', table, '-S', chain])
       if (result.exitCode === 0) return result.stdout
       if (failedOnNativeRule(result)) return unprintable
       if (result.exitCode === 1) return isIncompatible(result) && isBuiltIn(chain) ? unprintable : undefined
       throw failure('IPT_COMMAND', `${name} -S ${chain}`, result)
     },
     async hasRule(table, chain, ruleArgs) {
-      const result = await command(['-t', table, '-C', chain, ...ruleArgs])
+      const result = await runIptables(['-t', table, '-C', chain, ...ruleArgs])
       if (result.exitCode === 0) return true
       if (result.exitCode === 1) return false
       if (failedOnNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
@@ -210,7 +212,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
     async deleteRule(table, chain, ruleArgs) {
-      const result = await command(['-t', table, '-D', chain, ...ruleArgs])
+      const result = await runIptables(['-t', table, '-D', chain, ...ruleArgs])
       if (failedOnNativeRule(result)) {
         const handle = await handleOfJump(table, chain, ruleArgs)
         if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
@@ -282,7 +284,7 @@ function failure(code: IptablesError['code'], commandLine: string, result: Comma
 }
 
 // Builds the error for a failed restore. iptables reports only the number of the rejected line, so the surrounding
-// input lines are added.
+// input lines are added. A long-lived process also counts the lines of its earlier inputs, `linesBefore`.
 function restoreFailure(
   commandLine: string,
   result: CommandResult,

@@ -1,6 +1,9 @@
 // The `RuleBackend` of nftables mode, created by `createBackend`. A partial sync loads only the difference from the
 // table that was loaded last. A full sync computes the difference from the kernel's listing instead. After a failed
 // sync, the next one replaces the whole table.
+//
+// Each sync calls `prepare`, which starts the listing while the new rules are being generated, and then `apply`. On a
+// kernel that cannot delete an unused chain at once, a sync only flushes the chain, and a later sync deletes it.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import {
@@ -77,7 +80,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       const before = isFull ? undefined : state.installed
       const prefetchedListing = listing
       let counterRemoval = ''
-      const list = async (): Promise<string | undefined> => {
+      const readListing = async (): Promise<string | undefined> => {
         const text = await (prefetchedListing ?? nft.listTable(family))
         counterRemoval = printCounterRemoval(text ?? '', family)
         onListed?.(text ?? '')
@@ -88,8 +91,9 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       // The kernel's state is unknown until the load succeeds.
       state.installed = undefined
       try {
+        // `undefined` means that the whole table is replaced.
         const changes =
-          before === undefined ? await changesOnKernel(wanted, state, list) : changesBetween(before, wanted)
+          before === undefined ? await changesFromKernel(wanted, state, readListing) : changesBetween(before, wanted)
         const plan: NftPlanOptions = {
           family,
           takesRulesInChains: options.takesRulesInChains,
@@ -135,9 +139,9 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
 /**
  * Returns a description of the differences that need a resync, or `undefined` if there are none.
  *
- * A difference marked `mayBeSpelling` may only be due to how this nft version prints rules. If it is still there after
- * a resync, it is ignored from then on. If an audit finds only such recurring differences, this function throws so that
- * they are logged once.
+ * A difference is identified by its description, `what`. One marked `mayBeSpelling` may only be due to how this nft
+ * version prints rules. If it is still there after a resync, it is ignored from then on. If an audit finds only such
+ * recurring differences, this function throws so that they are logged once.
  */
 function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
   const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))
@@ -158,6 +162,7 @@ function describeDifferences(differences: readonly NftFault[]): string {
 }
 
 interface State {
+  /** The table in the kernel. It is unknown before the first sync, during a load, and after a failed one. */
   installed?: BuiltNftTable | undefined
   /** Whether the last sync failed, in which case the next one replaces the table. */
   hasFailed: boolean
@@ -174,18 +179,19 @@ interface State {
   readonly ignoredDifferences: Set<string>
 }
 
+/** Uses the changes that the builder recorded, if it has them for `before`. Otherwise compares the two tables. */
 function changesBetween(before: BuiltNftTable, wanted: BuiltNftTable): NftChanges {
   return wanted.changesSince(before) ?? diffNftTables(before, wanted)
 }
 
 /** Returns the changes from the kernel's table to `wanted`, or `undefined` if the whole table must be replaced. */
-async function changesOnKernel(
+async function changesFromKernel(
   wanted: BuiltNftTable,
   { hasFailed }: State,
-  list: () => Promise<string | undefined>,
+  readListing: () => Promise<string | undefined>,
 ): Promise<NftChanges | undefined> {
   if (hasFailed) return undefined
-  const text = await list()
+  const text = await readListing()
   return text === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(text), wanted)
 }
 

@@ -43,12 +43,13 @@ export interface Nft {
  * process.
  */
 export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
+  // The function that loads a transaction in the long-lived process.
   let session = hasSession ? startNftSession('nft') : undefined
   const runNft = nftWithFallback((crash) => {
     log?.warn(`${crash}; using ${fallbackProgram} from now on`)
     if (session !== undefined) session = startNftSession(fallbackProgram)
   })
-  const load = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
+  const loadAfter = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
     if (session !== undefined && fitsSession(text)) {
       await inputAfter
       // The long-lived process resolves to false if it did not load the transaction. `nft -f` then tries it and reports
@@ -56,8 +57,7 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       if (await session(text)) return
     }
     const { exitCode, stderr } = await runNft(['-f', '-'], { input: text, inputAfter })
-    if (exitCode !== 0)
-      throw new NftError('IPT_NFT', `nft -f exited with status ${exitCode}: ${stderr.trim().slice(0, 2000)}`, exitCode)
+    if (exitCode !== 0) throw exitError('nft -f', exitCode, stderr, 2000)
   }
   // Resolves when the last queued command has finished.
   let queueTail: Promise<unknown> = Promise.resolve()
@@ -69,32 +69,25 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
   const tableArgs = (family: IpFamily): readonly string[] => ['table', family === 4 ? 'ip' : 'ip6', nftTableName]
   return {
     load(text, after) {
-      const next = load(text, Promise.all([queueTail, after]))
+      const next = loadAfter(text, Promise.all([queueTail, after]))
       // Wait for both, because `after` may reject while an earlier command is still running.
       queueTail = Promise.allSettled([queueTail, next]).then(() => undefined)
       return next
     },
     async hasTable(family) {
-      return (await run(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive))?.exitCode === 0
+      // A temporary failure is rethrown. Any other, such as a missing nft, gives `undefined`.
+      const result = await run(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
+      return result?.exitCode === 0
     },
     async deleteTable(family) {
       const { exitCode, stderr } = await run(['delete', ...tableArgs(family)])
-      if (exitCode !== 0 && !isMissing(stderr))
-        throw new NftError(
-          'IPT_NFT',
-          `nft delete table exited with status ${exitCode}: ${stderr.trim().slice(0, 500)}`,
-          exitCode,
-        )
+      if (exitCode !== 0 && !isMissing(stderr)) throw exitError('nft delete table', exitCode, stderr)
     },
     async listTable(family) {
       const { exitCode, stdout, stderr } = await run(['-s', '-y', 'list', ...tableArgs(family)])
       if (exitCode === 0) return stdout
       if (isMissing(stderr)) return undefined
-      throw new NftError(
-        'IPT_NFT',
-        `nft list table exited with status ${exitCode}: ${stderr.trim().slice(0, 500)}`,
-        exitCode,
-      )
+      throw exitError('nft list table', exitCode, stderr)
     },
     async version() {
       const { stdout } = await run(['--version'])
@@ -112,6 +105,11 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return isAccepted(probe.replace('jump missing', 'accept'))
     },
   }
+}
+
+function exitError(command: string, exitCode: number | undefined, stderr: string, maxLength = 500): NftError {
+  const output = stderr.trim().slice(0, maxLength)
+  return new NftError('IPT_NFT', `${command} exited with status ${exitCode}: ${output}`, exitCode)
 }
 
 function isMissing(stderr: string): boolean {

@@ -52,6 +52,7 @@ export function createPersistentProcess(
   const feed = (text: string, limitMs: number): Promise<FeedResult> =>
     new Promise((resolve, reject) => {
       const current = running ?? start(reject)
+      // If the process could not be started, `start` passes the error to `reject`.
       if (current === undefined) return
       running = current
       current.inputCount += 1
@@ -99,6 +100,7 @@ export function createPersistentProcess(
   }
 }
 
+/** How an input ended: the program printed `doneLine`, or it exited with this status. */
 type InputOutcome = 'done' | Pick<CommandResult, 'exitCode' | 'signal'>
 
 interface RunningProcess {

@@ -75,8 +75,9 @@ export function createProxyMetrics(
   // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
   const otherModeInfix = mode === 'nftables' ? '_iptables_' : '_nftables_'
   const isOmitted = (name: string): boolean => packetCounters.includes(name) || name.includes(otherModeInfix)
-  for (const { name } of registry.registry.getMetricsAsArray())
-    if (isOmitted(name)) registry.registry.removeSingleMetric(name)
+  const promClientRegistry = registry.registry
+  for (const { name } of promClientRegistry.getMetricsAsArray())
+    if (isOmitted(name)) promClientRegistry.removeSingleMetric(name)
   return metrics
 }
 

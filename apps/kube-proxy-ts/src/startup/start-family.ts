@@ -77,12 +77,14 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     )
   let nodePortAddresses = generatorOptions().nodePortAddresses
   const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
+  // Tracks which UDP conntrack entries the rule changes make stale. `proxier.cleaner` deletes those entries.
   const flows = createUdpFlowTracker()
   // `removal` removes the rules that other proxy modes and iptables variants left behind.
   const { backend, removal } = createBackend(context, usable, {
     serviceCidrs: watched.serviceCidrs,
     flows,
     onStaleFlows: () => proxier.cleaner.markDirty(),
+    // iptables-save can print the nat table again, so a full sync can delete the chains that could not be listed.
     onNatReadable: () => {
       proxier.forceFull()
       runner.request()
@@ -119,6 +121,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     },
   })
   shutdown.defer(`conntrack clean-up ${name}`, () => proxier.cleaner.close())
+  // Resolves to whether the rules were installed. If the kernel lacks the nfacct match, retries once without counters.
   const syncRules = async (): Promise<boolean> => {
     if (await proxier.sync()) return true
     // Probe for the nfacct match only after a failure, so that nodes that have it do not pay for the probe.

@@ -35,21 +35,25 @@ export async function startProxying(
   const running = families.map((family) =>
     startFamily(context, family, { services, slices, serviceCidrs, isTcpLiberal, hasNfacct }),
   )
-  let hasStarted = false
+  let hasInitialLists = false
   // `events$` also replays the objects that were listed before this subscription.
   services.events$.subscribe((event) => {
-    for (const { proxier, request } of running)
-      if (proxier.serviceChanged(event.object, event.type === 'deleted') && hasStarted) request()
+    for (const { proxier, request } of running) {
+      const needsSync = proxier.serviceChanged(event.object, event.type === 'deleted')
+      if (needsSync && hasInitialLists) request()
+    }
   })
   slices.events$.subscribe((event) => {
-    for (const { proxier, request } of running)
-      if (proxier.sliceChanged(event.object, event.type === 'deleted') && hasStarted) request()
+    for (const { proxier, request } of running) {
+      const needsSync = proxier.sliceChanged(event.object, event.type === 'deleted')
+      if (needsSync && hasInitialLists) request()
+    }
   })
   serviceCidrs?.changes$.subscribe(() => {
-    if (hasStarted) for (const { request } of running) request()
+    if (hasInitialLists) for (const { request } of running) request()
   })
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
-  hasStarted = true
+  hasInitialLists = true
   void Promise.all(running.map(({ ready }) => ready)).then(() => {
     context.state.hasSynced = true
     options.log.info('Synced the rules with the cluster', {

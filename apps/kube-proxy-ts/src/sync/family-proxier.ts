@@ -78,7 +78,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   // The keys of the Services that have a cluster IP of this family.
   const familyServices = new Set<string>()
   const builder = createRulesetBuilder()
-  const state: State = { hasSynced: false, lastFullMs: 0, isLargeCluster: false }
+  const state: State = { allowsPartialSync: false, lastFullMs: 0, isLargeCluster: false }
   // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
   let applySettled: Promise<unknown> = Promise.resolve()
   let installed: BuiltRuleset | undefined
@@ -88,6 +88,15 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
+  // Records newly installed rules, and triggers the conntrack cleanup if they may have made UDP flows stale.
+  const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFull: boolean): void => {
+    const hasNewAddresses =
+      installedOptions !== undefined &&
+      !deepEqual(installedOptions.nodePortAddresses, generatorOptions.nodePortAddresses)
+    installedOptions = generatorOptions
+    const mayHaveStaleFlows = flows.installed(built, isFull)
+    if (mayHaveStaleFlows || hasNewAddresses) cleaner.markDirty()
+  }
   return {
     cleaner,
     hasServices: () => familyServices.size > 0,
@@ -110,13 +119,13 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       return true
     },
     forceFull() {
-      state.hasSynced = false
+      state.allowsPartialSync = false
     },
     async sync() {
       const startMs = clock.nowMs()
       // Clusters with very many endpoints skip the periodic full sync.
       const isFullSyncDue = startMs - state.lastFullMs >= fullSyncPeriodMs && !state.isLargeCluster
-      const isFull = !state.hasSynced || isFullSyncDue
+      const isFull = !state.allowsPartialSync || isFullSyncDue
       // `accept` takes the pending changes and clears them. If this sync fails, the next one is a full sync, so no
       // change is lost.
       const changedServices = services.accept()
@@ -130,22 +139,16 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         const buildScope = isFull ? { rewritesAll: true } : { changed }
         const built = builder.build(options.snapshot(), generatorOptions, buildScope)
         // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
-        state.hasSynced = true
+        state.allowsPartialSync = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
         applySettled = applying.then(
-          () => {
-            const hasNewAddresses =
-              installedOptions !== undefined &&
-              !deepEqual(installedOptions.nodePortAddresses, generatorOptions.nodePortAddresses)
-            installedOptions = generatorOptions
-            const mayHaveStaleFlows = flows.installed(built, isFull)
-            if (mayHaveStaleFlows || hasNewAddresses) cleaner.markDirty()
-          },
+          () => trackStaleFlows(built, generatorOptions, isFull),
           () => {},
         )
         const written = await applying
         state.isLargeCluster = built.isLargeCluster
         if (isFull) state.lastFullMs = startMs
+        // Log the problems in Services and EndpointSlices that the previous ruleset did not have.
         for (const { object, path, message, fallback } of newProblems(installed, built, isFull))
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
         installed = built
@@ -156,7 +159,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         return true
       } catch (error) {
         recordFailure(error, isFull, ip_family, options)
-        state.hasSynced = false
+        state.allowsPartialSync = false
         return false
       } finally {
         const seconds = (clock.nowMs() - startMs) / 1000
@@ -169,7 +172,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
 
 interface State {
   /** Whether the last sync succeeded and no full sync was forced since. If false, the next sync is a full one. */
-  hasSynced: boolean
+  allowsPartialSync: boolean
   lastFullMs: number
   isLargeCluster: boolean
 }
@@ -186,6 +189,7 @@ function recordSuccess(
 ): void {
   const { built, isFull, startMs, written, ip_family } = result
   const { tables } = built.ruleset
+  // Only the iptables backend reports how many rules it wrote.
   if (written !== undefined)
     for (const table of ['filter', 'nat'] as const) {
       metrics.rulesTotal.set({ table, ip_family }, countRules(tables[table]))
