@@ -72,6 +72,7 @@ async function runCommandLine(
       output: isVerbose ? { ...output, isVerbose } : output,
     })
   } catch (error) {
+    // A `UsageError` is an `ArgumentError`.
     if (error instanceof ArgumentError) {
       output.note(`kubewire ${entry.name}: ${escapeLine(error.message)}\nSee 'kubewire ${entry.name} --help'.\n`)
       return exitCode.usage
@@ -156,6 +157,7 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
   const { proxyFlags } = await import('./input/proxy-flags.ts')
   const { dnsFlags } = await import('./input/dns-input.ts')
   const daemonFlags = { 'ingress controller': ingressFlags, 'kube-proxy': proxyFlags, 'DNS server': dnsFlags }
+  // Commands share these flag definitions, so a flag is recognized by identity. Any other flag has no daemon.
   const daemonOf = (flag: unknown): string | undefined =>
     Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0]
   const groups = groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))

@@ -1,5 +1,6 @@
 // Lists the areas that a scenario file of `kubewire test` can cover: connections, dns, proxy and ingress. read-case.ts
-// uses the list to detect and validate a file's area, and `kubewire schema` prints the schemas.
+// uses the list to detect and validate a file's area, and `kubewire schema` prints the schemas. A scenario, called a
+// "case" in the code, is a YAML file with assertions about a cluster, such as the response that a request must get.
 
 import type { Input } from '@kubewire/analysis'
 import { createLibraryBench, isDnsCase, runDnsCase } from '@kubewire/dns-core/cases'
@@ -81,6 +82,7 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   const stepAssertions = steps.map((step) => [step.requests, step.reload])
   const assertions = [admission, requests, config, metrics, status, flagErrors, safety, stepAssertions]
   if (!hasContent(assertions)) return []
+  // A list under `admission` is simulated. A single mapping is a test of the real webhook.
   const skippedProbes = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []

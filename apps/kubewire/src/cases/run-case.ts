@@ -29,13 +29,11 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
       ? undefined
       : await readFiles({ filename: paths, recursive: false, ...(environment && { environment }) }, output)
   noteLines(output, describeSkipped(input?.skipped ?? []))
-  const unreadableProblem = input?.problems.find(isUnreadable)
-  if (unreadableProblem !== undefined) {
-    const location =
-      unreadableProblem.position === undefined
-        ? file.path
-        : `${unreadableProblem.position.file}:${unreadableProblem.position.line}`
-    throw new InputError(`${location}: ${unreadableProblem.message}`)
+  const unreadable = input?.problems.find(isUnreadable)
+  if (unreadable !== undefined) {
+    const { position, message } = unreadable
+    const location = position === undefined ? file.path : `${position.file}:${position.line}`
+    throw new InputError(`${location}: ${message}`)
   }
   const resultOf = (probes: CaseResult['probes']): CaseResult => ({
     path: file.path,

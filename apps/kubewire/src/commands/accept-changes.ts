@@ -1,5 +1,8 @@
 // Matches the findings of `kubewire diff` with the file of accepted changes, in which a team records intended changes
 // so that they do not fail CI. `init --accept` writes the entries, and `diff` checks them.
+//
+// A diff compares an old and a new "side", such as two Git revisions, once for each environment (a named set of
+// manifests in kubewire.yaml). Its findings are grouped in sections, such as `exposed` and `cut`.
 
 import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
@@ -39,6 +42,7 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
   // `rest` has the edits that belong to no compared environment, such as those of files that no environment reads.
   const allEditDigests = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
   const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
+    // `question` is the example request, and `before` and `after` are its results on the two sides.
     const { environment, subject, question, before, after } = finding
     // The added space lets a prefix at the very start of the text match too.
     const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`))
@@ -74,6 +78,7 @@ export function withAccepted(
     section,
     result[section].map((change) => (findings.has(change) ? { ...change, isAccepted: true } : change)),
   ])
+  // Uncompared changes are plain strings and cannot be marked, so the accepted ones move to `acceptedUncompared`.
   const lines = result.uncomparedChanges ?? []
   const uncomparedChanges = lines.filter((line) => !findings.has(line))
   const uncomparedFields = uncomparedChanges.length < lines.length && {

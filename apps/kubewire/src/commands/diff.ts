@@ -1,5 +1,8 @@
 // `kubewire diff` compares two directories, git revisions or a cluster, and reports what the change exposes, which
 // protections it removes and which connections it cuts. `init --accept` reuses the comparison.
+//
+// OLD and NEW are the two "sides". They are compared once for each environment of kubewire.yaml. The report has one
+// section for each kind of finding. Edits whose effect cannot be determined are in the section `notCompared`.
 
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { failingSections } from '@kubewire/analysis/internal'
@@ -43,6 +46,7 @@ export const command: CliCommand = defineCommand({
   choosesEnvironments: true,
   flags,
   run: async (invocation) => {
+    // `values` has the value of every flag, and `given` has the names of those that the user set.
     const { values, given, output } = invocation
     const failOnFlag = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const { format, sides, result: found } = await compareAll(invocation)
@@ -104,6 +108,7 @@ async function compareAll(invocation: Invocation<typeof flags>): Promise<Compari
   return { format, sides, result }
 }
 
+/** Returns hints on how to accept the findings. `old` is an error if the old side's file cannot be read. */
 function howToAccept({ name, old }: AcceptedFile, unused: number): readonly string[] {
   if (old instanceof InputError) return [`nothing is accepted until the old side's ${name} is repaired: ${old.message}`]
   return [
@@ -122,11 +127,10 @@ const maxSuggestions = 10
  */
 function howToAllow(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []
+  const quoteIfNeeded = (path: string): string => (/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path))
   return [
     'kubewire cannot tell whether these values affect access; if your team is sure that they do not, first merge these lines under diff.harmlessValues of kubewire.yaml:',
-    ...paths
-      .slice(0, maxSuggestions)
-      .map((path) => `    - ${/^\w[\w./*[\]-]*$/.test(path) ? path : JSON.stringify(path)}`),
+    ...paths.slice(0, maxSuggestions).map((path) => `    - ${quoteIfNeeded(path)}`),
     ...(paths.length > maxSuggestions
       ? [`    # and ${paths.length - maxSuggestions} more; see uncomparedValues in -o json`]
       : []),

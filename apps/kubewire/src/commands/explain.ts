@@ -87,6 +87,7 @@ export const command: CliCommand = defineCommand({
     readTarget(targetRequest)
     const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name])
     if (!values.probe && probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
+    // Reject what `--probe` cannot do, also before anything is read.
     if (values.probe) {
       if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
       if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
@@ -94,7 +95,8 @@ export const command: CliCommand = defineCommand({
       checkTextOrJson(values.output)
     }
     const { input, namespace } = await readObjects({ ...values, selector: '' }, [values.from, to], output)
-    output.progress?.('following the connection', input.objects.length > manyObjects)
+    const isSlow = input.objects.length > manyObjects
+    output.progress?.('following the connection', isSlow)
     const namespacedRequest = { ...targetRequest, namespace }
     const options = {
       isComplete: values.complete,
@@ -105,6 +107,7 @@ export const command: CliCommand = defineCommand({
       ),
       corefile: await readCorefile(values, output),
     }
+    // The prediction and its text. `--probe` replaces both with the result of the real connections.
     let diagnosis = await explain(input, namespacedRequest, options)
     const style = { isVerbose: values.verbose }
     let text = (): string => printDiagnosis(diagnosis, style) + nextStep(diagnosis, input)
@@ -169,11 +172,16 @@ async function readObjects(
   const { readClusterInput } = await import('../input/read-cluster.ts')
   // If the user may not list objects cluster-wide, the namespaces that the client and target mention are read instead.
   const namedNamespaces = clientAndTarget.flatMap(possibleNamespaces)
+  // Notes about missing permissions are shown only with `-v`.
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
-  const fallback = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
+  // Drop the parts that cannot be a namespace, such as the numbers of an IP address, or the label `svc`.
+  const fallbackNamespaces = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
     (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
   )
-  const input = await readClusterInput({ ...values, namespace: '' }, quiet, { fallback, readsWorkloads: true })
+  const input = await readClusterInput({ ...values, namespace: '' }, quiet, {
+    fallbackNamespaces,
+    readsWorkloads: true,
+  })
   return { input, namespace: values.namespace || (input.namespace ?? '') }
 }
 

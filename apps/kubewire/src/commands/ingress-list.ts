@@ -60,6 +60,7 @@ function rowsOf(model: Model, wantedHost: string | undefined): readonly Row[] {
   throw new UsageError(`expected one of ${hosts.join(', ')}, found ${JSON.stringify(wantedHost)}`)
 }
 
+/** Returns the rows of one host of the Ingresses, followed by those of its aliases. */
 function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
   const rows = onePerRulePath(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
     const backend = backendsByName(model).get(route.backend)
@@ -91,6 +92,8 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
   const canaryBackend = backendsByName(model).get(main?.alternatives[0] ?? '')
   if (canaryBackend?.canary === undefined || canaryBackend.service === undefined) return []
   const { header, cookie, weight, weightTotal } = canaryBackend.canary
+  // The `match` column is `canary`, then the weight and the header or cookie that select it, such as `canary 10%
+  // X-Beta`.
   const selectors = [header, cookie].filter((name) => name !== undefined).join(', ')
   const share = weight > 0 || selectors === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
   const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
@@ -100,6 +103,7 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
 
 const pathTypeNames = { Exact: 'exact', PathPrefix: 'prefix', RegularExpression: 'regex' }
 
+/** Returns the rows of HTTPRoutes and GRPCRoutes. A rule is `conditional` if it matches on more than host and path. */
 function routeRows(model: Model): readonly Row[] {
   const endpointCounts = new Map(model.backends.map(({ servicePort, endpoints }) => [servicePort, endpoints.length]))
   return servedRules(model).map(({ route, listener, hostname, match, target: { backend, filters } }) => {
@@ -145,11 +149,12 @@ function onePerRulePath(locations: readonly Location[]): readonly Location[] {
  */
 function tlsOf({ tls }: Model, host: string): string {
   const id = Object.hasOwn(tls.hosts, host) ? tls.hosts[host] : undefined
-  const certificate = tls.certificates.find((candidate) => candidate.id === id)
   if (id === undefined) return '-'
+  const certificate = tls.certificates.find((candidate) => candidate.id === id)
   return certificate === undefined ? 'default' : certificate.secret.name
 }
 
+/** Returns the rows of the routes on the TCP, UDP and TLS listeners of Gateways, with one row per backend. */
 function streamRows({ gateway }: Model): readonly Row[] {
   return [...(gateway?.streams ?? []), ...(gateway?.passthrough ?? [])].flatMap(({ port, protocol, hosts }) =>
     hosts.flatMap(({ hostname, route, targets }) =>

@@ -44,8 +44,9 @@ export async function acceptChanges(
   const flags = [`--accepted=${name}`, `--allow-downloads=${values['allow-downloads']}`]
   const { result, sides } = await compareWith([...flags, '--', ...sideArgs], output)
   if (result.problems.length > 0) return reportProblems(output, result.problems)
-  const old = sides.accepted?.old ?? []
-  if (old instanceof InputError) throw old
+  // The entries of the target branch's file, or the error from reading it.
+  const targetEntries = sides.accepted?.old ?? []
+  if (targetEntries instanceof InputError) throw targetEntries
   // Findings of the catch-all section `changes` are recorded only if that section would fail the diff.
   const recordsOtherChanges = failingSections(result, sides.settings?.failOn).includes('changes')
   const entries = entriesFor(result, sides)
@@ -62,7 +63,7 @@ export async function acceptChanges(
 
   const file = join(directory, name)
   // Start from the target branch's entries, which drops those that an earlier run recorded on this branch.
-  if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...old, ...entries])
+  if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...targetEntries, ...entries])
   const lines = tests.files.flatMap(applyUpdate)
   noteLines(output, [
     entries.length > 0
@@ -86,6 +87,7 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
       ? [`assertions in ${path} that are not marked as generated: ${kept}; edit them if kubewire test fails`]
       : []
   if (text === old) return handWrittenNotes
+  // Without `text`, no assertion is left, so the file is not needed.
   if (text === undefined) {
     guardWrite(path, () => rmSync(path))
     return [`removed ${path}`, ...handWrittenNotes]
@@ -95,6 +97,7 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   return [`updated ${path}`, ...handWrittenNotes]
 }
 
+/** Returns a message for each step that the existing GitHub workflow lacks or should not have. Lint is not required. */
 function workflowNotes(config: Config): readonly string[] {
   const path = workflowIn(config)
   const steps = { hasLint: false, hasTests: hasTests(config) }

@@ -1,5 +1,8 @@
 // `kubewire init` proposes a kubewire.yaml from the charts, kustomizations and manifests of a repository. `--ci` also
 // writes scenario files and a GitHub workflow, and `--accept` records intended changes.
+//
+// kubewire.yaml lists environments, such as staging and production. Each has sources: the charts, kustomizations and
+// manifests that are deployed together. Scenario files are the assertions that `kubewire test` checks.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -74,12 +77,9 @@ export const command: CliCommand = defineCommand({
       if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
       if (config === undefined) throw new UsageError(`--accept needs ${file}; run kubewire init --ci first`)
       const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-      return acceptChanges(
-        config,
-        rendered,
-        { ...values, 'allow-downloads': given.has('allow-downloads') && values['allow-downloads'] },
-        output,
-      )
+      // The flag's value is `undefined` unless it was given.
+      const allowsDownloads = given.has('allow-downloads') && values['allow-downloads']
+      return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
     }
     // With `--ci`, an existing kubewire.yaml is used instead of the proposal, and is not overwritten.
     const existingConfig = values.ci ? configAt(directory) : undefined
@@ -97,7 +97,8 @@ export const command: CliCommand = defineCommand({
       ),
     ])
     // An environment that does not render would fail every run of the workflow, so it is written commented out.
-    const broken = values.ci && existingConfig === undefined ? rendered.filter(({ input }) => input === undefined) : []
+    const isNewCiConfig = values.ci && existingConfig === undefined
+    const broken = isNewCiConfig ? rendered.filter(({ input }) => input === undefined) : []
     const used = rendered.filter((result) => !broken.includes(result))
     if (used.length === 0)
       throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
@@ -215,6 +216,7 @@ function writeNewFile(file: string, content: string | Buffer): void {
  */
 function tryRendering(environment: Environment, render: Render): Rendered & { readonly lines: readonly string[] } {
   try {
+    // `checkedWhole` throws if the result is incomplete, such as when a chart could not be rendered.
     const input = checkedWhole(environment, render(environment))
     const { objects, skipped = [] } = input
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length

@@ -1,5 +1,8 @@
 // `kubewire lint` checks manifests or a cluster for networking misconfigurations. With a kubewire.yaml, it checks every
 // environment (a named set of manifests) in that file, unless `--env` selects one.
+//
+// A "finding" is a violation of a lint rule. A "problem" is a defect of the input itself, such as invalid YAML or an
+// unknown field. The baseline is a file of known findings, which do not fail the run.
 
 import { join } from 'node:path'
 import { type FindingsFormat, type LintResult, lint, printFindings, type RuleFinding } from '@kubewire/analysis'
@@ -87,12 +90,14 @@ async function runLint(
   const results: LintResult[] = []
   /** The error message of each environment that failed to render, by environment name. */
   const unrendered = new Map<string | undefined, string>()
+  // Without a kubewire.yaml, the loop runs once, with no environment.
   for (const environment of environments.length > 0 ? environments : [undefined]) {
     try {
       results.push(
         await lintEnvironment({ values: inEnvironment(values, given, environment), given, output }, environment?.name),
       )
     } catch (error) {
+      // With several environments, one that fails to render does not stop the others from being checked.
       if (!(error instanceof InputError) || environments.length < 2) throw error
       unrendered.set(environment?.name, error.message)
     }
@@ -105,10 +110,13 @@ async function runLint(
     ({ suppression, severity }) =>
       suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
   )
-  const known = knownFindings(values, unsuppressed, new Set(unrendered.keys()), output)
+  const baselined = knownFindings(values, unsuppressed, new Set(unrendered.keys()), output)
   const findings = allFindings.map((finding) =>
-    known.has(finding) ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } } : finding,
+    baselined.has(finding)
+      ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } }
+      : finding,
   )
+  // Machine-readable reports also list unreadable input as findings. With text output, standard error shows it.
   const inputErrorFindings = [
     ...unreadFindings(problems),
     ...[...unrendered.values()].map((message) => unreadPath(message)),
@@ -124,7 +132,7 @@ async function runLint(
   if (unrendered.size > 0) return exitCode.unreadable
   const fails =
     problems.some(isRejection) ||
-    unsuppressed.some((finding) => !known.has(finding) && failingSeverities.includes(finding.severity))
+    unsuppressed.some((finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity))
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
 
@@ -181,17 +189,18 @@ function knownFindings(
 ): ReadonlySet<RuleFinding> {
   const { baseline, env, only, skip } = values
   if (baseline === '') return new Set()
+  // Whether this run could have found a baseline entry. Only such an entry can count as gone.
   const wasChecked = ({ rule, environment }: Pick<RuleFinding, 'rule' | 'environment'>): boolean =>
     (env === '' || env === environment) &&
     !unrendered.has(environment) &&
     !skip.includes(rule) &&
     (only.length === 0 || only.includes(rule))
   if (values['update-baseline']) updateBaseline(baseline, findings, wasChecked)
-  const { known, stale } = matchBaseline(baseline, findings, wasChecked)
+  const { known: baselined, stale } = matchBaseline(baseline, findings, wasChecked)
   noteLines(output, [
-    `known findings in ${baseline}: ${known.size}${stale > 0 ? `; ${stale} more are gone, and --update-baseline removes them` : ''}`,
+    `known findings in ${baseline}: ${baselined.size}${stale > 0 ? `; ${stale} more are gone, and --update-baseline removes them` : ''}`,
   ])
-  return known
+  return baselined
 }
 
 function listRules(format: string): string {

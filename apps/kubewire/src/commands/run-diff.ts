@@ -89,6 +89,7 @@ export async function compareSides<
   // than as errors.
   const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
   const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
+  // The changes that are known without comparing an environment, and whose effect is therefore not determined.
   const differing = [
     ...titledListLines('what only the old side cannot read', [...new Set(repaired)]),
     ...unrenderedEdits,

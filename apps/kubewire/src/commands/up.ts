@@ -51,6 +51,7 @@ export const command: CliCommand = defineCommand({
     const startVariant = whyNoNamespaces === undefined ? startDemo : startHighPortDemo
     const start: Start = (manifests, signal) =>
       startVariant(planDemo(name), { path: manifests, env: values.env }, (text) => output.note(`${text}\n`), signal)
+    // Without `--once`, `remedy` is printed as part of the tour, the introduction that follows the start.
     if (!values.once) return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, remedy))
     if (remedy !== undefined) output.note(`${remedy}\n`)
     return reportingDemoErrors(output, () => runOnce(start, path, output))

@@ -43,6 +43,7 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
     async ask(query) {
       let network: keyof typeof pools = options.usesTcp ? 'tcp' : 'udp'
       let error = ''
+      // The retry over TCP after a truncated reply does not count as a failed attempt.
       let failedAttempts = 0
       while (failedAttempts < maxAttempts && failuresLeft > 0) {
         await waitForTurn()
@@ -64,6 +65,7 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
       )
     },
     close() {
+      // This stops the retries of the queries in flight.
       failuresLeft = 0
       for (const pool of Object.values(pools)) pool.close()
     },

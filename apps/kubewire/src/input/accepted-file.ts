@@ -45,8 +45,8 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
   JSON.stringify([environment, section, change, digest])
 
 /**
- * Reads the file `configuredPath` from both sides. Returns `undefined` if no file is configured or there is only one side. A
- * side that lacks the file has no entries.
+ * Reads the file `configuredPath` from both sides. Returns `undefined` if no file is configured or there is only one
+ * side. A side that lacks the file has no entries.
  *
  * @throws InputError when the file of the new side is invalid
  */
@@ -65,7 +65,9 @@ export function acceptedFileOf(
     old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
   return {
     name,
+    // Anchor the name and escape its glob characters. A file outside the side's directory needs no pattern.
     patterns: name.startsWith('..') ? [] : [`/${name.replaceAll(/[*?[\]\\]/g, '\\$&')}`],
+    // `displayPaths` replaces the path of a revision's temporary checkout with `REVISION:PATH`.
     old: old instanceof InputError ? new InputError(sides[0]?.displayPaths(old.message) ?? '') : old,
     added: newEntries.filter((entry) => !existingEntries.has(entry)),
     prefixes: [before, after]

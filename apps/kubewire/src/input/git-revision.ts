@@ -39,13 +39,18 @@ function submodulesIn(listing = ''): readonly Submodule[] {
   })
 }
 
+interface UnpackResult {
+  /** The submodules whose commits are not on this machine. */
+  readonly absentSubmodules: readonly Submodule[]
+  /** git's message, if the checkout failed. */
+  readonly failure?: string
+}
+
 /**
  * Checks out a commit and its submodules into `target`, using the temporary index file `index`. `git archive` is not
  * used because it would omit files marked `export-ignore`.
- *
- * @returns the submodules whose commits are not on this machine, or git's message if it fails
  */
-function unpack(repository: string, commit: string, target: string, index: string): readonly Submodule[] | string {
+function unpack(repository: string, commit: string, target: string, index: string): UnpackResult {
   const run = (args: readonly string[]): SpawnSyncReturns<string> =>
     runGit(['-c', 'core.sparseCheckout=false', '-c', 'core.splitIndex=false', ...args], repository, {
       GIT_INDEX_FILE: index,
@@ -56,16 +61,16 @@ function unpack(repository: string, commit: string, target: string, index: strin
     ['checkout-index', '--all', `--prefix=${target}/`],
   ]) {
     const { status, stderr, error } = run(args)
-    if (status !== 0) return error?.message ?? stderr.trim().split('\n')[0] ?? ''
+    if (status !== 0) return { absentSubmodules: [], failure: error?.message ?? stderr.trim().split('\n')[0] ?? '' }
   }
-  return submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((submodule) => {
+  const absentSubmodules = submodulesIn(run(['ls-files', '--stage', '-z']).stdout).flatMap((submodule) => {
     const submoduleRepository = join(repository, submodule.path)
     const path = join(target, submodule.path)
     if (!existsSync(join(submoduleRepository, '.git'))) return [{ ...submodule, path }]
     const result = unpack(submoduleRepository, submodule.commit, path, index)
-    const hasFailed = typeof result === 'string'
-    return hasFailed ? [{ ...submodule, path }] : result
+    return result.failure === undefined ? result.absentSubmodules : [{ ...submodule, path }]
   })
+  return { absentSubmodules }
 }
 
 /** Records the absent submodules below `directory` as skipped input. */
@@ -100,6 +105,7 @@ export interface DiffSide {
   close(): void
 }
 
+/** Opens a side that is already on disk. A submodule is absent if its directory is missing or empty. */
 function openPath(argument: string): DiffSide {
   const absentSubmodules = submodulesIn(isDirectory(argument) ? git(['ls-files', '--stage', '-z'], argument) : '')
     .map(({ path, commit }) => ({ path: join(argument, path), commit }))
@@ -139,14 +145,15 @@ export function openSide(argument: string): DiffSide {
     // repository root, which Flux and Argo CD paths are relative to.
     mkdirSync(join(root, '.git'), { recursive: true })
     const repositoryRoot = git(['rev-parse', '--show-toplevel']) ?? '.'
-    const absentSubmodules = unpack(repositoryRoot, tree, root, join(scratch, 'index'))
-    if (typeof absentSubmodules === 'string')
-      throw new InputError(`git cannot unpack revision ${revision}: ${absentSubmodules.replaceAll(`${root}/`, '')}`)
+    const { absentSubmodules, failure } = unpack(repositoryRoot, tree, root, join(scratch, 'index'))
+    if (failure !== undefined)
+      throw new InputError(`git cannot unpack revision ${revision}: ${failure.replaceAll(`${root}/`, '')}`)
     const sidePath = join(root, git(['rev-parse', '--show-prefix']) ?? '', path)
     if (!existsSync(sidePath))
       throw new InputError(`${path || 'this directory'} does not exist in revision ${revision}`)
     const versionOf = (file: string): string | undefined => {
       const name = relative(repositoryRoot, file)
+      // A file outside the repository, or a URL, is the same for both sides.
       if (name.startsWith('../') || file.includes('://')) return file
       if (existsSync(join(root, name))) return join(root, name)
       const isUntracked = existsSync(file) && git(['ls-files', '--error-unmatch', '--', file]) === undefined
@@ -205,6 +212,7 @@ function withDisplayPaths(input: Input, displayPaths: DiffSide['displayPaths']):
       name: displayPaths(entry.name),
       ...(entry.why ? { why: displayPaths(entry.why) } : {}),
     })),
+    // A path can appear in several fields of a problem, so replace it in the JSON text.
     problems: JSON.parse(displayPaths(JSON.stringify(input.problems))) as Input['problems'],
   }
 }

@@ -1,6 +1,9 @@
 // Finds "masked" changes for `kubewire diff`: edits of a Helm chart or values file that take effect in no environment,
 // because later values files override them or turn them off. The chart may also be deployed with fewer values files, so
 // it is rendered and compared that way too.
+//
+// For example, production deploys a chart with base.yaml and prod.yaml. A change turns authentication off in base.yaml,
+// but prod.yaml turns it on. Only the "layering" of the chart with base.yaml alone shows that change.
 
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -72,6 +75,7 @@ export function maskedChanges(
   )
   // Keep the layerings that no environment already deploys, and whose files differ between the sides.
   const candidates = [...layerings.values()].flatMap((sameLayerings) => {
+    // Several environments can share a layering. They differ in the values files that it omits.
     const [layering] = sameLayerings
     if (layering === undefined || isDeclared(layering, config)) return []
     if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
@@ -87,7 +91,8 @@ export function maskedChanges(
     const [before, after] = environments.map((environment) => tryRender(() => render(environment)))
     const name = layering.values.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
     if (before === undefined || after === undefined) {
-      const edits = overriddenValues(sides, layering, sameLayerings, effectiveEdits.size === 0)
+      const hasNoEffect = effectiveEdits.size === 0
+      const edits = overriddenValues(sides, layering, sameLayerings, hasNoEffect)
       return edits.length > 0 ? { name, edits } : []
     }
     const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOf(edit)))
@@ -151,7 +156,7 @@ function tryRender(render: () => Input): Input | undefined {
  * environment's output changed, so every edit is masked.
  */
 function overriddenValues(
-  [old, newSide]: readonly [IndexedConfig, IndexedConfig],
+  [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
   layering: Layering,
   sameLayerings: readonly Layering[],
   hasNoEffect: boolean,
@@ -168,9 +173,9 @@ function overriddenValues(
   )
   const file = lastValuesFile(layering)
   return editedValues(
-    [[file, valuesIn(old, file)]],
+    [[file, valuesIn(oldSide, file)]],
     [[file, valuesIn(newSide, file)]],
-    old.config.settings.diff?.harmlessValues,
+    oldSide.config.settings.diff?.harmlessValues,
   )
     .filter(({ path }) => !mayBeHarmless(path))
     .filter(({ path }) => hasNoEffect || overridden.every((keys) => keys.has(keyOf(path))))

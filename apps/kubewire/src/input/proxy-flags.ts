@@ -82,10 +82,9 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
   const mode = modeOverrideOf(values)
   if (mode !== undefined && values.config === '') throw new UsageError('--proxy-mode-override needs --config')
   if (values.config === '') return settings
-  const parsed = parseConfiguration(
-    configurationText(await readText(values.config, output), values.config),
-    values.config,
-  )
+  const fileText = await readText(values.config, output)
+  const parsed = parseConfiguration(configurationText(fileText, values.config), values.config)
+  // `parsed.values` maps each field to its value, and is `undefined` if the file could not be parsed.
   const configuration =
     parsed.values && withDefaults(mode ? new Map([...parsed.values, ['mode', mode]]) : parsed.values)
   const errors = configuration === undefined ? parsed.problems : checkConfiguration(configuration)

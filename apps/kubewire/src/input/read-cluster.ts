@@ -42,7 +42,7 @@ export interface ReadClusterOptions {
    * The namespaces to list one by one if a cluster-wide list is forbidden. The namespace of the kubeconfig context is
    * always tried too.
    */
-  readonly fallback?: readonly string[]
+  readonly fallbackNamespaces?: readonly string[]
   /** Whether to also list Deployments, StatefulSets and DaemonSets. */
   readonly readsWorkloads?: boolean
 }
@@ -51,7 +51,7 @@ interface ReadContext {
   readonly cluster: Cluster
   readonly values: ClusterValues
   readonly output: Output
-  readonly fallback: readonly string[]
+  readonly fallbackNamespaces: readonly string[]
   /** For each kind that was not listed cluster-wide, the namespaces in which it was listed. Filled while reading. */
   readonly partial: { [kind: string]: string[] }
 }
@@ -67,7 +67,7 @@ export async function readClusterInput(
   output: Output,
   options: ReadClusterOptions = {},
 ): Promise<Input> {
-  const { planned = [], fallback = [], readsWorkloads = false } = options
+  const { planned = [], fallbackNamespaces = [], readsWorkloads = false } = options
   let cluster: Cluster | undefined
   try {
     const context = values.context === '' ? {} : { context: values.context }
@@ -84,19 +84,21 @@ export async function readClusterInput(
       cluster,
       values,
       output,
-      fallback: [...new Set([namespace, ...fallback])],
+      fallbackNamespaces: [...new Set([namespace, ...fallbackNamespaces])],
       partial: {},
     }
     const objects: KubeObject[] = []
     const builtIn = [...resources, ...(readsWorkloads ? workloads : [])]
-    for (const resource of [...builtIn, ...(await servedKinds(cluster))])
+    for (const resource of [...builtIn, ...(await servedThirdPartyKinds(cluster))])
       for (const object of await listAllowed(readContext, resource)) objects.push(object)
     for (const object of await listGatewayApi(readContext)) objects.push(object)
+    // Fetch the Secrets that these objects reference, and that the list of TLS Secrets did not include.
     const referrers = [...objects, ...planned.filter(({ kind }) => kind !== 'Secret')]
     for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
     return {
       ...clusterInput(objects),
       namespace,
+      // Lets a caller tell an object that does not exist from one that was merely not listed.
       wasAskedFor: (object) => wasListed(object, [...builtIn, ...thirdPartyKinds], readContext),
       ...(Object.keys(readContext.partial).length > 0 ? { partial: readContext.partial } : {}),
     }
@@ -115,6 +117,7 @@ function wasListed(
   { partial }: ReadContext,
 ): boolean {
   const { apiVersion = '', kind = '', metadata } = withDefaultNamespace(object)
+  // `apps/v1` gives `apps`, and `v1` gives the empty core group.
   const group = apiVersion.replace(/\/?[^/]*$/, '')
   const isListed =
     gatewayKindOf(object) !== undefined || kinds.some((resource) => resource.kind === kind && resource.group === group)
@@ -154,7 +157,7 @@ const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
 const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
-async function servedKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
+async function servedThirdPartyKinds(cluster: Cluster): Promise<readonly Resource<KubeObject>[]> {
   type Groups = {
     readonly groups?: readonly { readonly name: string; readonly versions?: readonly { readonly version: string }[] }[]
   }
@@ -233,7 +236,7 @@ async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeOb
  * fallback namespace.
  */
 async function listAllowed(readContext: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
-  const { values, fallback, partial, output } = readContext
+  const { values, fallbackNamespaces, partial, output } = readContext
   const { kind, group, plural, isNamespaced } = resource
   const key = partialKey(group, kind)
   if (values.namespace === '' || !isNamespaced) {
@@ -243,12 +246,13 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
   const lists: (readonly KubeObject[])[] = []
   const listedNamespaces = partial[key] ?? []
   partial[key] = listedNamespaces
-  const namespaces = values.namespace === '' ? fallback : [values.namespace]
+  const namespaces = values.namespace === '' ? fallbackNamespaces : [values.namespace]
   for (const namespace of isNamespaced ? namespaces : []) {
     const objects = await listAll(readContext, resource, namespace)
     if (objects !== undefined) listedNamespaces.push(namespace)
     lists.push(objects ?? [])
   }
+  // Report the gap, unless `-n` was given and its namespace could be listed.
   if (!listedNamespaces.includes(values.namespace))
     output.note(
       `no permission to list ${plural}${listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`}; continuing without them\n`,

@@ -137,9 +137,11 @@ export async function readFiles(values: SourceValues, output: Output): Promise<I
   const progress = (text: string, isSlow?: boolean): void => output.progress?.(text, isSlow)
   if (values.environment !== undefined)
     return loadWholeEnvironment(values.environment, environmentOptions(values), { progress })
+  // Read single files and standard input here, because that is asynchronous. `loadFiles` reads the directories.
   const texts = new Map<string, string>()
   for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
   const input = loadFiles({ ...values, variables: variablesOf(values.var) }, { texts, progress })
+  // `-k` downloads by default, so a remote base that was skipped because of an explicit `false` is an error.
   const remote = input.skipped?.find(({ reason }) => reason === 'remote')
   if (remote !== undefined && values['allow-downloads'] === false && values.kustomize?.length)
     throw new InputError(`cannot render ${remote.name}: --allow-downloads=false forbids fetching it`)

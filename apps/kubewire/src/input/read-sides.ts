@@ -1,5 +1,8 @@
 // Reads the two sides (OLD and NEW) of a diff command, each rendered from its own files. With a kubewire.yaml, there is
 // one pair of inputs for each environment whose files differ. Without it, there is a single pair.
+//
+// An environment is a named set of charts, kustomizations and manifests. If only the new side can be rendered, the
+// change is a "repair", which is reported as not compared instead of as an error.
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
@@ -85,6 +88,7 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
   try {
     for (const argument of args) sides.push(openSide(argument))
     const ownConfigs = flagValues.kustomize ? [] : sides.map(({ path }) => configAt(path))
+    // The file of accepted changes is not a manifest, so it is excluded from the input.
     const acceptedPath = flagValues.accepted === '' ? ownConfigs[0]?.settings.diff?.accepted : flagValues.accepted
     const accepted = acceptedFileOf(sides, acceptedPath)
     const values = {
@@ -94,9 +98,11 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
     }
     const configs = values.kustomize || ownConfigs.some(Boolean) ? ownConfigs : configsOfWorkTree(sides, output)
     const config = configs.find(Boolean)
+    // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
     if (config === undefined && values.env !== '') throw new UsageError('--env needs a kubewire.yaml in OLD or NEW')
     const [oldSide, newSide] = sides
+    // There is a single pair without a kubewire.yaml, and with `--live`, where `sides` has only NEW.
     if (config === undefined || oldSide === undefined || newSide === undefined) {
       const environment = config && chooseEnvironment(config, values.env)
       return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
@@ -144,6 +150,8 @@ async function readOnePair(
   environment: Environment | undefined,
   output: Output,
 ): Promise<DiffSides> {
+  // `versionOf` returns a side's copy of a Helm values file (`--values`), or `undefined` if its revision lacks the
+  // file.
   const { values: valuesFiles = [] } = values
 
   const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
@@ -189,6 +197,7 @@ function pairOf(inputs: readonly Input[], values: SideValues, environment: Envir
   return { before, after, environment }
 }
 
+/** A side with the kubewire.yaml that applies to it. */
 interface DeclaredSide {
   readonly side: DiffSide
   readonly config: Config
@@ -198,6 +207,7 @@ interface DeclaredSide {
   readonly isBorrowed: boolean
 }
 
+/** A side with the content hashes of its files (`index`), and its environments by name. */
 interface IndexedSide extends Omit<SideFiles, 'unread'> {
   readonly side: DiffSide
   readonly config: Config
@@ -224,17 +234,17 @@ function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
   }
 }
 
-async function readEnvironments(
-  oldSide: DeclaredSide,
-  newSide: DeclaredSide,
-  values: SideValues,
+/** Returns the names of the environments whose files differ between the sides. `env` selects one, or all if empty. */
+function changedEnvironments(
+  sides: readonly [IndexedSide, IndexedSide],
+  env: string,
   output: Output,
-): Promise<DiffSides> {
-  const sides = [indexSide(oldSide), indexSide(newSide)] as const
+): readonly string[] {
+  const [, newSide] = sides
   const declaredNames = [...new Set(sides.flatMap(({ byName }) => [...byName.keys()]))]
-  const chosenName = (): string =>
-    declaredNames.includes(values.env) ? values.env : chooseEnvironment(newSide.config, values.env).name
-  const names = values.env === '' ? declaredNames : [chosenName()]
+  // `chooseEnvironment` reports an unknown name.
+  const chosenName = (): string => (declaredNames.includes(env) ? env : chooseEnvironment(newSide.config, env).name)
+  const names = env === '' ? declaredNames : [chosenName()]
   const changed = names.filter((name) => {
     const [oldDigest, newDigest] = sides.map(({ index, byName, submodules }) => {
       const environment = byName.get(name)
@@ -245,6 +255,19 @@ async function readEnvironments(
   noteLines(output, [
     `environments whose files differ: ${changed.length} of ${names.length}${changed.length > 0 ? ` (${changed.join(', ')})` : ''}`,
   ])
+  return changed
+}
+
+/** Renders a pair for each changed environment, and collects the differences that no pair shows in `rest`. */
+async function readEnvironments(
+  oldSide: DeclaredSide,
+  newSide: DeclaredSide,
+  values: SideValues,
+  output: Output,
+): Promise<DiffSides> {
+  const sides = [indexSide(oldSide), indexSide(newSide)] as const
+  const [oldIndexed, newIndexed] = sides
+  const changed = changedEnvironments(sides, values.env, output)
   const isExcluded = excludedBy(oldSide.config, values.exclude)
   const render = async ({ side, byName, templates, readPaths }: IndexedSide, name: string): Promise<Input> => {
     const environment = byName.get(name)
@@ -264,27 +287,29 @@ async function readEnvironments(
   const edits: EditedField[] = []
   for (const name of changed) {
     output.progress?.(`rendering ${name}`, true)
-    const after = await render(sides[1], name)
+    const after = await render(newIndexed, name)
     try {
-      const before = await render(sides[0], name)
+      const before = await render(oldIndexed, name)
       pairs.push(pairOf([before, after], values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
     } catch (error) {
       if (after.problems.some(isUnreadable)) throw error
+      // Only the new side renders. All its fields count as edited, and its files count as read on the old side too.
       repaired.push(describeRepair(oldSide.side, error))
       edits.push(...allFieldsOf(after))
-      sides[0].readPaths.push(...(after.readPaths ?? []))
+      oldIndexed.readPaths.push(...(after.readPaths ?? []))
     }
   }
   // Every environment that may read a changed file has now been rendered. So `filesOf` can treat a changed file that is
   // missing from `readPaths` as read by no environment.
   const acceptedId = relative(oldSide.config.root, join(oldSide.config.directory, values.accepted ?? ''))
-  const differs = (id: string): boolean => id !== acceptedId && sides[0].index.hashOf(id) !== sides[1].index.hashOf(id)
+  const differs = (id: string): boolean =>
+    id !== acceptedId && oldIndexed.index.hashOf(id) !== newIndexed.index.hashOf(id)
   const filesOf = (side: IndexedSide): SideFiles => ({
     ...side,
     unread: values.env === '' ? side.index.unread(side.readPaths, differs) : [],
   })
   const settings = oldSide.config.settings.diff
-  const unread = unreadChanges(filesOf(sides[0]), filesOf(sides[1]), settings)
+  const unread = unreadChanges(filesOf(oldIndexed), filesOf(newIndexed), settings)
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
   const masked =

@@ -19,7 +19,10 @@ import {
 } from '@kubewire/analysis/internal'
 import type { FileIndex, ProjectSettings, UnreadFile } from '@kubewire/manifests/internal'
 
-/** The files of the old or the new side. `unread` lists those that no environment reads. */
+/**
+ * The files of the old or the new side. `unread` lists those that no environment reads. A file's `id` is its path,
+ * relative to the repository root.
+ */
 export interface SideFiles {
   readonly index: Pick<FileIndex, 'hashOf'>
   readonly unread: readonly UnreadFile[]
@@ -46,13 +49,15 @@ export function unreadChanges(
   settings: ProjectSettings['diff'],
 ): OutsideChanges {
   // The removed files that no environment deployed, and whose removal is harmless.
-  const leftovers = new Set(
-    oldSide.unread.filter((file) => isRemovedLeftover(file, oldSide, newSide)).map(({ id }) => id),
+  const harmlessRemovals = new Set(
+    oldSide.unread.filter((file) => isHarmlessRemoval(file, oldSide, newSide)).map(({ id }) => id),
   )
   // Compare content hashes, not the two `unread` lists. An unchanged file is on only one of those lists if an
   // environment started or stopped reading it.
   const differs = ({ id }: { readonly id: string }): boolean =>
-    oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !leftovers.has(id)
+    oldSide.index.hashOf(id) !== newSide.index.hashOf(id) && !harmlessRemovals.has(id)
+  // A changed Helm values file is compared value by value. Every other unread file is compared like a template that has
+  // no output.
   const valuesFiles = new Set(
     [...oldSide.unread, ...newSide.unread].filter((file) => differs(file) && file.isValues()).map(({ id }) => id),
   )
@@ -70,7 +75,7 @@ export function unreadChanges(
     harmless: [
       ...templateChanges.harmless,
       ...titledListLines(`${title}, with harmless changes`, valueChanges.harmless),
-      ...titledListLines('removed files that no environment deployed', [...leftovers]),
+      ...titledListLines('removed files that no environment deployed', [...harmlessRemovals]),
     ],
     paths: valueChanges.paths,
     edits: [
@@ -92,7 +97,7 @@ export function unreadChanges(
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
  * - a values file whose chart remains, because the chart falls back to its defaults.
  */
-function isRemovedLeftover(file: UnreadFile, oldSide: SideFiles, newSide: SideFiles): boolean {
+function isHarmlessRemoval(file: UnreadFile, oldSide: SideFiles, newSide: SideFiles): boolean {
   const isRemoved = (id: string): boolean =>
     oldSide.index.hashOf(id) !== undefined && newSide.index.hashOf(id) === undefined
   const isInRemovedChart = (path: string): boolean => {

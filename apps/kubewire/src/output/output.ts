@@ -91,7 +91,7 @@ export function reportWithoutFailing(output: Output, problems: readonly Problem[
 }
 
 /** What is assumed, by problem code, as named in the summary line. */
-const assumptions: { readonly [code: string]: string } = {
+const assumedValuesByCode: { readonly [code: string]: string } = {
   CLI_ASSUMED_ADDRESS: 'addresses',
   CLI_ASSUMED_ENDPOINTS: 'endpoints',
 }
@@ -104,16 +104,16 @@ function splitAssumptions(
   isVerbose: boolean,
 ): { readonly listed: readonly Problem[]; readonly summarized: readonly Problem[] } {
   const isSummarized = ({ code, object }: Problem): boolean =>
-    code in assumptions && !relatedObjects.has(printRef(object))
+    code in assumedValuesByCode && !relatedObjects.has(printRef(object))
   const summarized = problems.filter(isSummarized)
   if (isVerbose || summarized.length <= maxListedAssumptions) return { listed: problems, summarized: [] }
   return { listed: problems.filter((problem) => !isSummarized(problem)), summarized }
 }
 
 function summarizeAssumptions(summarized: readonly Problem[]): string {
-  const parts = Object.entries(assumptions).flatMap(([code, what]) => {
+  const parts = Object.entries(assumedValuesByCode).flatMap(([code, assumedValues]) => {
     const count = summarized.filter((problem) => problem.code === code).length
-    return count === 0 ? [] : [`${what} of ${count} ${count === 1 ? 'Service' : 'Services'}`]
+    return count === 0 ? [] : [`${assumedValues} of ${count} ${count === 1 ? 'Service' : 'Services'}`]
   })
   return `assumed values that a cluster would assign: ${parts.join(', ')} (-v lists them)`
 }
@@ -138,7 +138,9 @@ export function reportExplained(
   const relatedObjects = new Set(originsOf(explanation))
   const unrelated = problems.filter(
     (problem) =>
-      !relatedObjects.has(printRef(problem.object)) && !(problem.code in assumptions) && !affectsEveryTrace(problem),
+      !relatedObjects.has(printRef(problem.object)) &&
+      !(problem.code in assumedValuesByCode) &&
+      !affectsEveryTrace(problem),
   )
   const hidden = new Set(output.isVerbose === true ? [] : unrelated)
   const code = reportProblems(
@@ -163,6 +165,7 @@ function affectsEveryTrace(problem: Problem): boolean {
   return isUnreadable(problem) || ['ConfigMap', 'File'].includes(problem.object.kind)
 }
 
+/** Returns the objects that an explanation and its nested steps refer to, formatted by `printRef`. */
 function originsOf({ origin = [], steps = [] }: Explanation): readonly string[] {
   return [...origin.map(printRef), ...steps.flatMap(originsOf)]
 }

@@ -40,6 +40,7 @@ function printHost(name: string, entry: HostEntry): string {
   if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printParts(entry.target)}\n`
   // Each path refers to its route by an index into `routes`.
   const { redirects, exact, prefix, odd: prefixesWithoutSlash, patterns, routes } = entry
+  // Each row has the modifier that an nginx `location` would have, the path, and what happens to the request.
   const rows = [
     ...redirects.map(({ path, status, target }) => ['=', path, `${status} ${printParts(target)}`]),
     ...Object.entries(exact).map(([path, at]) => ['=', path, printRoute(routes[at])]),
@@ -49,7 +50,7 @@ function printHost(name: string, entry: HostEntry): string {
   ]
   const width = Math.max(...rows.map(([, path = '']) => path.length))
   const lines = rows.map(
-    ([modifier = '', path = '', what = '']) => `  ${modifier.padEnd(2)} ${path.padEnd(width)}  ${what}`,
+    ([modifier = '', path = '', action = '']) => `  ${modifier.padEnd(2)} ${path.padEnd(width)}  ${action}`,
   )
   return `${name}\n${lines.join('\n')}\n`
 }
@@ -64,6 +65,7 @@ const standardVariables = [
   'proxy_upstream_name',
 ]
 
+/** Prints a route's upstream, the name of its settings class, and the variables that it sets. */
 function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
   // `route.set` is a flat list of nginx variables: name, value, name, value, …
@@ -80,6 +82,7 @@ function printRoute(route: RouteEntry | undefined): string {
   return [upstream, route.class, ...variables].join('  ')
 }
 
+/** Prints a template of literal text, nginx variables and regex capture groups. */
 function printParts(parts: HostRoutes['redirects'][number]['target']): string {
   return parts
     .map((part) => {
@@ -111,7 +114,8 @@ function nodesOf(
 function serverNameOf(server: ConfigNode): string {
   const names = server.kind === 'block' ? server.children.find(isServerName) : undefined
   const text = names === undefined ? '' : firstArgument(names)
-  // A wildcard host appears as a regular expression in `server_name`. Convert it back to `*.example.org`.
+  // A wildcard host appears in `server_name` as `~^(?<subdomain>[\w-]+)\.example\.org$`. Convert it back to
+  // `*.example.org`.
   const wildcard = /^~\^\(\?<subdomain>\[\\w-\]\+\)\\\.(.*)\$$/.exec(text)?.[1]
   return wildcard === undefined ? text : `*.${wildcard.replaceAll('\\.', '.')}`
 }

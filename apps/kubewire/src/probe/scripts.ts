@@ -1,12 +1,19 @@
 // The two scripts that `kubewire explain --probe` runs to make real connections. Their text is constant: every name,
 // address and header is passed as an argument. They print the output of their tools, which
 // packages/analysis/src/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
+//
+// KIND selects the check: `resolve` looks up ADDRESS, `tcp` only connects, and `http` and `https` send one request.
+// HEADERS has one header per line.
 
 import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
 /**
  * A script for `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It must not
  * contain a single quote, because `shellScript` embeds it in single quotes.
+ *
+ * It imitates the output of getent and openssl, such as `exit 2`, `ADDRESS STREAM` and `verify error:`. A binary reply
+ * is reported by name if it starts like an HTTP/2 SETTINGS frame or a TLS alert. Reading stops at the output limit, at
+ * a reply that is not HTTP, or after the headers of a 2xx or 3xx response.
  */
 const nodeScript = String.raw`
 const [method, headers, kind, address, port, host, path, name] = process.argv.slice(1), net = require("net"), tls = require("tls")
@@ -38,6 +45,11 @@ else {
  *
  * The checks run concurrently. Each output line therefore starts with the number of its check, and is truncated so that
  * the pipe writes it atomically. A line `cut N` follows a line that lost N bytes.
+ *
+ * A check uses the first suitable tool that the container has: curl, then openssl or Node.js for HTTPS, then bash or
+ * nc.
+ * After a certificate error (exit status 51, 60 or 77), curl runs again without verification. `limit` kills a command
+ * that exceeds the time limit.
  *
  * The checks count against the container's memory limit, so only the first check may start Node.js. wget is not used,
  * because BusyBox's wget always follows redirects. `timeout` is not used, because BusyBox's `timeout` leaves a zombie

@@ -1,6 +1,7 @@
 // Writes and updates the text of the scenario files that `kubewire init` generates. Each generated assertion is one
 // line that ends in a checksum of its content. An assertion without a matching checksum was written or edited by a
-// user, and is never changed.
+// user, and is never changed. A scenario file has the assertions that `kubewire test` checks for one environment of
+// kubewire.yaml.
 
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -28,6 +29,7 @@ const checksumComment = (listKey: string, assertion: unknown): string =>
     .digest('hex')
     .slice(0, 8)}`
 
+/** Prints an assertion as a list item on one line: `- {KEY: VALUE, …} # generated CHECKSUM`. */
 function printLine(listKey: string, assertion: object, indent: string): string {
   const document = new Document(assertion, { aliasDuplicateObjects: false })
   visit(document, {
@@ -65,6 +67,7 @@ export function updateTests(
   return { text: text === headerOnlyText ? undefined : text, kept }
 }
 
+/** Does the work of `updateTests` for the list under one top-level key. */
 function updateList(
   text: string,
   listKey: string,
@@ -74,6 +77,7 @@ function updateList(
   const { contents, errors } = document
   if (errors.length > 0 || !isMap(contents) || contents.flow) return undefined
   const lineStart = (offset: number): number => text.lastIndexOf('\n', offset - 1) + 1
+  // `offset` is the exclusive end of a node, which may already be just past its newline.
   const lineEnd = (offset: number): number => {
     const newline = text.indexOf('\n', offset - 1)
     return newline < 0 ? text.length : newline + 1

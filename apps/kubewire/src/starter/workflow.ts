@@ -47,6 +47,7 @@ function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonl
   return [
     ...(hasLint ? ['lint -o github'] : []),
     ...(hasTests ? ['test kubewire-tests'] : []),
+    // For a pull request, GitHub checks out a merge commit, whose first parent is the target branch.
     `diff HEAD^ HEAD${accepted} -o markdown | tee -a "$GITHUB_STEP_SUMMARY"`,
   ]
 }
@@ -62,6 +63,7 @@ export function printWorkflow(config: Config, steps: Steps, gitPackage: string |
   const workingDirectory = subdirectory && `        working-directory: ${JSON.stringify(subdirectory)}\n`
   const program = gitPackage ? 'kubewire' : `node ${relative(directory, join(root, copyPath, 'main.js'))}`
   const install = `      - run: npm install --prefix "$RUNNER_TEMP/kubewire" "${gitPackage}" && echo "$RUNNER_TEMP/kubewire/node_modules/.bin" >> "$GITHUB_PATH"\n`
+  // `!cancelled()` runs each step even if an earlier one has failed.
   const runSteps = commandsOf(config, steps).map(
     (command) => `      - run: ${program} ${command}\n${workingDirectory}        if: \${{ !cancelled() }}\n`,
   )
@@ -93,6 +95,7 @@ export function workflowGaps(
   steps: Steps,
   gitPackage: string | undefined,
 ): readonly string[] {
+  // Matches `kubewire COMMAND`, or `main.js COMMAND` for the committed copy, outside a comment. COMMAND is a regex.
   const runs = (command: string): boolean => new RegExp(`^[^#\\n]*(?:kubewire|main\\.js) ${command}`, 'm').test(text)
   return [
     ...(gitPackage && !text.includes(gitPackage) ? [`it does not install ${gitPackage}`] : []),

@@ -56,10 +56,12 @@ const clientKind = v.pipe(
   keyword(['node', 'pod', 'external']),
 )
 
+/** One connection (`from`, `to`), and what the rules are expected to do with it. */
 const flow = mapping(
   {
     from: v.pipe(
       lenientMapping({ ip: text }, { kind: clientKind, iface: text }),
+      // Without `kind`, the client is external.
       v.transform((from) => ({ kind: 'external' as const, ...from })),
     ),
     to: mapping({ ip: text, port: count, protocol }, {}),
@@ -116,6 +118,7 @@ const stateKeys = {
   tables: nftTables,
 }
 
+/** What a step's sync is expected to do. The step's key `sync` is for IPv4, and `sync6` for IPv6. */
 const sync = lenientMapping(
   {},
   {
@@ -150,6 +153,7 @@ const seededKeys = {
   replySrcPort: count,
 }
 
+/** An expected entry may use the field names of either `conntrackTable` or `seed`, which differ. */
 const conntrackKeys = { ...conntrackEntryKeys, ...seededKeys, ...seededSourceKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
@@ -162,6 +166,7 @@ const conntrackOutcome = assertion(
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
 )
 
+/** One step of a scenario: changes to the cluster (`changeKeys`), and assertions about the state after them. */
 const step = lenientMapping(
   {},
   {

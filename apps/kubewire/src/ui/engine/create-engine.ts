@@ -1,5 +1,8 @@
 // The analysis behind the web UI: traces DNS queries, packets and HTTP requests through one input. Expensive models are
 // built on first use. The engine runs in a Web Worker (worker.ts), so that a large input never blocks the page.
+//
+// The input is either a live cluster (`isCluster`) or manifests. For manifests, what a cluster would assign, such as
+// Pods and IP addresses, is made up ("assumed"). Each trace returns a `PathAnswer`: a diagram, a headline and steps.
 
 import { type Diagnosis, explain, type Input, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
@@ -104,19 +107,21 @@ export function createEngine(document: ClusterDocument): Engine {
   const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
   const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
   const ingress = once(() => findController(input, flags.ingressOptions).translation)
+  // The iptables rules that have been built so far, by IP family and node.
   const rulesets = new Map<string, Ruleset>()
 
   const traceConnection = (traceRequest: ConnectionTraceRequest): PathAnswer => {
+    // Resolving a name returns a snapshot too, which each following step builds on.
     const from = resolveClientOrDestination(traceRequest.from, input)
     const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
-    const ends = { ...traceRequest, from: from.text, to: to.text }
+    const addresses = { ...traceRequest, from: from.text, to: to.text }
     const values = {
       clusterCidrs: flags['cluster-cidr'],
       masqueradeAll: flags['masquerade-all'],
-      node: traceRequest.node || nodeForPacket(ends, to.snapshot),
+      node: traceRequest.node || nodeForPacket(addresses, to.snapshot),
     }
     const node = nodeOf(snapshot, values)
-    const packet = packetOf(ends, to.snapshot, node)
+    const packet = packetOf(addresses, to.snapshot, node)
     const { family } = packet.destination
     const key = `${family} ${values.node}`
     const ruleset = rulesets.get(key) ?? buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).ruleset
@@ -128,17 +133,19 @@ export function createEngine(document: ClusterDocument): Engine {
     // The client is 192.0.2.99, a documentation address that represents the internet.
     const request = requestOf([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
     const { value: model } = ingress()
-    const { gateway: traced, branches } = simulateController(model, request)
+    // `gatewayTrace` is set if a Gateway of this controller handles the request. Otherwise either another controller
+    // does, or this controller's Ingresses do.
+    const { gateway: gatewayTrace, branches } = simulateController(model, request)
     const otherControllerResult =
-      traced === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
+      gatewayTrace === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
     if (otherControllerResult !== undefined) return hopPath('', traceRequest.url, otherControllerResult)
     const answer =
-      traced === undefined
+      gatewayTrace === undefined
         ? urlPath(model, request, branches[0], index())
-        : gatewayPath(model, request, traced, branches, index())
+        : gatewayPath(model, request, gatewayTrace, branches, index())
     return {
       ...answer,
-      remarks: [...routeHints(snapshot, model, request, traced).map(({ what }) => what), ...answer.remarks],
+      remarks: [...routeHints(snapshot, model, request, gatewayTrace).map(({ what }) => what), ...answer.remarks],
     }
   }
   const traceName = async (traceRequest: NameTraceRequest): Promise<PathAnswer> => {
@@ -156,6 +163,16 @@ export function createEngine(document: ClusterDocument): Engine {
     const [to = '', method = 'GET'] = target.split(/\s+/).reverse()
     return explain(input, { from, to, method }, options)
   }
+  // Returns the verdict for a client on the internet. `unknown` is replaced with `login` if the route requires
+  // authentication, or with `restricted` if it admits only some source ranges.
+  const verdictFromOutside: Parameters<typeof surveyService>[2] = async (to) => {
+    const found = await explainVerdict(input, { from: '', to }, options)
+    if (found.verdict !== 'unknown') return found
+    const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
+    if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
+    const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
+    return isRestricted ? { ...found, verdict: 'restricted' } : found
+  }
   const traceByKind = async (traceRequest: TraceRequest): Promise<PathAnswer> => {
     switch (traceRequest.kind) {
       case 'explain':
@@ -172,11 +189,14 @@ export function createEngine(document: ClusterDocument): Engine {
   const gatewayRoutes = (): { rules: ReturnType<typeof servedRules>; streams: ReturnType<typeof servedStreams> } => {
     if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
     const { value: model } = ingress()
-    // Here, `assumed` has the keys of the Gateways that are not in the input.
-    const { resolution, assumed } = resolveOtherGateways(snapshot, model.gateway?.resolution)
+    // `missingGateways` has the keys of the Gateways that are not in the input.
+    const { resolution, assumed: missingGateways } = resolveOtherGateways(snapshot, model.gateway?.resolution)
     const rules = [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })]
     const gateways = [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways]
-    return { rules, streams: gateways.flatMap((gateway) => servedStreams(gateway, assumed.has(keyOf(gateway.object)))) }
+    return {
+      rules,
+      streams: gateways.flatMap((gateway) => servedStreams(gateway, missingGateways.has(keyOf(gateway.object)))),
+    }
   }
   const paths = sortedObjects(snapshot.ingresses).flatMap(servedPaths(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
@@ -192,17 +212,8 @@ export function createEngine(document: ClusterDocument): Engine {
     },
     trace: async (traceRequest) => withAddressPlaceholders(await traceByKind(traceRequest), assumed),
     survey: async (service) => {
-      const fromOutside: Parameters<typeof surveyService>[2] = async (to) => {
-        const found = await explainVerdict(input, { from: '', to }, options)
-        // Replace an `unknown` verdict with `login` if the route requires authentication, or with `restricted` if it
-        // admits only some source ranges.
-        if (found.verdict !== 'unknown') return found
-        const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
-        if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
-        const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
-        return isRestricted ? { ...found, verdict: 'restricted' } : found
-      }
-      return withAddressPlaceholders(await surveyService(service, callersOf()(service.ref), fromOutside), assumed)
+      const callers = callersOf()(service.ref)
+      return withAddressPlaceholders(await surveyService(service, callers, verdictFromOutside), assumed)
     },
     problems: () => uniqueProblems([...inputProblems, ...generatorProblems(snapshot, flags, dns, ingress)]),
     findings: () => document.findings ?? [],

@@ -92,6 +92,10 @@ export interface ClusterSummary {
 /**
  * Builds the summary. The keys of `assumed` are the IP addresses that were made up for the simulation. A made-up
  * cluster IP is omitted, and so are a Service's endpoints if all their addresses are made up.
+ *
+ * @param paths - the paths of the Ingresses
+ * @param rules - the rules of HTTPRoutes and GRPCRoutes
+ * @param streams - the TCP, UDP and TLS routes
  */
 export function summarizeCluster(
   document: ClusterDocument,
@@ -101,6 +105,7 @@ export function summarizeCluster(
   rules: readonly ServedRule[] = [],
   streams: readonly ServedStream[] = [],
 ): ClusterSummary {
+  // These maps are keyed by the `namespace/name` of the backend Service. A path or rule without one has no valid key.
   const pathsByService = groupBy(
     paths,
     ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
@@ -220,11 +225,13 @@ function exposureLabel(service: Service): string | undefined {
  */
 function endpointsOf(slices: readonly EndpointSlice[]): readonly MapEndpoint[] {
   const found = new Map<string, MapEndpoint>()
+  // Sorting puts the IPv4 slices before the IPv6 ones.
   const ordered = [...slices].sort((a, b) => compareText(a.addressType ?? '', b.addressType ?? ''))
   for (const { endpoints, addressType } of ordered) {
     for (const { addresses = [], conditions, targetRef, nodeName } of endpoints ?? []) {
       const [address = ''] = addresses
       const pod = targetRef?.kind === 'Pod' ? targetRef.name : undefined
+      // Without a Pod, an IPv6 address cannot be paired with an IPv4 one, so it is skipped once any endpoint is known.
       const isSecondFamily = addressType === 'IPv6' && pod === undefined && found.size > 0
       const key = pod ?? address
       if (found.has(key) || isSecondFamily) continue
@@ -277,6 +284,7 @@ function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule):
   const defaultPort = object.protocol === 'HTTPS' ? 443 : 80
   const port = object.port < 80 || object.port === defaultPort ? '' : `:${object.port}`
   const path = match.path || '/'
+  // For a regex, the example URL uses its literal prefix, without a leading `(?i)` or `^`.
   const start = match.pathType === 'RegularExpression' ? literalStart(path.replace(/^(\(\?i\))?\^?/, '')) : path
   const query = match.queryParams
     .map(({ name, value }, at) => `${at === 0 ? '?' : '&'}${new URLSearchParams({ [name]: value })}`)

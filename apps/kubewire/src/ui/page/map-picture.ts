@@ -1,5 +1,5 @@
 // Draws the web UI's map of Services and their callers as an SVG diagram. Screen readers and keyboard users use the
-// table below it, which lists every connection.
+// table below it, which lists every connection. `h` creates an HTML element, and `s` an SVG element.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
@@ -24,6 +24,7 @@ const maxShapes = 700
 
 export function createMapPicture(): MapPicture {
   const element = h('div', { class: 'map-picture' })
+  // The namespaces that the user has folded (true) or unfolded (false). The others follow the default.
   const folded = new Map<string, boolean>()
   let drawn: readonly MapService[] | undefined
   const draw = (services: readonly Surveyed[]): void => {
@@ -73,7 +74,6 @@ export function createMapPicture(): MapPicture {
 }
 
 function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namespace: string) => void): SVGElement {
-  // `s` creates an SVG element, as `h` creates an HTML element.
   const arrowhead = s(
     'marker',
     {
@@ -116,6 +116,7 @@ function drawBox(
 ): SVGElement {
   const { line, padding, caption } = boxSizes
   const fold = (): void => toggle(namespace ?? '')
+  // Only a namespace's Services can be folded. A click unfolds a `folded` box, and one on its caption folds it again.
   const sign = { folded: '▸ ', services: '▾ ', clients: '', outside: '' }[kind]
   return s(
     'g',
@@ -141,6 +142,7 @@ function drawBox(
   )
 }
 
+/** Wraps shapes in a link to the trace of `connection`, or in a plain group if there is none. */
 function withTraceLink(
   connection: MapConnection | undefined,
   classes: string,

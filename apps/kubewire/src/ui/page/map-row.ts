@@ -1,5 +1,5 @@
 // One row of the table in the web UI's map: a Service, its entry points from outside, and the Pods that may call it.
-// Each entry point and caller links to its trace.
+// Each entry point and caller links to its trace. `h` creates an HTML element, and skips children that are `false`.
 
 import type { CalledPorts, Callers } from '@kubewire/analysis/internal'
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
@@ -49,14 +49,17 @@ export function createMapRow(service: MapService, findings: readonly FindingRow[
     ),
     h('p', { class: 'quiet' }, [address, ports.join(', ')].filter(Boolean).join(' · '), backends),
   )
-  let drawn: ServiceSurvey | undefined | 'nothing' = 'nothing'
+  let hasDrawn = false
+  let drawnSurvey: ServiceSurvey | undefined
   return {
     element: h('tr', { class: 'row' }, head, outside, callers),
     show(survey) {
-      if (survey === drawn) return
-      drawn = survey
+      if (hasDrawn && survey === drawnSurvey) return
+      hasDrawn = true
+      drawnSurvey = survey
       backends.textContent = printBackends(service, survey)
       outside.replaceChildren(drawList(entryPoints.map((entryPoint) => drawEntryPoint(entryPoint, survey))))
+      // The Service's ports, grouped by who may call them.
       const called = survey?.called ?? []
       callers.replaceChildren(...called.map((calledPorts) => drawPortCallers(ref, calledPorts, called.length > 1)))
       if (called.length === 0) callers.append(h('span', { class: 'quiet' }, survey === undefined ? '…' : 'not known'))
@@ -111,6 +114,7 @@ function drawPortCallers(service: ObjectRef, { ports, callers }: CalledPorts, sh
 }
 
 function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
+  // A single extra item is shown, because the button would take as much room.
   const hidden = items.length > shownAtFirst + 1 ? items.slice(shownAtFirst) : []
   const more = h(
     'button',
@@ -133,6 +137,7 @@ export function explainLink(from: string, to: string): string {
 
 function drawFindingCount(findings: readonly FindingRow[], ref: ObjectRef, open: Open): HTMLElement | undefined {
   const counted = findings.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
+  // The findings are sorted with the most severe first.
   const [worst] = counted
   if (worst === undefined) return undefined
   const text = plural(counted.length, 'finding')

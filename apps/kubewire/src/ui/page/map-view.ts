@@ -1,4 +1,5 @@
 // The web UI's Map view: a diagram of the cluster, and a table with a row for each Service, grouped by namespace.
+// `h` creates an HTML element, and `emit` reports a user action, from which the page computes its next `PageState`.
 
 import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
@@ -39,17 +40,17 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const draw = ({ summary, filter: wanted, rowLimit, findings }: PageState): readonly HTMLElement[] => {
     rows.clear()
     if (summary === undefined) return [h('p', { class: 'waiting' }, 'Reading the objects …')]
-    const chosen = mapRows(summary, wanted, rowLimit)
+    const matching = mapRows(summary, wanted, rowLimit)
     const total = summary.services.length
     count.textContent =
-      chosen.matchCount === total ? plural(total, 'Service') : `${chosen.matchCount} of ${plural(total, 'Service')}`
+      matching.matchCount === total ? plural(total, 'Service') : `${matching.matchCount} of ${plural(total, 'Service')}`
     const findingsByObject = rowsByObject(findingRows(findings ?? [], []))
     const drawRow = (service: MapService): HTMLElement => {
       const row = createMapRow(service, findingsByObject.get(printRef(service.ref)) ?? [], openObject)
       rows.set(printRef(service.ref), row)
       return row.element
     }
-    return total === 0 ? [drawEmpty()] : drawGroups(chosen, drawRow, () => emit({ kind: 'more-wanted' }))
+    return total === 0 ? [drawEmpty()] : drawGroups(matching, drawRow, () => emit({ kind: 'more-wanted' }))
   }
   return {
     element,
@@ -59,6 +60,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
       if ((['summary', 'filter', 'rowLimit', 'findings'] as const).some(isChanged)) body.replaceChildren(...draw(state))
       if (isChanged('summary')) showGaps(gaps, state.summary?.gaps ?? [])
       if (state.summary && (isChanged('summary') || isChanged('filter'))) {
+        // The diagram shows every matching Service, whereas the table stops at `rowLimit`.
         const { groups } = mapRows(state.summary, state.filter, Number.POSITIVE_INFINITY)
         picturedServices = groups.flatMap(({ services }) => services)
       }

@@ -53,6 +53,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
     width = element.clientWidth
     layout = layoutPath(path, width)
     const hadFocus = element.contains(document.activeElement)
+    // A trace in list form has only cards, in the normal document flow. Otherwise cards are positioned over the wires.
     if (path.isList) element.replaceChildren(...layout.cards.map((placed) => drawCard(placed, onChoose)))
     else {
       element.classList.toggle('is-down', layout.flow === 'down')

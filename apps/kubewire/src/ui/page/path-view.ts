@@ -1,5 +1,8 @@
 // The web UI's view of a trace result: the verdict, the diagram, the details of the selected card (a step in the
-// diagram), and all steps as text.
+// diagram), and all steps as text. `h` creates an HTML element, and skips children that are `false`.
+//
+// The state's `answer` is `asking` while a trace runs, `answered` with its result, or `refused` if the request cannot
+// be traced. An `Explanation` is one step: `where` it happens, `what` happens, `why`, and its nested steps.
 
 import { type Explanation, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'

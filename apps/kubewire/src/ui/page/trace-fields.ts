@@ -1,4 +1,4 @@
-// The input fields of the web UI's four trace forms, which trace-form.ts combines.
+// The input fields of the web UI's four trace forms, which trace-form.ts combines. `h` creates an HTML element.
 
 import type {
   ConnectionTraceRequest,
@@ -29,10 +29,12 @@ export interface TraceFields<Q extends TraceRequest = TraceRequest> {
 /** Creates a text field with suggestions from the cluster. */
 export type MakeCombobox = (id: SuggestField, label: string, placeholder: string, isRequired?: boolean) => Combobox
 
+const isRequired = true
+
 /** Creates the fields for an end-to-end trace: client and destination. */
 export function createExplainFields(combobox: MakeCombobox): TraceFields<ExplainTraceRequest> {
   const from = combobox('source', 'Client', 'deploy/shop/web; empty: the internet')
-  const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', true)
+  const to = combobox('target', 'Destination', 'http://api/cups or db.data:5432', isRequired)
   const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
   return {
     element: h('div', { class: 'fields fields-explain' }, from.element, arrow, to.element),
@@ -47,7 +49,7 @@ export function createExplainFields(combobox: MakeCombobox): TraceFields<Explain
 
 /** Creates the fields for a DNS query: name, type and client. */
 export function createNameFields(combobox: MakeCombobox, onChange: () => void): TraceFields<NameTraceRequest> {
-  const name = combobox('name', 'Name', 'tea.shop.svc.cluster.local', true)
+  const name = combobox('name', 'Name', 'tea.shop.svc.cluster.local', isRequired)
   const type = createSelect('ask-type', 'Type', ['A', 'AAAA', 'SRV', 'CNAME', 'PTR', 'TXT', 'SOA', 'NS'], onChange)
   const client = combobox('client', 'Client', 'optional, e.g. pod/shop/toolbox')
   return {
@@ -72,8 +74,8 @@ export function createConnectionFields(
   combobox: MakeCombobox,
   onChange: () => void,
 ): TraceFields<ConnectionTraceRequest> {
-  const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', true)
-  const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', true)
+  const from = combobox('from', 'From', '192.0.2.99 or pod/shop/toolbox', isRequired)
+  const to = combobox('to', 'To', 'service/shop/tea or 10.96.10.1:80', isRequired)
   const protocol = createSelect('ask-protocol', 'Protocol', ['', 'tcp', 'udp', 'sctp'], onChange)
   const node = combobox('node', 'Node', 'automatic')
   const arrow = h('span', { class: 'arrow', 'aria-hidden': 'true' }, '→')
@@ -108,7 +110,7 @@ export function createConnectionFields(
 export function createUrlFields(combobox: MakeCombobox, onChange: () => void): TraceFields<UrlTraceRequest> {
   const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS']
   const method = createSelect('ask-method', 'Method', methods, onChange)
-  const url = combobox('url', 'URL', 'https://shop.example.org/', true)
+  const url = combobox('url', 'URL', 'https://shop.example.org/', isRequired)
   const header = h('input', {
     id: 'ask-header',
     type: 'text',

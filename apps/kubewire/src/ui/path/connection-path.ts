@@ -11,10 +11,12 @@ import { type LayerWire, layersOf } from './layers.ts'
 import type { ObjectIndex } from './object-index.ts'
 import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 
+// In every kind of diagram, the first card shows what is traced, and is called the question.
 const packetCardId = 'question'
 
 /** Returns the diagram, headline and steps of a packet trace. */
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
+  // The chains that the packet visits in any outcome, and its transitions between them.
   const walk = walkChains(trace.outcomes, packetCardId, endId)
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
@@ -46,6 +48,7 @@ export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectInde
  * column.
  */
 function startsAtHook(from: string, to: string): boolean {
+  // The ID of a chain's card is `TABLE HOOK CHAIN`.
   const [table, hook, chain] = from.split(' ')
   return hook !== undefined && hook === chain && to.startsWith(`${table} ${hook} `)
 }
@@ -84,6 +87,7 @@ function jumpComment(
   for (const { from } of transitions.filter(({ to }) => to === id)) {
     const visit = visits.get(from)
     const rules = visit === undefined ? [] : (ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? [])
+    // `visit.rules` has positions in the chain, which start at 1.
     const jump = [...(visit?.rules ?? [])]
       .map((position) => rules[position - 1])
       .find((rule) => rule?.target?.kind === 'jump' && rule.target.chain === chain)
@@ -124,10 +128,9 @@ function dimmedChains(
   return { cards: [...cards.values()], wires: [...wires.values()] }
 }
 
+/** Returns the ID of an outcome's final card. Outcomes with the same ID share one card. */
 function endId({ verdict, packet }: Outcome): string {
-  return verdict === 'accept'
-    ? `end ${hostPort(packet.destination.text, packet.destinationPort)} ${packet.isSnat}`
-    : `end ${verdict}`
+  return verdict === 'accept' ? `end ${destinationOf(packet)} ${packet.isSnat}` : `end ${verdict}`
 }
 
 function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {

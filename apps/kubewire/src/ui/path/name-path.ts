@@ -25,6 +25,7 @@ export function namePath(listener: Listener, type: string, answer: NameLookupRes
     headline: headline(code, records),
     tone: records.length > 0 ? 'good' : 'bad',
     remarks: [
+      // `isWalk` means that the name was expanded with the client's search list.
       ...(answer.isWalk ? [`${count} ${count === 1 ? 'query' : 'queries'} through the search list`] : []),
       ...answer.notes,
     ],
@@ -45,6 +46,7 @@ function drawRow(
   const start = `question ${row}`
   const cards: Card[] = [{ ...plainCard, id: start, kind: 'question', label: type, title: name, layer: 0, row }]
   const wires: Wire[] = []
+  // The answer comes from the last plugin that did more than pass the query on.
   const answering = [...reached].findLast(([, step]) => step.result !== 'next')?.[0]
   let lastLit = start
   for (const [at, plugin] of names.entries()) {
@@ -96,6 +98,7 @@ function outcomeCard(
   position: Pick<Card, 'id' | 'row' | 'layer'>,
 ): Card {
   const { code, records } = readReply(explanation)
+  // The objects that own the addresses in the answer. An address is the last field of its record.
   const objects = uniqueRefs(records.flatMap((record) => index.ofAddress(record.split(/\s+/).at(-1) ?? '')))
   const [owner] = objects
   const ownerNote = owner === undefined ? noteOf(code) : printRef(owner)
@@ -152,9 +155,9 @@ function readReply(explanation: QueryExplanation | undefined): {
   readonly code: string
   readonly records: readonly string[]
 } {
-  const what = explanation?.what ?? ''
+  const summaryText = explanation?.what ?? ''
   if (explanation?.outcome === 'forwarded') return { code: forwardedCode, records: [] }
-  const reply = what.slice(what.indexOf('→') + 1).trim()
+  const reply = summaryText.slice(summaryText.indexOf('→') + 1).trim()
   const [, code = reply, records] = /^([A-Z]+), (.*)$/s.exec(reply) ?? []
   return { code, records: records === undefined ? [] : records.split(' | ') }
 }

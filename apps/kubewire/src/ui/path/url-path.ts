@@ -1,6 +1,9 @@
 // Converts an HTTP request's trace into the web UI's diagram. Its columns of cards (boxes) are the servers, the
 // locations of the chosen server, the backends and the endpoints. Servers and locations that nginx did not choose are
 // dimmed.
+//
+// A `Trace` lists the steps that the simulated nginx took, and a `Decision` classifies the result, such as `proxied` or
+// `denied`. With weighted backends, a request has several branches, each with its own trace and decision.
 
 import { explainAnswer, explainGateway, printMatch } from '@kubewire/analysis/internal'
 import { groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
@@ -46,7 +49,7 @@ export function urlPath(
   const server = drawServers(drawing, serversAround(model, trace, decision), trace)
   const location = drawLocations(drawing, trace, server)
   if (decision.backends.length > 0) drawBackends(drawing, decision.backends, location, index)
-  else drawAnswer(drawing, trace, location)
+  else drawNginxResponse(drawing, trace, location)
   return { ...summary(trace, decision), path: collapsePath(drawing), explanation }
 }
 
@@ -99,7 +102,8 @@ export function gatewayPath(
   // itself.
   const byUpstream = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
   const answered = byUpstream.get('')?.[0]
-  if (answered !== undefined) drawAnswer(drawing, answered.trace, from)
+  if (answered !== undefined) drawNginxResponse(drawing, answered.trace, from)
+  // The branches of one upstream have the same backends, so take those of the first, with the summed probability.
   const serving = [...byUpstream.values()].flatMap((group) => {
     const probability = group.reduce((sum, branch) => sum + branch.probability, 0)
     return (group[0] ?? branches[0]).decision.backends.map(({ backend }) => ({
@@ -262,7 +266,7 @@ function backendCard(id: string, backend: Backend, why: string | undefined): Car
 }
 
 /** Adds a final card for a request that reaches no backend, such as one that nginx redirects or denies. */
-function drawAnswer(drawing: Drawing, trace: Trace, from: string): void {
+function drawNginxResponse(drawing: Drawing, trace: Trace, from: string): void {
   const { outcome } = trace
   const status = outcome.kind === 'answer' ? outcome.status : undefined
   const layer = Math.max(...drawing.cards.map((card) => card.layer)) + 1

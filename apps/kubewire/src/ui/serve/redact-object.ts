@@ -13,6 +13,7 @@ const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.
 /** ASN.1 DER tags. */
 const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, contextField1: 0xa1 }
 
+/** The placeholder for a confidential value. */
 const hidden = Buffer.from('hidden\n').toString('base64')
 
 /**
@@ -50,8 +51,8 @@ function withoutPrivateKeys(base64: string): string {
 function publicOnlyKey(base64: string): string {
   try {
     const pem = Buffer.from(base64, 'base64').toString('latin1')
-    const info = createPublicKey(pem).export({ type: 'spki', format: 'der' })
-    const bits = bitStringOf(info)
+    const spki = createPublicKey(pem).export({ type: 'spki', format: 'der' })
+    const bits = bitStringOf(spki)
     const isRsa = createPublicKey(pem).asymmetricKeyType === 'rsa'
     // RSA: SEQUENCE { version 0, modulus }. EC: SEQUENCE { version 1, empty private key, [1] public key }.
     const der = isRsa
@@ -70,15 +71,16 @@ function publicOnlyKey(base64: string): string {
 }
 
 // Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.
-function bitStringOf(info: Buffer): Buffer {
-  const algorithmAndKey = content(info)
+function bitStringOf(spki: Buffer): Buffer {
+  const algorithmAndKey = contentOf(spki)
   const algorithmLength = lengthOf(algorithmAndKey)
-  return content(algorithmAndKey.subarray(algorithmLength)).subarray(1)
+  // The first byte of a BIT STRING is its number of unused bits, which is 0 here.
+  return contentOf(algorithmAndKey.subarray(algorithmLength)).subarray(1)
 }
 
 // Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.
 function firstInteger(bits: Buffer): Buffer {
-  const inner = content(bits)
+  const inner = contentOf(bits)
   return inner.subarray(0, lengthOf(inner))
 }
 
@@ -90,7 +92,8 @@ function lengthOf(der: Buffer): number {
   return 2 + bytes + der.readUIntBE(2, bytes)
 }
 
-function content(der: Buffer): Buffer {
+/** Returns the value of the first DER element, without its tag and length bytes. */
+function contentOf(der: Buffer): Buffer {
   const first = der[1] ?? 0
   return der.subarray(first < 0x80 ? 2 : 2 + (first & 0x7f), lengthOf(der))
 }

@@ -1,5 +1,7 @@
 // Computes the positions of the boxes and arrows in the web UI's map, which flows from left to right. The text is
 // monospaced, so its width follows from its length.
+//
+// A box is either the Services of a namespace, a group of client Pods (`clients`), or the external clients (`outside`).
 import { Graph, layout } from '@dagrejs/dagre'
 import type { Box, MapArrow, MapGraph } from './map-graph.ts'
 
@@ -30,6 +32,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   // and the client Pods on its right, so that their arrows do not cross. Reversing an edge moves a client to the right.
   const isOneColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
   const hasTwoSides = isOneColumn && arrows.some(({ from }) => from === 'outside')
+  // dagre's name for the gap between columns.
   const ranksep = isOneColumn ? 220 : 64
   const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep, marginx: 16, marginy: 16 })
   for (const box of boxes) graph.setNode(box.id, sizeOf(box))
@@ -40,6 +43,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   layout(graph)
   const { width = 0, height = 0 } = graph.graph()
   // Give all boxes of a column the same width, so that arrows bend only between columns.
+  // A column is identified by the x of its centre.
   const columnWidths = new Map<number, number>()
   for (const box of boxes) {
     const { x = 0 } = graph.node(box.id)
