@@ -1,5 +1,8 @@
 // The `bind`, `tls`, `root`, `debug` and `timeouts` plugins. They handle no queries, and only hold settings that the
-// daemon or other plugins read.
+// daemon or other plugins read. Each is `isTransparent`, which means that it does not change responses.
+//
+// `input.fail` and `input.failPlain` report a Corefile error, with and without its position. They do not throw, but the
+// result of `configure` is then discarded.
 
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
@@ -50,18 +53,20 @@ export const bind: PluginDefinition<BindConfig> = definePlugin({
   properties: {
     except: { min: 0, max: unlimited, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
   },
+  // `checkBind` replaces the generic validation, because the error messages differ.
   checksItself: true,
-  configure: (input) =>
-    checkedBind(input, {
+  configure(input) {
+    checkBind(input)
+    const exceptLines = input.directives.flatMap(({ block = [] }) => block)
+    return {
       addresses: input.directives.flatMap((directive) => directive.args.map((arg) => arg.text)),
-      except: input.directives.flatMap((directive) =>
-        (directive.block ?? []).flatMap((line) => line.args.map((a) => a.text)),
-      ),
-    }),
+      except: exceptLines.flatMap((line) => line.args.map((arg) => arg.text)),
+    }
+  },
   create: () => ({ isTransparent: true }),
 })
 
-function checkedBind(input: ConfigureInput, config: BindConfig): BindConfig {
+function checkBind(input: ConfigureInput): void {
   for (const { args, block = [] } of input.directives) {
     if (args.length === 0) input.failPlain('at least one address or interface name is expected')
     for (const line of block) {
@@ -71,7 +76,6 @@ function checkedBind(input: ConfigureInput, config: BindConfig): BindConfig {
       }
     }
   }
-  return config
 }
 
 export const tls: PluginDefinition<TlsConfig> = definePlugin({
@@ -86,14 +90,15 @@ export const tls: PluginDefinition<TlsConfig> = definePlugin({
   },
   isOnce: true,
   configure(input) {
-    const mode = input.directives[0]?.block?.find((line) => line.name.text === 'client_auth')
-    const token = mode?.args[0]
-    const clientAuth = clientAuths.find((candidate) => candidate === token?.text)
-    if (token !== undefined && token.text !== 'nocert' && clientAuth === undefined) {
-      input.fail(`unknown authentication type '${token.text}'`, token)
+    const [directive] = input.directives
+    const mode = directive?.block?.find((line) => line.name.text === 'client_auth')?.args[0]
+    const clientAuth = clientAuths.find((candidate) => candidate === mode?.text)
+    // `nocert` is the default mode, for which `clientAuth` stays absent.
+    if (mode !== undefined && mode.text !== 'nocert' && clientAuth === undefined) {
+      input.fail(`unknown authentication type '${mode.text}'`, mode)
     }
-    const [cert = '', key = '', ca] = input.directives[0]?.args.map((arg) => atRoot(input, arg.text)) ?? []
-    const keyLog = input.directives[0]?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]
+    const [cert = '', key = '', ca] = directive?.args.map((arg) => atRoot(input, arg.text)) ?? []
+    const keyLog = directive?.block?.findLast((line) => line.name.text === 'keylog')?.args[0]
     return {
       ...(keyLog === undefined ? {} : { keyLog: atRoot(input, keyLog.text) }),
       cert,
@@ -162,14 +167,12 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
     const readMs = timeoutOf(input, firstLine('read'))
     const writeMs = timeoutOf(input, firstLine('write'))
     const idleMs = timeoutOf(input, firstLine('idle'))
+    const maxQueriesLine = lines.findLast((line) => line.name.text === 'maxtcpqueries')
     return {
       ...(readMs === undefined ? {} : { readMs }),
       ...(writeMs === undefined ? {} : { writeMs }),
       ...(idleMs === undefined ? {} : { idleMs }),
-      ...maxQueriesOf(
-        input,
-        lines.findLast((line) => line.name.text === 'maxtcpqueries'),
-      ),
+      ...maxQueriesOf(input, maxQueriesLine),
     }
   },
   create: () => ({ isTransparent: true }),
@@ -178,6 +181,7 @@ export const timeouts: PluginDefinition<TimeoutsConfig> = definePlugin({
 function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<TimeoutsConfig, 'maxQueries'> {
   if (line === undefined) return {}
   const text = line.args[0]?.text ?? ''
+  // The result is the number, or the error message of Go's strconv.Atoi.
   const count = parseIntegerOrError(text, 'Atoi')
   if (typeof count === 'string') input.fail(`invalid value for maxtcpqueries '${text}': ${count}`, line.end)
   else if (count > 0) return { maxQueries: count }

@@ -50,6 +50,7 @@ function configureRule(input: ConfigureInput, directive: Directive): TransferRul
     if (text !== '*' && parseGoIp(address) === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
     return address
   })
+  // `source` is only validated. This plugin sends no NOTIFY messages.
   const source = (directive.block ?? []).find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
@@ -63,11 +64,11 @@ function withoutPort(text: string): string {
 }
 
 function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
-  let sources: readonly Plugin[] = []
+  let zonePlugins: readonly Plugin[] = []
   return {
     // Once all plugins of the block exist, remember those that can list a zone.
     join(plugins) {
-      sources = plugins.flatMap(({ plugin }) => (plugin.transfer === undefined ? [] : [plugin]))
+      zonePlugins = plugins.flatMap(({ plugin }) => (plugin.transfer === undefined ? [] : [plugin]))
     },
     handle(query) {
       if (query.type !== rrType.AXFR && query.type !== rrType.IXFR) return next
@@ -79,9 +80,9 @@ function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
         return replied({ ...emptyReply, rcode: rcode.REFUSED })
       }
       if (query.type === rrType.IXFR && query.ixfrSerial === undefined) return failed(rcode.SERVFAIL)
-      for (const source of sources) {
-        const records = source.transfer?.(name)
-        if (records !== undefined) return sendZone(records, query, ports, source.takesLaterSerials === true)
+      for (const plugin of zonePlugins) {
+        const records = plugin.transfer?.(name)
+        if (records !== undefined) return sendZone(plugin, records, query, ports)
       }
       return next
     },
@@ -96,15 +97,16 @@ function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | und
   return rules.find((rule) => zone !== undefined && rule.zones.includes(zone))
 }
 
-/** Returns the transfer of a zone. With `takesLaterSerials`, a client with a newer serial also counts as up to date. */
-function sendZone(records: readonly DnsRecord[], query: Query, ports: Ports, takesLaterSerials: boolean): Outcome {
+/** Returns the transfer of the `records` that `plugin` listed. The first of them must be the zone's SOA. */
+function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, ports: Ports): Outcome {
   const [soa] = records
   if (soa?.data.kind !== 'soa') return failed(rcode.SERVFAIL, 'zone without SOA')
   const { serial } = soa.data
   const { ixfrSerial: clientSerial = 0 } = query
+  // COMPAT: some plugins, such as k8s_external, also count a client with a newer serial as up to date.
+  const isUpToDate = plugin.takesLaterSerials === true ? clientSerial >= serial : clientSerial === serial
   // An up-to-date IXFR client gets only the SOA. COMPAT: a client with serial 0 always gets the full zone, even if the
   // zone's serial is 0.
-  const isUpToDate = takesLaterSerials ? clientSerial >= serial : clientSerial === serial
   const isIncremental = query.type === rrType.IXFR && clientSerial !== 0
   if (isIncremental && isUpToDate) {
     ports.log(

@@ -98,11 +98,14 @@ const optionNames: readonly (keyof ResolverOptions)[] = [
 
 /** The state that a later resolver reuses through the `previous` option. */
 interface ReusableState {
+  /** The parsed and validated objects. */
   readonly input: ReadObjects
+  /** The same objects and the assumed Namespaces, by kind and name. */
   readonly snapshot: ClusterSnapshot
+  /** The lookup tables from which the plugins answer. */
   readonly indexes: ReusableIndexes
   /** The Namespaces that objects refer to but the input lacks, which are assumed to exist. */
-  readonly assumed: readonly KubeObject[]
+  readonly assumedNamespaces: readonly KubeObject[]
   /** The Services and EndpointSlices that might get no DNS records. Only these are checked for that problem. */
   readonly recordlessCandidates: RecordlessCandidates
 }
@@ -135,7 +138,9 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   const input = readObjects(objects, options, {}, previousState?.input)
   // If no object was added or removed, the same Namespaces are missing as before.
   const assumedNamespaces =
-    previousState && input.hasSameNames ? previousState.assumed : assumeNamespaces(input.objects).map(withApiDefaults)
+    previousState && input.hasSameNames
+      ? previousState.assumedNamespaces
+      : assumeNamespaces(input.objects).map(withApiDefaults)
   const snapshot = indexObjects(input.objects.concat(assumedNamespaces), previousState?.snapshot)
   const indexes = new ReusableIndexes(snapshot, previousState?.indexes)
   // `ports` are not network ports, but the plugins' interface to the outside: clock, files, cluster objects and log.
@@ -147,29 +152,24 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
     ...(random && { random }),
   }
   const server = startOfflineServer(corefile, ports, options)
-  const candidates = findCandidates(snapshot, previousState?.recordlessCandidates)
+  const recordlessCandidates = findCandidates(snapshot, previousState?.recordlessCandidates)
   // Accept a Service without ports. Its name resolves anyway, and programs that only need DNS often omit them.
   const invalid = input.invalid.filter(({ path }) => path !== 'spec.ports')
   const problems = completeProblems({ ...input, invalid }, [
     ...input.problems,
     ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
-    ...unansweredServices(snapshot, candidates),
+    ...unansweredServices(snapshot, recordlessCandidates),
     ...missingNamespaces(snapshot, assumedNamespaces),
-    ...server.missing,
-    ...server.unserved,
+    ...server.missing, // Files and variables that the Corefile names but the options lack.
+    ...server.unserved, // Parts of the Corefile that do not work offline.
   ])
   const resolver = resolverOf(server, problems)
-  reusableStates.set(resolver, {
-    input,
-    snapshot,
-    indexes,
-    assumed: assumedNamespaces,
-    recordlessCandidates: candidates,
-  })
+  reusableStates.set(resolver, { input, snapshot, indexes, assumedNamespaces, recordlessCandidates })
   return resolver
 }
 
 function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+  // Answers one message. `query` is absent if the message is not a valid query.
   const exchange = async (
     bytes: Uint8Array,
     client: ResolverClient,

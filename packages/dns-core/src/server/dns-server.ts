@@ -1,5 +1,9 @@
 // Starts the plugins of a parsed Corefile, and routes each query to the plugin chain of the matching server block. It
 // opens no sockets: the daemon, `createResolver` or a test passes decoded queries to `Listener.answer`.
+//
+// Terms: `Ports` is the interface through which plugins do I/O. `ServerFacts` identifies the listener, zone and view of
+// a query. `answeredBy` is a mutable record in which the plugins note how they produced a reply. `Eventually` is a
+// value or a promise, which `whenReady` chains without deferring a value.
 
 import {
   type ChainContext,
@@ -23,7 +27,7 @@ import { negotiateOpt } from '../wire/edns.ts'
 import { truncateReply } from '../wire/writer.ts'
 import { createErrorBoundary, type ErrorBoundary } from './error-boundary.ts'
 import { groupByAddress, type ListenerGroup } from './listener-groups.ts'
-import { cacheSourceOf, clusterSourceOf, searchSourceOf } from './pre-encoding.ts'
+import { autopathPreEncoding, cachePreEncoding, kubernetesPreEncoding } from './pre-encoding.ts'
 
 /** What the server sends for a query: one response, the messages of a zone transfer, or nothing. */
 export type Answer =
@@ -79,7 +83,7 @@ export interface Listener {
 }
 
 /** One zone of a server block, with the block's plugin chain. */
-interface ZoneBlock {
+interface ServedZone {
   readonly zone: Name
   readonly block: RunningBlock
   readonly chain: PluginChain
@@ -108,6 +112,7 @@ export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): Dns
     listeners,
     notReady: () => plugins.flatMap(({ name, plugin }) => (plugin.isReady?.() === false ? [name] : [])),
     close() {
+      // An exception in one plugin must not prevent the others from closing.
       for (const { name, plugin } of plugins) boundary.guard(`plugin ${name}`, () => plugin.close?.())()
     },
   }
@@ -121,6 +126,7 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
     for (const { definition, config } of plan.plugins)
       started.push({ name: definition.name, plugin: definition.create(config, ports, plan.facts) })
     const plugins = started.slice(from)
+    // `join` lets a plugin find the other plugins of its block.
     for (const { plugin } of plugins) plugin.join?.(plugins)
     return { plan, view: viewOf(plan), plugins }
   }
@@ -132,22 +138,24 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
   }
 }
 
-function zoneBlocksOf({ members }: ListenerGroup<RunningBlock>, server: string, ports: Ports): ZoneBlock[] {
+function servedZonesOf({ members }: ListenerGroup<RunningBlock>, serverLabel: string, ports: Ports): ServedZone[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // `clusterSourceOf` and `cacheSourceOf` below give the conditions for storing an encoded response and resending it to
-  // all clients. With views, the choice of block depends on the client, so they are omitted.
+  // The `…PreEncoding` functions give the conditions for storing an encoded response and resending it to all clients.
+  // With views, the choice of block depends on the client, so no response may be resent.
   const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
     const { plugins, view } = block
     const serverInfo: ServerFacts = {
-      server,
+      server: serverLabel,
       zone,
       view,
       isMeasured: plugins.some(({ name }) => name === 'prometheus'),
-      ...(hasViews ? {} : { ...clusterSourceOf(plugins, zones, () => ports.nowMs()), ...cacheSourceOf(plugins) }),
-      ...searchSourceOf(plugins, () => ports.nowMs()),
+      ...(hasViews
+        ? {}
+        : { ...kubernetesPreEncoding(plugins, zones, () => ports.nowMs()), ...cachePreEncoding(plugins) }),
+      ...autopathPreEncoding(plugins, () => ports.nowMs()),
     }
     return {
       zone,
@@ -167,11 +175,11 @@ function createListener(
   boundary: ErrorBoundary,
 ): Listener {
   const { scheme, port, bind } = group
-  const server = `${scheme}://${bind[0] ?? ''}:${port}`
-  const zoneBlocks = zoneBlocksOf(group, server, ports)
-  const longestFirst = zoneBlocks.toSorted((a, b) => b.zone.length - a.zone.length)
+  const serverLabel = `${scheme}://${bind[0] ?? ''}:${port}`
+  const servedZones = servedZonesOf(group, serverLabel, ports)
+  const longestFirst = servedZones.toSorted((a, b) => b.zone.length - a.zone.length)
   // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
-  const noBlockLabels: ServerFacts = { server, zone: 'dropped', view: '', isMeasured: true }
+  const noBlockLabels: ServerFacts = { server: serverLabel, zone: 'dropped', view: '', isMeasured: true }
   const refused: Answer = {
     kind: 'reply',
     reply: { ...emptyReply, rcode: rcode.REFUSED },
@@ -180,19 +188,20 @@ function createListener(
   }
   // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`, `forward`
   // or `proxy` plugin.
-  const acceptsOtherClasses = zoneBlocks.some(({ block }) =>
+  const acceptsOtherClasses = servedZones.some(({ block }) =>
     block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
   )
+  // Answers a client's query, for which `outerLookups` is empty, or a plugin's internal lookup.
   const answer = (
     query: Query,
-    lookups: readonly Query[],
+    outerLookups: readonly Query[],
     answeredBy: Context['answeredBy'],
     observe?: ChainObserver,
     acceptsEncoded = false,
   ): Eventually<Answer> => {
     if (query.class !== rrClass.IN && !acceptsOtherClasses) return refused
     if ((query.edns?.version ?? 0) !== 0) {
-      // Unlike the REFUSED responses here, BADVERS is not counted in metrics.
+      // Unlike the REFUSED responses here, BADVERS is not counted in metrics. Its OPT record has a UDP size of 0.
       const serverInfo = { ...noBlockLabels, isMeasured: false }
       return {
         kind: 'reply',
@@ -201,31 +210,31 @@ function createListener(
         plugin: '',
       }
     }
-    const zoneBlock = chooseBlock(longestFirst, query)
-    if (zoneBlock === undefined || !zoneBlock.hasHandlers) return refused
+    const servedZone = chooseBlock(longestFirst, query)
+    if (servedZone === undefined || !servedZone.hasHandlers) return refused
     const context: ChainContext = {
-      server: zoneBlock.serverInfo,
+      server: servedZone.serverInfo,
       metadata: new Map(),
       answeredBy,
-      lookup: (inner) => internalLookup(inner, lookups, answeredBy),
+      lookup: (inner) => internalLookup(inner, outerLookups, answeredBy),
       observe,
       acceptsEncoded,
     }
-    return runGuarded(zoneBlock, query, context, boundary)
+    return runGuarded(servedZone, query, context, boundary)
   }
-  // Runs a plugin's internal lookup. `lookups` are the internal lookups that led to this one, so a query that is
-  // already among them is a loop.
+  // Runs a plugin's internal lookup, such as that of a CNAME target. `outerLookups` are the internal lookups that led
+  // to this one, so a query that is already among them is a loop.
   const internalLookup = (
     query: Query,
-    lookups: readonly Query[],
+    outerLookups: readonly Query[],
     callerAnsweredBy: Context['answeredBy'],
   ): Eventually<Reply | undefined> => {
-    const isLoop = lookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
-    if (isLoop || lookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
+    const isLoop = outerLookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
+    if (isLoop || outerLookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
     const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
     const startMs = ports.nowMs()
     const answeredBy: Context['answeredBy'] = { plugin: '' }
-    return whenReady(answer(inner, [...lookups, inner], answeredBy), (result) => {
+    return whenReady(answer(inner, [...outerLookups, inner], answeredBy), (result) => {
       // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
       // when one of them changes.
       callerAnsweredBy.aliases = [...(callerAnsweredBy.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
@@ -235,8 +244,8 @@ function createListener(
       return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
     })
   }
-  const zones = [...new Set(zoneBlocks.map(({ zone }) => zone))]
-  const blocks = [...new Set(zoneBlocks.map(({ block }) => block))]
+  const zones = [...new Set(servedZones.map(({ zone }) => zone))]
+  const blocks = [...new Set(servedZones.map(({ block }) => block))]
   return {
     scheme,
     port,
@@ -292,12 +301,12 @@ function viewOf(plan: ServerPlan): string {
  * The root zone is used only for the root name, or if nothing else matches (ServeDNS in CoreDNS
  * core/dnsserver/server.go).
  */
-function chooseBlock(zoneBlocks: readonly ZoneBlock[], query: Query): ZoneBlock | undefined {
+function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
   const name = foldName(query.name)
-  const matchesQuery = ({ zone, block, views }: ZoneBlock): boolean =>
+  const matchesQuery = ({ zone, block, views }: ServedZone): boolean =>
     isUnder(zone, name) && views.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
-  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return zoneBlocks.find(matchesQuery)
-  const matching = zoneBlocks.filter(matchesQuery)
+  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return servedZones.find(matchesQuery)
+  const matching = servedZones.filter(matchesQuery)
   const parents = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
   return parents[parents.length - 1] ?? matching[0]
 }
@@ -311,21 +320,21 @@ function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
 
 /** Runs a block's chain, and turns an exception into SERVFAIL. With the `debug` plugin, the exception is rethrown. */
 function runGuarded(
-  zoneBlock: ZoneBlock,
+  servedZone: ServedZone,
   query: Query,
   context: ChainContext,
   boundary: ErrorBoundary,
 ): Eventually<Answer> {
   const finish = (outcome: Outcome): Answer =>
-    dropIfRcodeNeedsOpt(answerOf(outcome, zoneBlock.serverInfo, context.answeredBy), query)
+    dropIfRcodeNeedsOpt(answerOf(outcome, servedZone.serverInfo, context.answeredBy), query)
   const recover = (cause: unknown): Answer => {
-    if (zoneBlock.block.plugins.some(({ name }) => name === 'debug')) throw cause
-    boundary.report(zoneBlock.serverInfo.server, cause)
+    if (servedZone.block.plugins.some(({ name }) => name === 'debug')) throw cause
+    boundary.report(servedZone.serverInfo.server, cause)
     context.observe?.abort?.(cause)
     return finish(failed(rcode.SERVFAIL))
   }
   try {
-    const outcome = zoneBlock.chain(query, context)
+    const outcome = servedZone.chain(query, context)
     return outcome instanceof Promise ? outcome.then(finish, recover) : finish(outcome)
   } catch (cause) {
     return recover(cause)

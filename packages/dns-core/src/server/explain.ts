@@ -38,6 +38,18 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
 }
 
 /**
+ * The steps that ended in SERVFAIL. Each maps to the upstreams that it could not reach, or to `undefined` if it failed
+ * for another reason. This is not stored in the steps, because those are returned to the caller.
+ */
+type FailedSteps = Map<PendingStep, readonly string[] | undefined>
+
+/** A plugin that has been called and has not returned yet, with the query that it received. */
+interface PluginCall {
+  readonly step: PendingStep
+  readonly query: Query
+}
+
+/**
  * Runs a query and reports each plugin that ran, in order, with its result. A plugin that another one called is nested
  * inside it. The result is a promise only if a plugin waits. If no upstream is reached, the explanation names the
  * upstreams that would answer.
@@ -49,56 +61,40 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
  */
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
-  const stack: PendingStep[] = [root]
-  const queryStack: Query[] = [query]
-  // The upstreams that each failing step could not reach. They are not stored in the steps, because those are returned
-  // to the caller.
-  const unreachedUpstreams = new Map<PendingStep, readonly string[]>()
-  const failing = new Set<PendingStep>()
+  const stack: PluginCall[] = [{ step: root, query }]
+  const failedSteps: FailedSteps = new Map()
   let exceptionMessage: string | undefined
   const observer: ChainObserver = {
     enter(name, pluginQuery) {
       const step: PendingStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
-      const callerQuery = queryStack[queryStack.length - 1]
-      if (
-        callerQuery !== undefined &&
-        (callerQuery.name !== pluginQuery.name || callerQuery.type !== pluginQuery.type)
-      ) {
-        step.changed = `query ${questionText(callerQuery)} → ${questionText(pluginQuery)}`
+      const caller = stack.at(-1)
+      if (caller !== undefined && (caller.query.name !== pluginQuery.name || caller.query.type !== pluginQuery.type)) {
+        step.changed = `query ${questionText(caller.query)} → ${questionText(pluginQuery)}`
       }
-      queryStack.push(pluginQuery)
-      stack[stack.length - 1]?.steps.push(step)
-      stack.push(step)
+      caller?.step.steps.push(step)
+      stack.push({ step, query: pluginQuery })
     },
     leave(_name, outcome) {
-      const step = stack.pop()
-      queryStack.pop()
+      const step = stack.pop()?.step
       if (step === undefined) return
       step.result = resultOf(outcome)
-      const isFailing = isServerFailure(outcome)
-      const upstreams = isFailing ? (unreachedBy(outcome) ?? unreachedInside(step)) : undefined
-      if (isFailing) failing.add(step)
-      if (upstreams !== undefined) unreachedUpstreams.set(step, upstreams)
+      if (isServerFailure(outcome)) failedSteps.set(step, unreachedBy(outcome) ?? unreachedInside(step, failedSteps))
+      const upstreams = failedSteps.get(step)
       step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)
     },
     abort(cause) {
       // The innermost running plugin threw the exception, and the plugins that called it are interrupted.
-      const [thrower = root, ...callers] = stack.splice(1).reverse()
-      queryStack.splice(1)
+      const running = stack.splice(1).map(({ step }) => step)
+      const thrower = running.pop() ?? root
       exceptionMessage = cause instanceof Error ? cause.message : String(cause)
-      for (const step of callers) step.what = 'is interrupted'
+      for (const step of running) step.what = 'is interrupted'
       thrower.what = 'throws an exception'
     },
-  }
-  // A failing step without upstreams of its own inherits those of its last failing inner step.
-  const unreachedInside = ({ steps }: PendingStep): readonly string[] | undefined => {
-    const last = steps.findLast((step) => failing.has(step))
-    return last === undefined ? undefined : unreachedUpstreams.get(last)
   }
   return whenReady(listener.answer(query, observer), (answer) => {
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
     if (zone !== undefined) root.where = blockName(listener, zone)
-    const upstreams = isServerFailure(answer) ? unreachedInside(root) : undefined
+    const upstreams = isServerFailure(answer) ? unreachedInside(root, failedSteps) : undefined
     root.what = `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`
     const hasNoBlock = root.steps.length === 0 && answer.kind === 'reply'
     const outcome = upstreams === undefined ? outcomeOf(answer) : 'forwarded'
@@ -128,6 +124,12 @@ function isServerFailure(outcome: Outcome | Answer): boolean {
 
 function unreachedBy(outcome: Outcome): readonly string[] | undefined {
   return outcome.kind === 'fail' ? outcome.unreached : undefined
+}
+
+/** Returns the upstreams that the last failed step inside a step could not reach. */
+function unreachedInside({ steps }: PendingStep, failedSteps: FailedSteps): readonly string[] | undefined {
+  const last = steps.findLast((step) => failedSteps.has(step))
+  return last === undefined ? undefined : failedSteps.get(last)
 }
 
 function forwardedText(upstreams: readonly string[]): string {

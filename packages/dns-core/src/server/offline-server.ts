@@ -49,13 +49,13 @@ const resolvConf = '/etc/resolv.conf'
  * Not reported as missing: every machine has these files, and most Corefiles read them without needing them for cluster
  * names.
  */
-const machineFiles = ['/etc/hosts', resolvConf]
+const systemFiles = ['/etc/hosts', resolvConf]
 
 /**
- * The plugins that can read `machineFiles` or similar files. Their start errors are only warnings, because the other
- * plugins still answer for their names.
+ * The plugins that read a resolv.conf or a weight file at startup. Their start errors are only warnings, because the
+ * other plugins still answer for their names.
  */
-const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
+const pluginsThatMayFailToStart = ['autopath', 'forward', 'loadbalance']
 
 /**
  * Parses the Corefile and starts its plugins.
@@ -65,12 +65,15 @@ const pluginsOfMachineFiles = ['autopath', 'forward', 'loadbalance']
  */
 export function startOfflineServer(corefile: string, ports: Ports, options: OfflineOptions = {}): OfflineServer {
   const { plugins, env } = options
-  const { imports, missing, ...filePorts } = givenFiles(definedOptions(options.files))
+  // `imports` serves the Corefile's `import` directives, and `filePorts` the plugins. `missingPaths` collects the paths
+  // that are requested but not in `options.files`.
+  const { imports, missing: missingPaths, ...filePorts } = givenFiles(definedOptions(options.files))
   const unsetVariables = new Set<string>()
   const environment = (name: string): string | undefined => {
     if (env?.[name] === undefined) unsetVariables.add(name)
     return env?.[name]
   }
+  // What the Corefile's `{$NAME}` and `import` can read.
   const surroundings = { environment, files: imports }
   const plans = serverPlans(corefile, { fileName: 'Corefile', root: '', defaultPort: 53, surroundings, plugins })
   const errors = plans.problems.filter(({ severity }) => severity === 'error')
@@ -84,9 +87,10 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   const startWarnings: Problem[] = []
   for (const { name, plugin } of server.blocks.flatMap((block) => block.plugins)) {
     if (plugin.startError === undefined) continue
-    const lacksFile = pluginsOfMachineFiles.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missing))
-    if (!lacksFile) fail(`plugin/${name}: ${plugin.startError}`)
-    const remedy = name === 'forward' && missing.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
+    const isOnlyWarning =
+      pluginsThatMayFailToStart.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missingPaths))
+    if (!isOnlyWarning) fail(`plugin/${name}: ${plugin.startError}`)
+    const remedy = name === 'forward' && missingPaths.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
     startWarnings.push(
       warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError + remedy, 'CoreDNS would not start'),
     )
@@ -98,8 +102,8 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     fail('expected a Corefile with a server block for plain DNS')
   return {
     missing: [
-      ...[...missing]
-        .filter((path) => !machineFiles.includes(path))
+      ...[...missingPaths]
+        .filter((path) => !systemFiles.includes(path))
         .map((path) =>
           warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'),
         ),
@@ -118,11 +122,11 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
 }
 
 /** Reports whether a `file` directive with reloading disabled lacks its zone file, which is a start error. */
-function lacksZoneFile(plans: readonly ServerPlan[], missing: ReadonlySet<string>): boolean {
+function lacksZoneFile(plans: readonly ServerPlan[], missingPaths: ReadonlySet<string>): boolean {
   return plans
     .flatMap(({ plugins }) => plugins.filter(({ definition }) => definition.name === 'file'))
     .flatMap(({ config }) => (config as FileConfig).sources)
-    .some(({ path, reloadMs }) => reloadMs === 0 && missing.has(path))
+    .some(({ path, reloadMs }) => reloadMs === 0 && missingPaths.has(path))
 }
 
 function networkWarnings({ listeners }: DnsServer, listener: Listener): readonly Problem[] {
@@ -139,6 +143,7 @@ function networkWarnings({ listeners }: DnsServer, listener: Listener): readonly
   return problems
 }
 
+/** Returns a warning about the thing with this `kind` and `name`. `fallback` states the consequence. */
 function warning(code: string, kind: string, name: string, message: string, fallback: string): Problem {
   return { code, severity: 'warning', object: { kind, name }, path: '', message, fallback }
 }

@@ -49,6 +49,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
     metrics: { add: () => {}, counter: () => ({ value: 0 }), set: () => {}, observe: () => {} },
     schedule: () => () => {},
     readFile: (path) => (Object.hasOwn(files, path) ? files[path] : undefined),
+    // A stamp identifies a version of a file. These files never change, so it is constant.
     fileStamp: (path) => (Object.hasOwn(files, path) ? '' : undefined),
     listDirectory: () => [],
     watchCluster(request, index) {
@@ -64,6 +65,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
       return { close: () => {} }
     },
     hostAddresses: () => [],
+    // Every query to an upstream fails.
     exchange: () => Promise.resolve({ kind: 'error', error: 'no network', isTimeout: false, wasCached: false }),
     probeLoop: () => () => {},
     localAddresses: () => localAddresses,
@@ -74,7 +76,10 @@ export function offlinePorts(fixture: PlainWorld): Ports {
   }
 }
 
-/** The collection of a snapshot that feeds each watched kind. */
+/**
+ * The collection of a snapshot that feeds each watched kind. An `ImportedSlice` is an EndpointSlice of another cluster,
+ * which has the label `importedServiceLabel`.
+ */
 export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
   ['Namespace', 'namespaces'],
   ['Service', 'services'],
@@ -86,11 +91,11 @@ export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot>
 
 /** Returns the objects of a snapshot that a watch request selects, each with its kind. */
 export function watchedObjects(snapshot: ClusterSnapshot, request: WatchRequest): [WatchedKind, KubeObject][] {
-  return [...watchedCollections].flatMap(([kind, name]) =>
-    [...snapshot[name]].flatMap((object): [WatchedKind, KubeObject][] =>
-      isWatched(request, kind, object) ? [[kind, object]] : [],
-    ),
-  )
+  const watched: [WatchedKind, KubeObject][] = []
+  for (const [kind, collection] of watchedCollections) {
+    for (const object of snapshot[collection]) if (isWatched(request, kind, object)) watched.push([kind, object])
+  }
+  return watched
 }
 
 /** Reports whether an object matches the selectors of a watch, as the API server would decide. */
@@ -107,7 +112,7 @@ export function isWatched(request: WatchRequest, kind: WatchedKind, object: Kube
 
 /**
  * Applies a changed object to an index if the request watches it. An object that no longer matches the selectors is
- * removed.
+ * removed, as is one whose `change` has no `object`.
  */
 export function applyObject(
   index: ZoneIndex,

@@ -1,6 +1,10 @@
-// Determines, when dns-server.ts starts a server block, which of its replies may be stored as pre-encoded ("hot")
-// responses; see hot/. Such a response bypasses the plugin chain, so every plugin that runs before the answering one
-// must allow that.
+// Determines, when dns-server.ts starts a server block, which of its replies may be stored as bytes ("pre-encoded") and
+// resent; see hot/. Such a response bypasses the plugin chain, so every plugin that runs before the answering one must
+// allow that.
+//
+// Each exported function returns one field of the block's `ServerFacts`, or `{}` if pre-encoding is not possible: `hot`
+// for the replies of the kubernetes plugin, `searched` for the queries that `autopath` generates, and `cached` for the
+// replies of the cache. In each, `skipped` combines the plugins that are bypassed.
 
 import type { NamedPlugin } from '../chain/chain.ts'
 import type { ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -12,7 +16,7 @@ import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
  * Returns the conditions for pre-encoding the kubernetes plugin's replies, or `{}` if that is not possible.
  * `blockZones` are the zones of all blocks of the listener.
  */
-export function clusterSourceOf(
+export function kubernetesPreEncoding(
   plugins: readonly NamedPlugin[],
   blockZones: readonly Name[],
   nowMs: () => number,
@@ -29,19 +33,22 @@ export function clusterSourceOf(
 }
 
 /**
- * Like `clusterSourceOf`, but considers only the plugins after `autopath`. `autopath` and the cache use the result to
- * recognize which names formed from a client's DNS search list cannot exist.
+ * Like `kubernetesPreEncoding`, but considers only the plugins after `autopath`. `autopath` and the cache use the
+ * result to recognize which names formed from a client's DNS search list cannot exist.
  */
-export function searchSourceOf(plugins: readonly NamedPlugin[], nowMs: () => number): Pick<ServerFacts, 'searched'> {
+export function autopathPreEncoding(
+  plugins: readonly NamedPlugin[],
+  nowMs: () => number,
+): Pick<ServerFacts, 'searched'> {
   const at = plugins.findIndex(({ name }) => name === 'autopath')
   if (at < 0) return {}
   // The queries of `autopath` stay in their server block, so the zones of other blocks do not matter.
-  const cluster = clusterSourceOf(plugins.slice(at + 1), [], nowMs).hot
+  const cluster = kubernetesPreEncoding(plugins.slice(at + 1), [], nowMs).hot
   return cluster === undefined ? {} : { searched: cluster }
 }
 
 /** Returns the conditions for pre-encoding the cache's replies, or `{}` if an earlier plugin prevents it. */
-export function cacheSourceOf(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
+export function cachePreEncoding(plugins: readonly NamedPlugin[]): Pick<ServerFacts, 'cached'> {
   const at = plugins.findIndex(({ name }) => name === 'cache')
   if (at < 0) return {}
   const before = handlersOf(plugins.slice(0, at))
@@ -66,6 +73,7 @@ function mayBypass({ plugin }: NamedPlugin): boolean {
   return plugin.isTransparent === true || plugin.ignores !== undefined
 }
 
+/** Like `mayBypass`, but also supports a plugin whose `isTransparent` is a function of the zone. */
 function mayBypassInZone(named: NamedPlugin, zone: Name): boolean {
   const { plugin } = named
   return typeof plugin.isTransparent === 'function' ? plugin.isTransparent(zone) : mayBypass(named)

@@ -17,6 +17,7 @@ interface FilledIndex {
 /** The indexes of one resolver: one for each `WatchRequest`, the set of kinds that a plugin of the Corefile watches. */
 export class ReusableIndexes {
   readonly #snapshot: ClusterSnapshot
+  /** Keyed by the JSON of the arguments of `open`. */
   readonly #filled = new Map<string, FilledIndex>()
   /** For each collection, the position of each object in the input, by key. It is built on first use. */
   readonly #positionsByCollection = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
@@ -33,7 +34,7 @@ export class ReusableIndexes {
 
   /**
    * Implements `Ports.sharedIndex`. The returned index always reflects this resolver's objects, even after a later
-   * resolver takes over the underlying one.
+   * resolver takes over the underlying one. With `keepsZones`, the index stores each endpoint's topology zone.
    */
   open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
     const key = JSON.stringify([request, keepsZones])
@@ -70,13 +71,15 @@ export class ReusableIndexes {
       snapshot: emptySnapshot,
     }
     if (snapshot === this.#snapshot) return index
+    // A resolver has no clock.
+    const nowMs = 0
     for (const [kind, collection] of watchedCollections) {
       if (request.kinds[kind] === undefined) continue
       const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
-      // Remove a changed object before adding it again, because the index ignores an update with the same
-      // resourceVersion.
-      for (const object of gone) applyObject(index, request, kind, nameOf(object), 0)
-      for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, 0)
+      // A changed object is in both lists. It is removed before it is added again, because the index ignores an update
+      // with the same resourceVersion.
+      for (const object of gone) applyObject(index, request, kind, nameOf(object), nowMs)
+      for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, nowMs)
     }
     this.#filled.set(key, { index, snapshot: this.#snapshot })
     return index

@@ -18,10 +18,11 @@ import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { recordFamily } from '../kube/go-ip.ts'
 
 /**
- * The Services and EndpointSlices with a missing or invalid address. As long as every Namespace exists, all other
- * objects get their records, so only these need a full check.
+ * The Services and EndpointSlices with a missing or invalid address, including the headless Services. As long as every
+ * Namespace exists, all other objects get their records, so only these need a full check.
  */
 export interface RecordlessCandidates {
+  /** The objects that were examined, with which the next call of `findCandidates` compares its own. */
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
@@ -115,5 +116,6 @@ function isMissingOrInvalid(addresses: readonly string[] | undefined): boolean {
 }
 
 function isAddress(text: string): boolean {
+  // `recordFamily` returns `A` or `AAAA` for an IP address, and `name` for any other text.
   return recordFamily(text) !== 'name'
 }

@@ -33,6 +33,10 @@ export interface DnsUnderTest {
   ): Promise<string | undefined>
 }
 
+/**
+ * A response code (`NXDOMAIN`), the name of an object whose addresses are expected (`svc/shop/api`), the records of the
+ * answer section, or the fields of a reply.
+ */
 type Expected = string | readonly string[] | ExpectedReply
 
 /** The matcher `toAnswer`, for `expect.extend` of jest or vitest. */
@@ -70,10 +74,8 @@ function createComparison(
   if (namesObject(expected) && dns.addressesOf !== undefined) {
     const expectedAddresses = dns.addressesOf(expected)
     return (received) => {
-      const records = (received?.answer ?? []).map(
-        (record) => / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1] ?? [],
-      )
-      const found = records.flat()
+      const printedRecords = (received?.answer ?? []).map((record) => printRecord(record))
+      const found = printedRecords.flatMap((text) => / (?:A|AAAA) (\S+)$/.exec(text)?.[1] ?? [])
       // A reply has addresses of only one IP family, so compare it with the object's addresses of that family.
       const ofFamily = expectedAddresses.filter((address) => address.includes(':') === found[0]?.includes(':'))
       const isSame = found.length > 0 && hasSameAddresses(found, ofFamily)
@@ -85,7 +87,7 @@ function createComparison(
 }
 
 function hasSameAddresses(a: readonly string[], b: readonly string[]): boolean {
-  // Two sets are equal if their union is no larger than the smaller one.
+  // Two lists without duplicates have the same items if their union is no larger than the shorter one.
   const union = new Set([...a, ...b])
   return union.size === Math.min(a.length, b.length)
 }
@@ -95,6 +97,7 @@ function toExpectedReply(expected: Expected): ExpectedReply {
   return isRecords(expected) ? { rcode: 'NOERROR', answer: expected } : expected
 }
 
+/** The fields of `ExpectedReply` and their types. */
 const fieldTypes: { readonly [key: string]: string } = {
   rcode: 'string',
   aa: 'boolean',

@@ -57,6 +57,7 @@ interface Connection {
   isClosed: boolean
 }
 
+/** One query that awaits its response. */
 interface Exchange {
   readonly query: Query
   readonly acceptsEncoded: boolean
@@ -64,6 +65,7 @@ interface Exchange {
   readonly resolve: (result: ExchangeResult) => void
   readonly timeoutMs: number
   stopTimer: () => void
+  /** `undefined` while the exchange waits for a free connection. */
   connection: Connection | undefined
   /** The exchange's node in `pending`, which is the handle for removing it. */
   pendingNode: WaitingListNode<Exchange> | undefined
@@ -135,7 +137,7 @@ export class ConnectionPool {
   close(): void {
     this.isClosed = true
     this.stopSweep?.()
-    for (const connection of this.idle.splice(0)) this.retire(connection)
+    for (const connection of this.idle.splice(0)) this.closeConnection(connection)
   }
 
   private hasCapacity(): boolean {
@@ -183,7 +185,7 @@ export class ConnectionPool {
       // UDP rotates through all source ports. TCP prefers the most recently used connection, so that spare ones expire.
       const connection = this.ports.network === 'udp' ? this.idle.shift() : this.idle.pop()
       if (connection === undefined || this.isUsable(connection)) return connection
-      this.retire(connection)
+      this.closeConnection(connection)
     }
   }
 
@@ -224,13 +226,13 @@ export class ConnectionPool {
   }
 
   private fail(connection: Connection, cause: unknown): void {
-    if (connection.exchange === undefined) this.retire(connection)
+    if (connection.exchange === undefined) this.closeConnection(connection)
     else {
       // The upstream may have closed a reused TCP connection while it was idle. `wasCached` marks such a failure, so
       // that the caller can retry.
       const wasCached = this.ports.network === 'tcp' && connection.uses > 1
       const error = exchangeErrorText(cause, this.describe(connection))
-      this.finish(connection.exchange, exchangeFailure(error, false, wasCached))
+      this.finish(connection.exchange, { kind: 'error', error, isTimeout: false, wasCached })
     }
     this.startWaiting()
   }
@@ -238,16 +240,18 @@ export class ConnectionPool {
   private timeOut(exchange: Exchange): void {
     const { connection } = exchange
     this.waiting.delete(exchange)
-    this.finish(exchange, exchangeFailure(timeoutText(this.describe(connection)), true))
+    const error = timeoutText(this.describe(connection))
+    this.finish(exchange, { kind: 'error', error, isTimeout: true, wasCached: false })
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
     // NAT lost its state.
     while (connection !== undefined && this.idle[0] !== undefined && this.idle[0].lastUsedMs <= connection.lastUsedMs) {
-      this.retire(this.idle[0])
+      this.closeConnection(this.idle[0])
       this.idle.shift()
     }
     this.startWaiting()
   }
 
+  /** Settles an exchange, and either returns its connection to `idle` or closes it. */
   private finish(exchange: Exchange, result: ExchangeResult): void {
     const { connection, pendingNode, stopTimer, resolve } = exchange
     if (pendingNode !== undefined) this.pending.remove(pendingNode)
@@ -259,9 +263,10 @@ export class ConnectionPool {
     if (connection === undefined) return
     connection.exchange = undefined
     const { maxIdle } = this.options
+    // A `maxIdle` of 0 means no limit.
     const isIdleListFull = maxIdle > 0 && this.idle.length >= maxIdle
     if (result.kind === 'error' || this.isClosed || isIdleListFull) {
-      this.retire(connection)
+      this.closeConnection(connection)
       return
     }
     connection.lastUsedMs = this.ports.nowMs()
@@ -279,12 +284,12 @@ export class ConnectionPool {
   }
 
   private sweep(): void {
-    for (const connection of this.idle) if (!this.isUsable(connection)) this.retire(connection)
+    for (const connection of this.idle) if (!this.isUsable(connection)) this.closeConnection(connection)
     this.idle = this.idle.filter(({ isClosed }) => !isClosed)
     this.stopSweep = this.idle.length === 0 ? undefined : this.ports.schedule(sweepIntervalMs, () => this.sweep())
   }
 
-  private retire(connection: Connection): void {
+  private closeConnection(connection: Connection): void {
     if (connection.isClosed) return
     connection.isClosed = true
     this.openCount--
@@ -292,6 +297,7 @@ export class ConnectionPool {
     connection.socket.close()
   }
 
+  /** Returns the network and the addresses that an error message names. */
   private describe(connection: Connection | undefined): FailedExchange {
     return { network: this.ports.network, remote: this.ports.remote, local: connection?.socket.localAddress() }
   }

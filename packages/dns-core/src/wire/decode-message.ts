@@ -134,6 +134,7 @@ function readData(bytes: Uint8Array, at: number, end: number, type: number): Rec
     case rrType.NAPTR:
       return readNaptr(bytes, at, end)
     default: {
+      // Other types stay bytes. Names in them are decompressed, because a pointer is valid only in this message.
       const data = decompressRecordData(bytes, at, end, type)
       return data && { kind: 'opaque', bytes: data }
     }
@@ -157,6 +158,7 @@ function readSoa(bytes: Uint8Array, start: number, end: number): RecordData | un
   }
 }
 
+/** Reads NAPTR data: two 16-bit numbers, three length-prefixed strings and a name (RFC 3403 §4.1). */
 function readNaptr(bytes: Uint8Array, start: number, end: number): RecordData | undefined {
   const texts: string[] = []
   let at = start + 4
@@ -189,6 +191,7 @@ function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   const ttl = record.ttlSeconds
   const options: { code: number; data: Uint8Array }[] = []
   const bytes = record.data.kind === 'opaque' ? record.data.bytes : new Uint8Array()
+  // Each option is a 16-bit code, a 16-bit length and its data.
   for (let at = 0; at + 4 <= bytes.length; ) {
     const length = readUint16(bytes, at + 2)
     options.push({ code: readUint16(bytes, at), data: new Uint8Array(bytes.subarray(at + 4, at + 4 + length)) })

@@ -90,9 +90,11 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     const type = readUint16(bytes, end + 2)
     // The 2-byte pointer is followed by the type (2 bytes), class (2), TTL (4) and data length (2).
     const dataStart = end + 2 + recordFieldsBytes
-    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, dataStart - 6))
-    end = dataStart + readUint16(bytes, dataStart - 2)
-    if (type === addressType && end - dataStart === addressBytes) {
+    const recordTtlSeconds = readUint32(bytes, dataStart - 6)
+    const dataLength = readUint16(bytes, dataStart - 2)
+    leastTtlSeconds = Math.min(leastTtlSeconds, recordTtlSeconds)
+    end = dataStart + dataLength
+    if (type === addressType && dataLength === addressBytes) {
       addressCount++
       continue
     }
@@ -102,7 +104,7 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     aliases.push(target)
     // The owners of later records must point to this CNAME's target. If the target is itself only a pointer (2 bytes),
     // they must repeat that pointer.
-    ownerPointer = end - dataStart === 2 ? readUint16(bytes, dataStart) : pointerTag | dataStart
+    ownerPointer = dataLength === 2 ? readUint16(bytes, dataStart) : pointerTag | dataStart
   }
   // The authority section must have one record in a negative response, and none otherwise.
   if (readUint16(bytes, authorityCountOffset) !== (addressCount === 0 ? 1 : 0)) return undefined
@@ -117,12 +119,14 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     if (rnameEnd !== end - soaNumberBytes) return undefined
   }
   if (end > bytes.length) return undefined
+  // Plugins may later set `ttlSeconds` to override the TTLs, and `firstAddress` to rotate the addresses.
   return { message: bytes, end, aliases, addressCount, leastTtlSeconds, ttlSeconds: undefined, firstAddress: 0 }
 }
 
 /**
- * Validates a name and returns the offset after it, or -1. A pointer must lead to a label of an earlier name. One that
- * points into the header, a TTL or an address would change its meaning when those are rewritten.
+ * Validates a name, records its labels in `nameLengths`, and returns the offset after it, or -1 if it is invalid. A
+ * pointer must lead to a label of an earlier name. One that points into the header, a TTL or an address would change
+ * its meaning when those are rewritten.
  */
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start

@@ -1,5 +1,7 @@
 // Writes one resource record in wire format, for writer.ts. Names in record data are compressed only for the types of
-// RFC 1035, as in RFC 3597 §4 and miekg/dns.
+// RFC 1035, as in RFC 3597 §4 and miekg/dns. The last argument of `writeName` says whether a name may be compressed.
+//
+// The functions that take a `WriteTarget` return the offset after what they wrote, or -1 if it does not fit.
 
 import type { DnsRecord, RecordData, SoaData } from '../message/record.ts'
 import { rrType } from '../message/record-types.ts'
@@ -88,6 +90,7 @@ function writeSoa({ bytes, limit, offsets }: WriteTarget, start: number, soa: So
   let at = writeName(bytes, start, limit, soa.mname, offsets, true)
   if (at < 0) return -1
   at = writeName(bytes, at, limit, soa.rname, offsets, true)
+  // The two names are followed by five 32-bit numbers.
   if (at < 0 || at + 20 > limit) return -1
   const { serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds } = soa
   for (const value of [serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds]) {

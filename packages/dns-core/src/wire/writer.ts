@@ -86,8 +86,10 @@ export function truncateReply(query: Query, reply: Reply): Reply {
 }
 
 function writeReply(query: Query, reply: Reply): Written {
+  // A plugin such as `bufsize` can override the UDP size. Every client accepts 512 bytes (RFC 1035 §2.3.4).
   const limit =
     reply.udpSize !== undefined && query.transport === 'udp' ? Math.max(512, reply.udpSize) : replyLimit(query)
+  // `encoded` holds records that are relayed from an upstream as bytes. They are decoded only if they do not fit.
   if (reply.encoded !== undefined) {
     return writeEncoded(query, reply, reply.encoded, limit) ?? writeReply(query, withDecodedRecords(reply))
   }
@@ -118,7 +120,7 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
 
 /**
  * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. Names are
- * compressed only if `offsets` is given.
+ * compressed only if `offsets` is given, an empty map in which the positions of the written names are collected.
  */
 function writeSections(query: Query, reply: Reply, limit: number, offsets: NameOffsets | undefined): Written {
   const opt = negotiateOpt(query, reply)
@@ -160,6 +162,7 @@ function recordsOfSection(reply: Reply, section: number): Reply['answer'] {
   return section === 1 ? reply.authority : reply.additional
 }
 
+/** Writes the header into `scratch`. `counts` are the numbers of answer, authority and additional records. */
 function writeHeader(query: Query, reply: Reply, truncated: boolean, counts: readonly [number, number, number]): void {
   writeUint16(scratch, 0, query.id)
   let flags = qrFlag | (query.opcode << opcodeShift) | (reply.rcode & rcodeMask)

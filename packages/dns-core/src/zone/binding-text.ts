@@ -1,5 +1,5 @@
 // Parses and prints the zone-file text of SVCB and HTTPS records, for parse-record.ts and print-record.ts (RFC 9460 §2,
-// and RFC 9461 for `dohpath`).
+// and RFC 9461 for `dohpath`). The text is `PRIORITY TARGET [KEY=VALUE...]`, such as `1 . alpn="h2,h3" port=443`.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseGoIp } from '../kube/go-ip.ts'
@@ -66,6 +66,7 @@ function keyNumber(key: string): number | undefined {
   const known = parameterNames.indexOf(key as (typeof parameterNames)[number])
   if (known >= 0) return known
   const number = /^key([0-9]{1,5})$/.exec(key)?.[1]
+  // The key 65535 is reserved as invalid.
   return number === undefined || Number(number) > 65_534 ? undefined : Number(number)
 }
 
@@ -74,13 +75,8 @@ function encodeParameter(key: number, value: string | undefined): Uint8Array | u
   switch (parameterNames[key]) {
     case 'mandatory': {
       const numbers = items.map(keyNumber)
-      if (numbers.includes(undefined)) return undefined
-      return Uint8Array.from(
-        numbers
-          .map((n) => n ?? 0)
-          .sort((a, b) => a - b)
-          .flatMap(uint16),
-      )
+      if (!numbers.every((number) => number !== undefined)) return undefined
+      return Uint8Array.from(numbers.sort((a, b) => a - b).flatMap(uint16))
     }
     case 'alpn': {
       // Split at unescaped commas only, because an identifier may contain an escaped one.
@@ -124,6 +120,7 @@ export function printBindingText(bytes: Uint8Array): string | undefined {
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined
   const tokens = [String(readUint16(bytes, 0)), target.name]
+  // Each parameter is a 16-bit key, a 16-bit length and its value.
   for (let at = target.end; at < bytes.length; ) {
     if (at + 4 > bytes.length) return undefined
     const end = at + 4 + readUint16(bytes, at + 2)
@@ -135,7 +132,7 @@ export function printBindingText(bytes: Uint8Array): string | undefined {
 }
 
 function printParameter(key: number, data: Uint8Array): string {
-  const name = parameterNames[key] ?? `key${key}`
+  const name = keyName(key)
   if (name === 'no-default-alpn' || name === 'ohttp') return name
   return `${name}="${parameterText(name, data)}"`
 }

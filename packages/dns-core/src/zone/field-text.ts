@@ -33,7 +33,8 @@ const layouts: { readonly [type: string]: readonly Field[] } = {
   URI: ['u16', 'u16', 'text'],
 }
 
-const byNumber: ReadonlyMap<number, readonly Field[]> = new Map(
+/** `layouts`, keyed by type number. Every name in it is a known type, so the fallback only satisfies the compiler. */
+const layoutsByType: ReadonlyMap<number, readonly Field[]> = new Map(
   Object.entries(layouts).map(([name, fields]) => [typeNumber(name) ?? rrType.OPT, fields]),
 )
 
@@ -46,7 +47,7 @@ export function parseFieldText(
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const fields = byNumber.get(type)
+  const fields = layoutsByType.get(type)
   if (fields === undefined) return undefined
   const out: number[] = []
   for (const [i, field] of fields.entries()) {
@@ -95,7 +96,7 @@ function encodeField(
  * layout.
  */
 export function printFieldText(type: number, bytes: Uint8Array): string | undefined {
-  const fields = byNumber.get(type)
+  const fields = layoutsByType.get(type)
   if (fields === undefined) return undefined
   const tokens: string[] = []
   let at = 0

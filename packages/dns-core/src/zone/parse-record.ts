@@ -29,7 +29,10 @@ export function parseRecord(text: string): ParsedRecord {
   return parseRecordLine(line.tokens, line.isIndented, { origin: '.', owner: '.', ttlSeconds: 3600 })
 }
 
-/** Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. TTL and class may come in either order. */
+/**
+ * Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. An indented line has no owner. TTL and class may come in
+ * either order.
+ */
 export function parseRecordLine(
   tokens: readonly ZoneToken[],
   isIndented: boolean,
@@ -139,7 +142,7 @@ export function resolveName(text: string, origin: Name): Name | undefined {
 function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
   const texts = tokens.map((token) => token.text)
   const nameAt = (index: number): Name | undefined => resolveName(texts[index] ?? '', origin)
-  const numbers = (count: number): number[] | undefined => {
+  const leadingNumbers = (count: number): number[] | undefined => {
     const values = texts.slice(0, count).map(Number)
     return values.length === count && values.every((n) => Number.isInteger(n) && n >= 0) ? values : undefined
   }
@@ -163,14 +166,16 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return target === undefined ? undefined : { kind: 'name', target }
     }
     case rrType.SRV: {
-      const [priority = 0, weight = 0, port = 0] = numbers(3) ?? []
+      const values = leadingNumbers(3)
       const target = nameAt(3)
-      return target === undefined || !numbers(3) ? undefined : { kind: 'srv', priority, weight, port, target }
+      if (values === undefined || target === undefined) return undefined
+      const [priority = 0, weight = 0, port = 0] = values
+      return { kind: 'srv', priority, weight, port, target }
     }
     case rrType.MX: {
-      const [preference = 0] = numbers(1) ?? []
+      const preference = leadingNumbers(1)?.[0]
       const target = nameAt(1)
-      return target === undefined || !numbers(1) ? undefined : { kind: 'mx', preference, target }
+      return preference === undefined || target === undefined ? undefined : { kind: 'mx', preference, target }
     }
     case rrType.TXT:
     case rrType.SPF:
@@ -179,7 +184,7 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
     case rrType.SOA:
       return soaData(texts, nameAt)
     case rrType.NAPTR: {
-      const [order = 0, preference = 0] = numbers(2) ?? []
+      const [order = 0, preference = 0] = leadingNumbers(2) ?? []
       const [flags = '', service = '', regexp = ''] = texts.slice(2, 5).map(unescapeText)
       const target = nameAt(5)
       return target === undefined ? undefined : { kind: 'naptr', order, preference, flags, service, regexp, target }
@@ -191,6 +196,7 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
   }
 }
 
+/** Parses the data of a type that is stored as wire-format bytes. */
 function parseOpaqueData(
   type: number,
   texts: readonly string[],

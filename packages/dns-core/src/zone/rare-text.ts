@@ -1,6 +1,7 @@
 // Parses and prints the zone-file text of the less common ("rare") record types: DNSSEC, SSHFP, TLSA, CAA and RP (RFC
 // 4034, 5155, 4255, 6698, 8659, 1183). `wire/rare-record.ts` converts their data to and from bytes. If it cannot,
-// print-record.ts falls back to the generic form of RFC 3597.
+// print-record.ts falls back to the generic form of RFC 3597. That conversion uses the npm package dns-packet, so the
+// parsed data has the fields of its record objects.
 
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
@@ -164,6 +165,7 @@ function base64Of(tokens: readonly string[]): Buffer | undefined {
 /** The base32hex alphabet (RFC 4648 §7), used without padding. */
 const base32Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUV'
 
+// In both conversions, the lowest `bits` bits of `value` have been read but not yet written.
 function base32Of(text: string): Buffer | undefined {
   if (!/^[0-9A-Va-v]{2,400}$/.test(text)) return undefined
   let [bits, value] = [0, 0]
@@ -203,6 +205,7 @@ function plainName(name: Name | undefined): Name | undefined {
   return name?.includes('\\') ? undefined : name
 }
 
+/** Appends the final dot, which dns-packet omits from decoded names. */
 function absoluteText(name: string): Name {
   return name === '.' ? name : `${name}.`
 }

@@ -26,11 +26,10 @@ export function decodeZoneText(bytes: Uint8Array): string {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
     const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
-    return (
-      text
-        .replace(/^\xef\xbb\xbf/, '')
-        // Leave an escaped backslash alone. A non-ASCII byte becomes `\DDD`, whether or not it was escaped.
-        .replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) => (byte ? `\\${byte.charCodeAt(0)}` : whole))
+    const withoutBom = text.replace(/^\xef\xbb\xbf/, '')
+    // Leave an escaped backslash alone. A non-ASCII byte becomes `\DDD`, whether or not it was escaped.
+    return withoutBom.replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) =>
+      byte ? `\\${byte.charCodeAt(0)}` : whole,
     )
   }
 }
@@ -40,12 +39,13 @@ export function splitZoneText(whole: string): ZoneLine[] {
   const text = whole.replace(/^\ufeff/, '')
   const lines: ZoneLine[] = []
   let tokens: ZoneToken[] = []
-  let depth = 0
+  let openParentheses = 0
   let line = 1
+  // The line on which the current logical line began. Inside parentheses, `line` moves past it.
   let startLine = 1
-  let lineStart = 0
+  let lineStartOffset = 0
   let isIndented = false
-  const finish = (): void => {
+  const finishLine = (): void => {
     if (tokens.length > 0) lines.push({ line: startLine, isIndented, tokens })
     tokens = []
   }
@@ -54,17 +54,18 @@ export function splitZoneText(whole: string): ZoneLine[] {
     if (c === '\n') {
       line++
       i++
-      lineStart = i
-      if (depth === 0) {
-        finish()
+      lineStartOffset = i
+      if (openParentheses === 0) {
+        finishLine()
         startLine = line
         isIndented = /[ \t]/.test(text[i] ?? '')
       }
     } else if (c === ';') while (i < text.length && text[i] !== '\n') i++
     else if (c === '(' || c === ')') {
-      depth += c === '(' ? 1 : -1
+      openParentheses += c === '(' ? 1 : -1
       i++
     } else if (/\s/.test(c)) {
+      // For later lines, indentation is detected at the newline before them.
       if (i === 0) isIndented = true
       i++
     } else {
@@ -72,14 +73,14 @@ export function splitZoneText(whole: string): ZoneLine[] {
       const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
       // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
       // (miekg/dns scan.go).
-      const column = end - lineStart + (end >= text.length || text[end] === '\n' ? 0 : 1)
+      const column = end - lineStartOffset + (end >= text.length || text[end] === '\n' ? 0 : 1)
       // `readQuoted` ends past the text if the closing quote is missing.
       tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${line}:${column}` })
       line += text.slice(i, end).split('\n').length - 1
       i = end
     }
   }
-  finish()
+  finishLine()
   return lines
 }
 

@@ -1,6 +1,9 @@
 // Answers a query from a zone file, for the `file` and `auto` plugins (RFC 1034 §4.3.2, RFC 4592, RFC 6672; CoreDNS
 // plugin/file/lookup.go). If the DO bit is set, the RRSIG and NSEC records of a pre-signed zone are included (RFC 4035
 // §3.1). Zones are never signed here.
+//
+// In `ZoneData`, `records` holds the records by owner name, except for the apex's SOA and NS. `existing` contains those
+// owner names and the empty non-terminals, which are names that have no records but names below them.
 
 import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -40,17 +43,17 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
     if (type === rrType.NS) return result('success', nsOf(query), [], glueOf(query, zone.apexNs))
   }
   // Going down from the apex, a DNAME or a delegation takes precedence over all names below it.
-  for (const ancestor of ancestorsOf(zone, name)) {
+  for (const ancestor of ownersDownTo(zone, name)) {
     const dname = recordsOf(zone, ancestor, rrType.DNAME)[0]
     if (dname !== undefined && ancestor !== name) return followDname(query, name, ancestor, dname)
     const referral = delegationAt(query, ancestor, name)
     if (referral !== undefined) return referral
   }
-  if (zone.records.has(name)) return answerOwner(query, name, name)
+  if (zone.records.has(name)) return answerFromOwner(query, name, name)
   // COMPAT: a wildcard also answers for an empty non-terminal at its level, contrary to RFC 4592 §2.2.2 (CoreDNS
   // plugin/file).
   const wildcard = `*.${closestEncloser(zone, name)}`
-  if (zone.records.has(wildcard)) return answerOwner(query, name, wildcard)
+  if (zone.records.has(wildcard)) return answerFromOwner(query, name, wildcard)
   if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(query))
   // COMPAT: an empty non-terminal is a success without records, so `fallthrough` applies to it.
   if (zone.existing.has(name)) return result('success', [], [...soaOf(query), ...nsecCovering(query, name)])
@@ -58,7 +61,7 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
 }
 
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
-function answerOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
+function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
   const { zone, type } = query
   const synthesize = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
     owner === name ? records : records.map((record) => ({ ...record, name }))
@@ -84,7 +87,7 @@ function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventuall
   for (let steps = 0; steps < maxCnameSteps; steps++) {
     const folded = foldName(target)
     if (isUnder(zone.origin, folded)) {
-      for (const ancestor of ancestorsOf(zone, folded)) {
+      for (const ancestor of ownersDownTo(zone, folded)) {
         const referral = delegationAt(query, ancestor, folded)
         if (referral !== undefined) return { ...referral, answer }
       }
@@ -148,7 +151,7 @@ function delegationAt(query: ZoneQuery, ancestor: Name, name: Name): ZoneResult 
 }
 
 /** Returns the names from the apex down to `name` that have records. */
-function ancestorsOf(zone: ZoneData, name: Name): Name[] {
+function ownersDownTo(zone: ZoneData, name: Name): Name[] {
   const names: Name[] = []
   let ancestor = name
   while (ancestor !== zone.origin && ancestor !== '.' && isUnder(zone.origin, ancestor)) {
@@ -189,9 +192,10 @@ function nxdomainProof(query: ZoneQuery, name: Name): readonly DnsRecord[] {
   const precedingOwner = ownerBefore(query.zone, name)
   if (!query.dnssecOk || precedingOwner === undefined) return []
   const enclosingOwner = ownerAbove(query.zone, name)
-  const wildcard = enclosingOwner === undefined ? undefined : ownerBefore(query.zone, `*.${enclosingOwner}`)
-  const noWildcardProof =
-    wildcard === undefined || wildcard === precedingOwner ? [] : withSignatures(query, wildcard, rrType.NSEC)
+  const beforeWildcard = enclosingOwner === undefined ? undefined : ownerBefore(query.zone, `*.${enclosingOwner}`)
+  // One NSEC record may prove both.
+  const needsSecondProof = beforeWildcard !== undefined && beforeWildcard !== precedingOwner
+  const noWildcardProof = needsSecondProof ? withSignatures(query, beforeWildcard, rrType.NSEC) : []
   return [...withSignatures(query, precedingOwner, rrType.NSEC), ...noWildcardProof]
 }
 
@@ -234,6 +238,7 @@ function additionalTarget(record: DnsRecord): Name | undefined {
   const { type, data } = record
   if (type === rrType.SRV || type === rrType.MX) return targetOf(record)
   const isServiceBinding = type === rrType.SVCB || type === rrType.HTTPS
+  // In these records, the target follows a 2-byte priority.
   return isServiceBinding && data.kind === 'opaque' ? readName(data.bytes, 2)?.name : undefined
 }
 

@@ -26,7 +26,9 @@ interface ParserState {
 
 /** The maximum nesting of `$INCLUDE` (miekg/dns). */
 const maxDepth = 7
-const [maxIncludes, maxGenerated] = [100_000, 5_000_000]
+/** The limits, for a whole zone, on `$INCLUDE` directives and on generated records. */
+const maxIncludes = 100_000
+const maxGenerated = 5_000_000
 
 /** The default TTL of generated records. COMPAT: they ignore their file's `$TTL` (miekg/dns generate.go). */
 const generatedTtl = 3600

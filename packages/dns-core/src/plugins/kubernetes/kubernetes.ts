@@ -1,5 +1,6 @@
 // The `kubernetes` plugin: answers the names of a cluster's Services, endpoints and Pods. This file connects the index
 // of cluster objects to the lookup, and handles `fallthrough`. The rules for names and records are in `kube/`.
+// `Ports` is the interface through which plugins do I/O, such as reading files and watching the cluster.
 
 import type { Plugin } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -12,7 +13,7 @@ import { foldName, hasZoneUnder, joinName, longestZone, type Name } from '../../
 import { failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { rcode } from '../../message/record-types.ts'
-import { authoritativeReply } from '../../message/reply.ts'
+import { authoritativeReply, type Reply } from '../../message/reply.ts'
 import { searchDomainsOf } from '../shared/resolv-conf.ts'
 import { fallsThrough } from '../shared/zone-arguments.ts'
 import { configureKubernetes, type KubernetesConfig, kubernetesProperties } from './kubernetes-config.ts'
@@ -42,6 +43,7 @@ export function isKubernetes(plugin: Plugin): plugin is KubernetesPlugin {
 
 function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlugin {
   const { options } = config
+  // If the host program offers a shared index, use it. Otherwise the plugin fills one of its own.
   const watch = ports.sharedIndex?.(config.watch, options.hasZonalNames) ?? createUnsharedIndex(config, ports)
   const { index } = watch
   const localAddresses = ports.localAddresses()
@@ -67,6 +69,7 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     searchPath(query) {
       const zone = longestZone(options.zones, foldName(query.name))
       if (zone === undefined || options.podMode !== 'verified') return []
+      // If several Pods have the client's address, the first is used.
       for (const pod of index.podsByAddress(query.client.address)) {
         const inCluster = [joinName(`${pod.namespace}.svc`, zone), joinName('svc', zone), zone]
         return [...inCluster, ...hostSearchDomains, '']
@@ -100,26 +103,23 @@ function createUnsharedIndex(
 }
 
 function outcomeOf(result: LookupResult, zoneLookup: ZoneLookup, config: KubernetesConfig, query: Query): Outcome {
-  const negativeOutcome = (): Outcome & { kind: 'reply' } => ({
-    kind: 'reply',
-    reply: authoritativeReply(
-      [],
-      [],
-      [soaRecord(zoneLookup.index, zoneLookup.options, zoneLookup.zone, zoneLookup.queryZone)],
-    ),
-  })
   switch (result.kind) {
     case 'records':
       return replied({ ...authoritativeReply(result.answer, result.additional), truncated: result.truncated })
     case 'nodata':
-      return negativeOutcome()
+      return replied(negativeReply(zoneLookup))
     case 'nxdomain': {
       if (fallsThrough(config.fallthrough, query.name)) return next
       // Until the initial lists have arrived, a name may exist without being in the index yet.
       const code = zoneLookup.index.hasSynced() ? rcode.NXDOMAIN : rcode.SERVFAIL
-      return replied({ ...negativeOutcome().reply, rcode: code })
+      return replied({ ...negativeReply(zoneLookup), rcode: code })
     }
     case 'refused':
       return failed(rcode.REFUSED)
   }
+}
+
+/** Returns a reply without answers, which has the zone's SOA record in its authority section. */
+function negativeReply({ index, options, zone, queryZone }: ZoneLookup): Reply {
+  return authoritativeReply([], [], [soaRecord(index, options, zone, queryZone)])
 }

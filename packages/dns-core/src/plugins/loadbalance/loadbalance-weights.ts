@@ -26,6 +26,7 @@ type WeightTable = ReadonlyMap<Name, ReadonlyMap<string, number>>
 /** The weights of a file, which are reloaded when it changes. */
 export interface Weights {
   arrange(records: readonly DnsRecord[]): readonly DnsRecord[]
+  /** Set if the file was invalid at startup, which prevents the server from starting. */
   readonly startError: string | undefined
   close(): void
 }
@@ -50,8 +51,10 @@ export function weightedSource(
 export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
   let table: WeightTable = new Map()
   const file = new FollowedFile()
-  const load = (): string | undefined => {
-    if (!file.beginLoad(ports)) return undefined
+  // Returns an error message if the file is invalid. An unreadable file only causes a warning.
+  const loadIfChanged = (): string | undefined => {
+    const needsLoad = file.beginLoad(ports)
+    if (!needsLoad) return undefined
     const text = file.read(ports, path)
     if (text === undefined) {
       const retryNote = `Will try again in ${reloadMs / 1000}s`
@@ -64,12 +67,12 @@ export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports):
     return undefined
   }
   const poll = (): void => {
-    const error = load()
+    const error = loadIfChanged()
     if (error === undefined) return
-    file.fail(ports)
+    file.fail(ports) // Counts the failed reload in the metrics.
     ports.log('error', `plugin/loadbalance: ${error}`)
   }
-  const startError = load()
+  const startError = loadIfChanged()
   return {
     arrange: (records) => arrangeByWeight(records, table, ports.random),
     startError,
@@ -123,5 +126,6 @@ function arrangeByWeight(
   if (chosen === undefined) return records
   const ordered = [chosen, ...addresses.filter((record) => record !== chosen)]
   const others = records.filter((record) => !addresses.includes(record))
+  // As with round robin, the addresses come after all other records except MX.
   return [...others.filter((r) => r.type !== rrType.MX), ...ordered, ...others.filter((r) => r.type === rrType.MX)]
 }

@@ -40,12 +40,12 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     }
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
-      // `isTransparent` lets the server bypass this plugin with pre-encoded responses, and `acceptsEncoded` lets later
-      // plugins return records in wire format. Encoded addresses can only be rotated. That is enough for round robin,
-      // but not for `weighted` or `prefer`.
+      // `isTransparent` lets the server resend stored ("pre-encoded") responses without calling this plugin, and
+      // `acceptsEncoded` lets later plugins return records in wire format. Encoded addresses can only be rotated. That
+      // is enough for round robin, but not for `weighted` or `prefer`.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
-      isWrapper: true,
+      isWrapper: true, // `handle` always calls the later plugins.
       // No name is handled specially, so one pre-encoded NXDOMAIN may cover all names below any suffix.
       treatsAlike: () => true,
       startError: weights?.startError,
@@ -123,6 +123,7 @@ function arrangeRecords(
   return addresses.length === records.length ? addresses : [...aliases, ...others, ...addresses, ...exchangers]
 }
 
+/** Returns the index of the first prefix that contains the record's address. Other addresses rank last. */
 function rank(record: DnsRecord, preferred: readonly Cidr[]): number {
   const ip = record.data.kind === 'address' ? parseIp(record.data.address) : undefined
   const index = ip === undefined ? -1 : preferred.findIndex((cidr) => contains(cidr, ip))

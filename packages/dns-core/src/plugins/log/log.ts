@@ -1,9 +1,13 @@
-// The `log` plugin: writes one line for each matching query after it has been answered (CoreDNS plugin/log). Through
-// `loggerFor`, it also logs queries that get a pre-encoded response and so bypass the plugin chain.
+// The `log` plugin: writes one line for each matching query after it has been answered (CoreDNS plugin/log).
+//
+// Queries reach it in two ways. Normally `handle` wraps the later plugins. But the server may also store the bytes of a
+// response ("pre-encode" it), and resend them without running any plugin. It then calls `loggerFor` once, and the
+// function that this returns for each query that gets the stored response.
 
 import type { Context, QueryLogger } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
+import type { Directive } from '../../corefile/directive.ts'
 import { absoluteName, foldName, hasZoneUnder, longestZone, type Name, nameBytes } from '../../message/name.ts'
 import { type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import { type Query, questionBytes } from '../../message/query.ts'
@@ -30,7 +34,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
   properties: {
     class: { min: 1, max: 99, syntax: 'success|denial|error|all...', summary: 'Which replies are logged.' },
   },
-  configure: (input) => input.directives.map((directive) => ruleOf(input, directive)),
+  configure: (input) => input.directives.map((directive) => parseRule(input, directive)),
   create: (rules, ports) => ({
     handle(query, context) {
       const rule = ruleFor(rules, query)
@@ -44,6 +48,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     // Reports whether pre-encoded responses may bypass this plugin, in which case `loggerFor` logs them. They may not
     // if the format has metadata (`{/label}`), which exists only while the chain runs.
     ignores: (query) => !ruleFor(rules, query)?.format.includes('{/'),
+    // `handle` always calls the later plugins, and accepts records in wire format from them.
     isWrapper: true,
     acceptsEncoded: true,
     // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a log rule applies to
@@ -52,13 +57,14 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
       if (rule === undefined || !logsClass(rule, classByReplyType[replyType(query, reply)])) return undefined
-      const header = {
+      const replyHeader = {
         ...reply,
         answer: emptyReply.answer,
         authority: emptyReply.authority,
         additional: emptyReply.additional,
       }
-      return preEncodedLogger(rule, header, untruncatedLength(query, reply) - nameBytes(query.name), ports)
+      const bytesWithoutName = untruncatedLength(query, reply) - nameBytes(query.name)
+      return preEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
     },
     metadata(_query, labels) {
       // Placeholders, which `writeLine` replaces once the reply is known.
@@ -71,7 +77,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
  * Parses one directive. COMPAT: a single argument is always a name. Of several, the last is the format if it contains a
  * brace.
  */
-function ruleOf(input: ConfigureInput, directive: ConfigureInput['directives'][number]): LogRule {
+function parseRule(input: ConfigureInput, directive: Directive): LogRule {
   const texts = directive.args.map(({ text }) => text)
   const last = texts[texts.length - 1] ?? ''
   const hasFormat = texts.length > 1 && last.includes('{')
@@ -107,16 +113,17 @@ const noLabels: Context['metadata'] = new Map()
 
 /**
  * Returns the logger of a pre-encoded response. It retains only the reply's header, and its size without the query
- * name.
+ * name, which varies because one NXDOMAIN may answer many names.
  */
 function preEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number, ports: Ports): QueryLogger {
   return (query) => {
-    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedBytes(query, query, replied(reply))
+    const queryBytes = query.edns === undefined ? query.sizeBytes : loggedQueryBytes(query, query, replied(reply))
     const replyBytes = bytesWithoutName + nameBytes(query.name)
     emit(rule, { query, queryBytes, reply, replyBytes, durationMs: 0, metadata: noLabels }, ports)
   }
 }
 
+/** Writes the line. A program that supplies `logQuery` also gets its fields, for a JSON log. */
 function emit(rule: LogRule, entry: LogEntry, ports: Ports): void {
   if (ports.logQuery === undefined) ports.log('info', rule.print(entry))
   else ports.logQuery(rule.print(entry), logFields(entry))
@@ -132,6 +139,7 @@ function writeLine(
 ): void {
   const type = replyType(query, repliesOf(outcome).at(-1))
   const logClass = classByReplyType[type]
+  // The labels exist only if the `metadata` plugin has collected them for this query.
   if (context.metadata.has('log/type')) {
     context.metadata.set('log/type', () => type)
     context.metadata.set('log/class', () => logClass)
@@ -143,7 +151,7 @@ function writeLine(
   const entry = {
     // COMPAT: log the rewritten query, but with its original name.
     query: rewrittenQuery === query ? query : { ...rewrittenQuery, name: query.name },
-    queryBytes: loggedBytes(query, rewrittenQuery, outcome),
+    queryBytes: loggedQueryBytes(query, rewrittenQuery, outcome),
     // Truncation happens after this plugin, so the log shows the TC flag but the untruncated size.
     reply: last && { ...last, truncated: truncateReply(query, last).truncated },
     replyBytes: replies.reduce((sum, reply) => sum + untruncatedLength(query, reply), 0),
@@ -171,7 +179,7 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
  * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS reuses the query's for
  * it and strips the options that are not echoed, which shrinks the query (request.SizeAndDo).
  */
-function loggedBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
+function loggedQueryBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
   // The bytes of the query apart from its header, question and OPT record.
   const otherRecordBytes = query.sizeBytes - questionBytes(query)
   const { edns } = rewrittenQuery

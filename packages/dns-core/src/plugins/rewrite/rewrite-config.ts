@@ -6,10 +6,7 @@ import { compileGoRegexp, fillGroups, type GoRegexp } from '../../go/regexp/go-r
 import { foldName, type Name } from '../../message/name.ts'
 import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../shared/mnemonics.ts'
 import { ednsRule, isLabel } from './rewrite-edns.ts'
-import type { ReplyRule, RewriteRule } from './rewrite-rules.ts'
-
-/** An invalid rule. `rewriteRule` catches it and reports its message. */
-class RuleError extends Error {}
+import { type ReplyRule, type RewriteRule, RuleError } from './rewrite-rules.ts'
 
 /** Parses one directive. The rule may be written on the directive's line, or spread over the lines of its block. */
 export function rewriteRule(input: ConfigureInput, directive: Directive): RewriteRule {
@@ -22,6 +19,7 @@ export function rewriteRule(input: ConfigureInput, directive: Directive): Rewrit
   } catch (cause) {
     if (!(cause instanceof RuleError)) throw cause
     input.failPlain(cause.message)
+    // The error has been reported, so the rule is only a placeholder.
     return { mode: 'continue', apply: () => undefined }
   }
 }
@@ -47,7 +45,7 @@ function readRule(tokens: readonly string[]): RewriteRule {
     case 'cname':
       return cnameRule(mode, args)
     case 'edns0':
-      return { ...ednsRule(mode, args, (text) => new RuleError(text)), dependsOnClient: true }
+      return { ...ednsRule(mode, args), dependsOnClient: true }
     case 'answer':
       throw new RuleError('response rewrites must begin with a name rule')
     default:
@@ -58,7 +56,9 @@ function readRule(tokens: readonly string[]): RewriteRule {
 type Mode = RewriteRule['mode']
 type MatchKind = 'exact' | 'prefix' | 'suffix' | 'substring' | 'regex'
 
-const matchKinds: readonly string[] = ['exact', 'prefix', 'suffix', 'substring', 'regex']
+function isMatchKind(text: string): text is MatchKind {
+  return ['exact', 'prefix', 'suffix', 'substring', 'regex'].includes(text)
+}
 
 /** Parses `name [KIND] FROM TO [metadata] [answer …]`. */
 function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
@@ -66,16 +66,16 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   const kind = args.length === 2 ? 'exact' : (args[0] ?? '').toLowerCase()
   const [from = '', to = ''] = args.length === 2 ? args : args.slice(1)
   const hasMetadata = args[3] === 'metadata'
-  if (hasMetadata && kind !== 'regex' && matchKinds.includes(kind)) {
+  if (hasMetadata && kind !== 'regex' && isMatchKind(kind)) {
     throw new RuleError('metadata is only supported for regex name rules')
   }
   const answers = answerRules(kind, args.slice(hasMetadata ? 4 : 3))
-  if (!matchKinds.includes(kind)) {
+  if (!isMatchKind(kind)) {
     throw new RuleError(
       `name rule supports only exact, prefix, suffix, substring, and regex name matching, received: ${kind}`,
     )
   }
-  const rename = hasMetadata ? metadataRenamer(from, to) : renamer(kind as MatchKind, from, to)
+  const rename = hasMetadata ? metadataRenamer(from, to) : renamer(kind, from, to)
   // Names in the reply are renamed back for every `exact` rule, and for other rules with `answer auto`. A suffix rule
   // swaps the suffix back in all names. The other kinds map the rewritten name to the original one.
   const suffixUndoRules =
@@ -215,9 +215,7 @@ function wholeNameUndo(from: Name, to: Name): readonly ReplyRule[] {
 
 /** Returns reply rules that replace the suffix `from` with `to`, in both owner names and record data. */
 function suffixUndo(from: string, to: string): readonly ReplyRule[] {
-  const [suffix, original] = [foldName(from), foldName(to)]
-  const rewrite = (name: Name): Name =>
-    name.endsWith(suffix) ? name.slice(0, name.length - suffix.length) + original : name
+  const rewrite = (name: Name): Name => (name.endsWith(from) ? name.slice(0, name.length - from.length) + to : name)
   return [
     { kind: 'owner', rewrite },
     { kind: 'value', rewrite },
@@ -250,7 +248,7 @@ function ttlRule(mode: Mode, args: readonly string[]): RewriteRule {
   const range = args.length <= 3 ? (args[args.length - 1] ?? '') : ''
   const limits = parseTtlRange(range)
   if (limits === undefined) throw new RuleError(`invalid TTL '${range}' for a ttl rule`)
-  return replyRule(mode, args.slice(0, -1), { kind: 'ttl', ...limits })
+  return ruleEditingReply(mode, args.slice(0, -1), { kind: 'ttl', ...limits })
 }
 
 const defaultMaxTtl = 2 ** 31 - 1
@@ -264,56 +262,60 @@ function parseTtlRange(range: string): { min: number; max: number } | undefined 
   return min <= max && max < 2 ** 32 ? { min, max } : undefined
 }
 
+/** Parses `rcode [KIND] NAME FROM TO`. */
 function rcodeRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length < 3) throw new RuleError(`too few (${args.length}) arguments for a rcode rule`)
+  // With too many arguments both codes are empty, and are rejected below.
   const [fromText = '', toText = ''] = args.length <= 4 ? args.slice(-2) : []
   const [from, to] = [fromText, toText].map(rcodeOf)
   if (from === undefined) throw new RuleError(`invalid matching RCODE '${fromText}' for a rcode rule`)
   if (to === undefined) throw new RuleError(`invalid replacement RCODE '${toText}' for a rcode rule`)
-  return replyRule(mode, args.slice(0, -2), { kind: 'rcode', from, to })
+  return ruleEditingReply(mode, args.slice(0, -2), { kind: 'rcode', from, to })
 }
 
-/** Parses a response code from its name or from a number up to 23. */
+/** Parses a response code from its name or from a number up to 23 (BADCOOKIE, the highest assigned code). */
 function rcodeOf(text: string): number | undefined {
   return /^[0-9]+$/.test(text) && Number(text) <= 23 ? Number(text) : parseRcodeMnemonic(text.toUpperCase())
 }
 
-/** Returns a rule that leaves the query unchanged, and applies `rule` to the reply if the query name matches. */
-function replyRule(mode: Mode, args: readonly string[], rule: ReplyRule): RewriteRule {
+/** Returns a rule that leaves the query unchanged, and applies `rule` to the reply if `args` (`[KIND] NAME`) match. */
+function ruleEditingReply(mode: Mode, args: readonly string[], rule: ReplyRule): RewriteRule {
   const kind = args.length === 1 ? 'exact' : (args[0] ?? '').toLowerCase()
-  if (!matchKinds.includes(kind))
+  if (!isMatchKind(kind))
     throw new RuleError(`${rule.kind} rule supports only exact, prefix, suffix, substring, and regex name matching`)
   const from = args[args.length - 1] ?? ''
   if (kind === 'regex' && 'error' in compileGoRegexp(from)) {
     throw new RuleError(`invalid regex pattern in a ${rule.kind} rule: ${from}`)
   }
   // Only whether the name matches is used, so the replacement is arbitrary.
-  const matches = renamer(kind as MatchKind, from, '.')
+  const matches = renamer(kind, from, '.')
   return {
     mode,
     apply: (query) => (matches(foldName(query.name)) === undefined ? undefined : { query, replyRules: [rule] }),
   }
 }
 
+/** Parses `cname [KIND] FROM TO`. */
 function cnameRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length !== 2 && args.length !== 3) throw new RuleError(`too few (${args.length}) arguments for a cname rule`)
   const kind = args.length === 2 ? 'exact' : (args[0] ?? '').toLowerCase()
-  if (!matchKinds.includes(kind)) throw new RuleError(`unknown cname rewrite type: ${kind}`)
+  if (!isMatchKind(kind)) throw new RuleError(`unknown cname rewrite type: ${kind}`)
   const [from = '', to = ''] = args.slice(-2).map((text) => text.toLowerCase())
-  const rename = cnameRenamer(kind as MatchKind, from, to)
+  const rename = cnameRenamer(kind, from, to)
   return { mode, apply: (query) => ({ query, replyRules: [{ kind: 'cname', rewrite: rename }] }) }
 }
 
+/** Like `renamer`, for CNAME targets, except that only `exact` appends a final dot to `from` and `to`. */
 function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name) => Name | undefined {
-  if (kind === 'regex') {
-    const pattern = compileGoRegexp(from)
-    if ('error' in pattern) throw new RuleError(`invalid cname rewrite regex pattern: ${pattern.error}`)
-    return (target) => {
-      const match = pattern.exec(target)
-      return match ? fillGroups(to, match) : undefined
-    }
-  }
   switch (kind) {
+    case 'regex': {
+      const pattern = compileGoRegexp(from)
+      if ('error' in pattern) throw new RuleError(`invalid cname rewrite regex pattern: ${pattern.error}`)
+      return (target) => {
+        const match = pattern.exec(target)
+        return match ? fillGroups(to, match) : undefined
+      }
+    }
     case 'exact':
       return (target) => (target === absoluteLowerCase(from) ? absoluteLowerCase(to) : undefined)
     case 'prefix':
@@ -329,6 +331,7 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
 function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
   if ('error' in pattern) throw new RuleError(`${messagePrefix}invalid regex matching pattern: ${from}`)
+  // A reference is one of `{0}` to `{100}`.
   const groupReferences = new Set(to.match(/\{(?:[0-9]{1,2}|100)\}/g))
   if (groupReferences.size > pattern.groupCount) {
     throw new RuleError(
@@ -340,7 +343,7 @@ function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
 
 /** Converts a name to lower case and ensures that it ends with a dot. */
 function absoluteLowerCase(text: string): string {
-  return foldName(text.endsWith('.') ? text : `${text}.`)
+  return foldName(withFinalDot(text))
 }
 
 /** Ensures a final dot. COMPAT: a replacement is always made absolute (plugin.Name.Normalize). */

@@ -6,7 +6,7 @@ import type { EdnsOption, Query } from '../../message/query.ts'
 import { writeIpv4, writeIpv6 } from '../../wire/address-bytes.ts'
 import { writeUint16 } from '../../wire/write-record.ts'
 import { goSyntaxError } from '../shared/zone-arguments.ts'
-import type { RewriteRule } from './rewrite-rules.ts'
+import { type RewriteRule, RuleError } from './rewrite-rules.ts'
 
 /** Computes an option's data for a query. `undefined` means that the rule does not apply. */
 type OptionData = (query: Query, metadata: MetadataLabels) => Uint8Array | undefined
@@ -16,7 +16,7 @@ const nsidCode = 3
 const subnetCode = 8
 
 /** The EDNS option that a rule sets or removes. */
-interface EdnsRule {
+interface RuleOption {
   readonly code: number
   readonly data: OptionData
   /** Whether `append` adds the option even if the query already has one with this code. */
@@ -25,23 +25,18 @@ interface EdnsRule {
   readonly isLocal: boolean
 }
 
-/** Parses the arguments after `edns0`. If they are invalid, it throws the error that `errorOf` creates. */
-export function ednsRule(
-  mode: RewriteRule['mode'],
-  args: readonly string[],
-  errorOf: (text: string) => Error,
-): RewriteRule {
-  if (args.length < 2) throw errorOf('too few arguments for an EDNS0 rule')
+/** Parses the arguments after `edns0`. Throws a `RuleError` if they are invalid. */
+export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): RewriteRule {
+  if (args.length < 2) throw new RuleError('too few arguments for an EDNS0 rule')
   const [type = '', action = ''] = args.map((text) => text.toLowerCase())
   if (!['set', 'append', 'replace', 'unset'].includes(action))
-    throw errorOf(`invalid action: ${JSON.stringify(action)}`)
+    throw new RuleError(`invalid action: ${JSON.stringify(action)}`)
   const reverts = args[args.length - 1] === 'revert'
   const optionArgs = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
   const { code, data, allowsDuplicates, isLocal } =
-    action === 'unset' ? unsetRule(type, optionArgs, errorOf) : readOption(type, optionArgs, errorOf)
+    action === 'unset' ? optionToUnset(type, optionArgs) : optionToSet(type, optionArgs)
   return {
     mode,
-
     ...(isLocal ? { echoedOptionCode: code } : {}),
     apply(query, metadata) {
       const options = query.edns?.options ?? []
@@ -62,7 +57,7 @@ export function ednsRule(
         ? options.map((candidate) => (candidate === existing ? option : candidate))
         : [...options, option]
       // With `revert`, the reply gets the client's original option back, or none if the rule added it.
-      const undo = reverts ? { revertedOption: { code, before: isReplaced ? existing : undefined } } : {}
+      const undo = reverts ? { revertedOption: { code, original: isReplaced ? existing : undefined } } : {}
       return { query: withOptions(query, newOptions), replyRules: [], ...undo }
     },
   }
@@ -74,41 +69,42 @@ export function isLabel(text: string): boolean {
   return slash > 0 && slash < text.length - 1
 }
 
-function unsetRule(type: string, optionArgs: readonly string[], errorOf: (text: string) => Error): EdnsRule {
+// The argument counts in the error messages below are those of CoreDNS, and differ from the length of `optionArgs`.
+function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption {
   const noData = { data: () => undefined, allowsDuplicates: false }
   switch (type) {
     case 'local':
-      if (optionArgs.length !== 1) throw errorOf('local unset action requires exactly two arguments')
-      return { ...noData, code: codeOf(optionArgs[0] ?? '', errorOf), isLocal: true }
+      if (optionArgs.length !== 1) throw new RuleError('local unset action requires exactly two arguments')
+      return { ...noData, code: codeOf(optionArgs[0] ?? ''), isLocal: true }
     case 'nsid':
     case 'subnet':
-      if (optionArgs.length !== 0) throw errorOf(`${type} unset action requires exactly one argument`)
+      if (optionArgs.length !== 0) throw new RuleError(`${type} unset action requires exactly one argument`)
       return { ...noData, code: type === 'nsid' ? nsidCode : subnetCode, isLocal: false }
     default:
-      throw errorOf(`invalid rule type ${JSON.stringify(type)}`)
+      throw new RuleError(`invalid rule type ${JSON.stringify(type)}`)
   }
 }
 
-function readOption(type: string, optionArgs: readonly string[], errorOf: (text: string) => Error): EdnsRule {
+function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
   const [first = '', second = ''] = optionArgs
   switch (type) {
     case 'nsid':
-      if (optionArgs.length !== 0) throw errorOf('EDNS0 NSID rules can accept no more than one arg')
+      if (optionArgs.length !== 0) throw new RuleError('EDNS0 NSID rules can accept no more than one arg')
       return { code: nsidCode, data: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
     case 'local': {
-      if (optionArgs.length !== 2) throw errorOf('EDNS0 local rules require three or four args')
-      const code = codeOf(first, errorOf)
+      if (optionArgs.length !== 2) throw new RuleError('EDNS0 local rules require three or four args')
+      const code = codeOf(first)
       // Only an option with constant data may be added twice, not one with a `{variable}`.
-      return { code, data: localData(second, errorOf), allowsDuplicates: !/^\{.*\}$/.test(second), isLocal: true }
+      return { code, data: localData(second), allowsDuplicates: !/^\{.*\}$/.test(second), isLocal: true }
     }
     case 'subnet': {
-      if (optionArgs.length !== 2) throw errorOf('EDNS0 subnet rules require three or four args')
-      const [bits4, bits6] = [bitsOf(first, 32, errorOf), bitsOf(second, 128, errorOf)]
+      if (optionArgs.length !== 2) throw new RuleError('EDNS0 subnet rules require three or four args')
+      const [bits4, bits6] = [bitsOf(first, 32), bitsOf(second, 128)]
       const data: OptionData = (query) => subnetData(query.client.address, bits4, bits6)
       return { code: subnetCode, data, allowsDuplicates: false, isLocal: false }
     }
     default:
-      throw errorOf(`invalid rule type ${JSON.stringify(type)}`)
+      throw new RuleError(`invalid rule type ${JSON.stringify(type)}`)
   }
 }
 
@@ -116,17 +112,17 @@ function readOption(type: string, optionArgs: readonly string[], errorOf: (text:
  * Parses an option code in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`), like Go's
  * strconv.ParseUint with base 0.
  */
-function codeOf(text: string, errorOf: (text: string) => Error): number {
+function codeOf(text: string): number {
   const isNumber = /^(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|[1-9][0-9]*|0)$/.test(text)
-  if (!isNumber) throw errorOf(goSyntaxError('ParseUint', text))
+  if (!isNumber) throw new RuleError(goSyntaxError('ParseUint', text))
   const code = Number(text.replace(/^0([0-7])/, '0o$1'))
-  if (code > 0xffff) throw errorOf(`strconv.ParseUint: parsing ${JSON.stringify(text)}: value out of range`)
+  if (code > 0xffff) throw new RuleError(`strconv.ParseUint: parsing ${JSON.stringify(text)}: value out of range`)
   return code
 }
 
-function bitsOf(text: string, max: number, errorOf: (text: string) => Error): number {
-  if (!/^[0-9]{1,3}$/.test(text)) throw errorOf(goSyntaxError('ParseUint', text))
-  if (Number(text) > max) throw errorOf(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
+function bitsOf(text: string, max: number): number {
+  if (!/^[0-9]{1,3}$/.test(text)) throw new RuleError(goSyntaxError('ParseUint', text))
+  if (Number(text) > max) throw new RuleError(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
   return Number(text)
 }
 
@@ -155,14 +151,14 @@ const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
 }
 
 /** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
-function localData(text: string, errorOf: (text: string) => Error): OptionData {
+function localData(text: string): OptionData {
   if (text.startsWith('0x')) {
     const invalidDigit = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]
     if (invalidDigit !== undefined) {
       const code = (invalidDigit.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-      throw errorOf(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
+      throw new RuleError(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
     }
-    if (text.length % 2 === 1) throw errorOf('encoding/hex: odd length hex string')
+    if (text.length % 2 === 1) throw new RuleError('encoding/hex: odd length hex string')
     const bytes = Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
     return () => bytes
   }
@@ -175,7 +171,7 @@ function localData(text: string, errorOf: (text: string) => Error): OptionData {
     }
   }
   const variable = Object.hasOwn(variables, text) ? variables[text] : undefined
-  if (variable === undefined) throw errorOf(`unsupported variable name ${JSON.stringify(text)}`)
+  if (variable === undefined) throw new RuleError(`unsupported variable name ${JSON.stringify(text)}`)
   return variable
 }
 

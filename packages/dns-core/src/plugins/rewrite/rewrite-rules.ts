@@ -17,6 +17,13 @@ export type ReplyRule =
   | { readonly kind: 'rcode'; readonly from: number; readonly to: number }
   | { readonly kind: 'cname'; readonly rewrite: (target: Name) => Name | undefined }
 
+/** An EDNS option that a rule with `revert` set in the query, and that the reply must not echo. */
+export interface RevertedOption {
+  readonly code: number
+  /** The client's option that the rule replaced, or `undefined` if the rule added the option. */
+  readonly original: EdnsOption | undefined
+}
+
 /** The result of applying a rule: the modified query, and the edits to make to its reply. */
 export interface RuleEffect {
   readonly query: Query
@@ -26,9 +33,11 @@ export interface RuleEffect {
    * `edns0` rule with `replace` finds no option to replace. The rule still adds an OPT record to a query without one.
    */
   readonly isNonMatch?: boolean
-  /** For `revert`: the EDNS option to remove from the reply, and the query's original option to restore. */
-  readonly revertedOption?: { readonly code: number; readonly before: EdnsOption | undefined }
+  readonly revertedOption?: RevertedOption
 }
+
+/** Thrown while parsing an invalid rule. `rewriteRule` catches it and reports its message. */
+export class RuleError extends Error {}
 
 /** A parsed `rewrite` directive. */
 export interface RewriteRule {
@@ -39,7 +48,7 @@ export interface RewriteRule {
    * copied into the reply.
    */
   readonly echoedOptionCode?: number
-  /** Whether matching depends on more than name, type and class. */
+  /** Whether the rule's effect depends on more than the query's name, type and class. */
   readonly dependsOnClient?: boolean
   /** A suffix of every name that the rule can match, if one is known. */
   readonly nameEnding?: string

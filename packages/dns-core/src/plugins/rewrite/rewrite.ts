@@ -1,5 +1,6 @@
 // The `rewrite` plugin: rewrites a query before later plugins see it, and edits their reply, for example to restore the
-// original name.
+// original name. rewrite-config.ts parses the rules. A rule that matches returns the changed query, and the edits for
+// the reply (`replyRules`). The mode of a rule, `stop` or `continue`, says whether later rules still run.
 
 import type { Context } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -10,7 +11,7 @@ import { nameRecord, targetOf } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
 import { failureReply, type Reply } from '../../message/reply.ts'
 import { rewriteRule } from './rewrite-config.ts'
-import { type ReplyRule, type RewriteRule, type RuleEffect, revertReply } from './rewrite-rules.ts'
+import { type ReplyRule, type RevertedOption, type RewriteRule, revertReply } from './rewrite-rules.ts'
 
 interface RewriteConfig {
   readonly rules: readonly RewriteRule[]
@@ -37,7 +38,8 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
 
 function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
   const replyRules: ReplyRule[] = []
-  const optionsToRevert: NonNullable<RuleEffect['revertedOption']>[] = []
+  // Latest first, which is the order in which they are undone.
+  const optionsToRevert: RevertedOption[] = []
   let rewrittenQuery = query
   let hasStopped = false
   for (const rule of rules) {
@@ -57,6 +59,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
       ...rewrittenQuery,
       sizeBytes: query.sizeBytes + questionBytes(rewrittenQuery) - questionBytes(query),
     }
+    // `answeredBy` passes information back to earlier plugins, such as `log`.
     context.answeredBy.rewritten = rewrittenQuery
   }
   const echoedOptions = optionsToEcho(rules, query, rewrittenQuery, optionsToRevert)
@@ -72,9 +75,10 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
       return echoedOptions === undefined ? outcome : { ...outcome, repeatedOptions: echoedOptions }
     }
     // Convert a failure to a reply, so that `rcode` rules apply to it.
-    const reply = outcome.kind === 'reply' ? outcome.reply : failureOf(outcome, rewrittenQuery, echoedOptions, context)
+    const reply =
+      outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
     return whenReady(rewriteTargets(reply, replyRules, rewrittenQuery, context), (resolvedReply) =>
-      replied(withOptions(revertReply(resolvedReply, replyRules), echoedOptions, query, rewrittenQuery)),
+      replied(withEchoedOptions(revertReply(resolvedReply, replyRules), echoedOptions, query, rewrittenQuery)),
     )
   })
 }
@@ -87,16 +91,17 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
 function optionsToEcho(
   rules: readonly RewriteRule[],
   query: Query,
-  { edns }: Query,
-  optionsToRevert: readonly NonNullable<RuleEffect['revertedOption']>[],
+  rewrittenQuery: Query,
+  optionsToRevert: readonly RevertedOption[],
 ): readonly EdnsOption[] | undefined {
+  const { edns } = rewrittenQuery
   if (edns === undefined || edns === query.edns) return undefined
   const revertedOptions = [...edns.options]
-  for (const { code, before } of optionsToRevert) {
+  for (const { code, original } of optionsToRevert) {
     const at = revertedOptions.findIndex((option) => option.code === code)
     if (at < 0) continue
-    if (before === undefined) revertedOptions.splice(at, 1)
-    else revertedOptions[at] = before
+    if (original === undefined) revertedOptions.splice(at, 1)
+    else revertedOptions[at] = original
   }
   return revertedOptions.filter(({ code }) => rules.some((rule) => rule.echoedOptionCode === code))
 }
@@ -105,14 +110,15 @@ function optionsToEcho(
  * Sets the EDNS options that the reply echoes (`repeatedOptions`). COMPAT: if a rule added an OPT record to a query
  * without EDNS, the client is treated as accepting that record's UDP size.
  */
-function withOptions(
+function withEchoedOptions(
   reply: Reply,
   options: readonly EdnsOption[] | undefined,
   query: Query,
-  { edns: rewrittenEdns }: Query,
+  rewrittenQuery: Query,
 ): Reply {
   if (options === undefined) return reply
-  const size = query.edns === undefined && rewrittenEdns !== undefined ? { udpSize: rewrittenEdns.udpSize } : {}
+  const addedEdns = query.edns === undefined ? rewrittenQuery.edns : undefined
+  const size = addedEdns === undefined ? {} : { udpSize: addedEdns.udpSize }
   return { ...reply, repeatedOptions: options, ...size }
 }
 
@@ -120,7 +126,7 @@ function withOptions(
  * Converts a failure to a reply. COMPAT: that reply gets the query's OPT record immediately, instead of when it is
  * sent.
  */
-function failureOf(
+function failureToReply(
   outcome: Outcome & { readonly kind: 'fail' },
   rewrittenQuery: Query,
   echoedOptions: readonly EdnsOption[] | undefined,
@@ -132,6 +138,7 @@ function failureOf(
   if (edns === undefined) return reply
   const options = echoedOptions ?? []
   context.answeredBy.rewritten = { ...rewrittenQuery, edns: { ...edns, options } }
+  // These three fields make up the reply's own OPT record: its options, DO bit and UDP size.
   return { ...reply, ednsOptions: options, saysDnssecOk: edns.dnssecOk, ednsSize: edns.udpSize }
 }
 

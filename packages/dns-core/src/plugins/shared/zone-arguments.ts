@@ -1,5 +1,8 @@
 // Argument parsers that many plugins share: zones, `fallthrough`, paths, integers and durations. Their error messages
 // match those of CoreDNS.
+//
+// The parsers that take an `input` report an invalid argument through it, and return `undefined`, as they do for a
+// missing argument. The `…OrError` functions report nothing, so that a plugin can word the error itself.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput } from '../../chain/plugin-definition.ts'
@@ -86,7 +89,10 @@ export function plainInteger(
   return undefined
 }
 
-/** Parses an integer of at most `bits` bits (unsigned for `ParseUint`). Returns the number, or Go's error message. */
+/**
+ * Parses an integer of at most `bits` bits, like the function `parser` of Go's strconv. Only `ParseUint` is unsigned.
+ * Returns the number, or that function's error message.
+ */
 export function parseIntegerOrError(
   text: string,
   parser: 'Atoi' | 'ParseInt' | 'ParseUint',

@@ -1,5 +1,6 @@
 // The `template` plugin: answers queries whose name matches a regular expression, with records rendered from Go
-// templates.
+// templates. The rules are tried in order. A rule's `var` and `expr` lines (template-expressions.ts) compute variables
+// for the templates, and conditions that the query must meet.
 
 import type { Context } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -84,9 +85,9 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
-    // These tell the server when it may send pre-encoded responses without running this plugin. `ignores` is true for a
-    // query that every rule passes to the next plugin. `treatsAlike` is true for all names below a suffix that overlaps
-    // no rule's zones.
+    // These tell the server when it may resend stored responses without running this plugin. `ignores` is true for a
+    // query that every rule passes to the next plugin. `treatsAlike` is true if no rule's zones overlap `suffix`, so
+    // that one stored NXDOMAIN may answer all names below it.
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
     treatsAlike: (suffix) =>
       rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),
@@ -96,8 +97,8 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
 function configureRule(input: ConfigureInput, directive: Directive): TemplateRule {
   const [classText, typeText, ...zones] = directive.args
   for (const line of directive.block ?? []) checkLine(input, line)
-  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
-  const texts = (name: string): DirectiveToken[] => lines(name).flatMap((line) => line.args)
+  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  const argumentsOf = (name: string): DirectiveToken[] => linesNamed(name).flatMap((line) => line.args)
   const classValue = parseClassMnemonic(classText?.text ?? '')
   if (classValue === undefined) input.fail(`invalid query class ${classText?.text}`, classText ?? directive.end)
   else if (classText !== undefined && typeText === undefined) {
@@ -106,22 +107,22 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
   const typeValue = parseTypeMnemonic(typeText?.text ?? '')
   // CoreDNS's message says "class" although the type is invalid.
   if (typeValue === undefined && typeText !== undefined) input.fail(`invalid RR class ${typeText.text}`, typeText)
-  const patterns = texts('match').map((token) => patternOf(input, token))
-  const code = texts('rcode').pop()
+  const patterns = argumentsOf('match').map((token) => patternOf(input, token))
+  const code = argumentsOf('rcode').pop()
   const rcodeValue = code === undefined ? rcode.NOERROR : parseRcodeMnemonic(code.text)
   if (rcodeValue === undefined && code !== undefined) input.fail(`unknown rcode ${code.text}`, code)
-  const ederrorLine = lines('ederror').pop()
+  const ederrorLine = linesNamed('ederror').pop()
   return {
     class: classValue ?? rrClass.IN,
     type: typeValue ?? rrType.ANY,
     zones: zonesOrBlock(input, zones),
     patterns: patterns.length === 0 ? [{ text: '.*', compiled: mustCompile('.*') }] : patterns,
-    answer: texts('answer').map((token) => sectionTemplate(input, token, 'answer')),
-    additional: texts('additional').map((token) => sectionTemplate(input, token, 'additional')),
-    authority: texts('authority').map((token) => sectionTemplate(input, token, 'authority')),
+    answer: argumentsOf('answer').map((token) => sectionTemplate(input, token, 'answer')),
+    additional: argumentsOf('additional').map((token) => sectionTemplate(input, token, 'additional')),
+    authority: argumentsOf('authority').map((token) => sectionTemplate(input, token, 'authority')),
     rcode: rcodeValue ?? rcode.NOERROR,
     ...(ederrorLine === undefined ? {} : { extendedError: extendedErrorOf(input, ederrorLine) }),
-    fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
+    fallthrough: linesNamed('fallthrough').flatMap((line) => fallthroughZones(line)),
     conditions: conditionsOf(input, directive.block ?? []),
   }
 }
@@ -175,24 +176,17 @@ function answerFromRules(
     }
     const data = templateData(rule, query, zone, match, context)
     const variables = variablesOf(rule.conditions, query, context.metadata, data)
+    // `failed` means that an expression threw, and `unmet` that a condition is false.
     if (variables === 'failed') return failed(rcode.SERVFAIL)
     if (variables === 'unmet') {
       if (!fallsThrough(rule.fallthrough, name)) return failed(rcode.SERVFAIL)
       continue
     }
     const { server, view } = context.server
-    ports.metrics.add('coredns_template_matches_total', [
-      server,
-      zone,
-      view,
-      String(data['Class']),
-      String(data['Type']),
-    ])
+    const labels = [server, zone, view, String(data['Class']), String(data['Type'])]
+    ports.metrics.add('coredns_template_matches_total', labels)
     if (rule.rcode === rcode.SERVFAIL) return failed(rcode.SERVFAIL)
-    const countFailure = (metric: TemplateFailure, section: string, text: string): void => {
-      const labels = [server, zone, view, String(data['Class']), String(data['Type']), section, text]
-      ports.metrics.add(metric, labels)
-    }
+    const countFailure: CountFailure = (metric, section, text) => ports.metrics.add(metric, [...labels, section, text])
     return makeReply(rule, { ...data, Var: variables }, query, context, countFailure)
   }
   return next
@@ -284,12 +278,10 @@ function makeReply(
   context: Context,
   countFailure: CountFailure,
 ): Eventually<Outcome> {
-  const renderNamed = (section: 'answer' | 'additional' | 'authority'): Rendered =>
-    renderSection(rule[section], data, (metric, text) => countFailure(metric, section, text))
   // All sections are rendered before any error is returned, so that each failure is counted.
-  const answer = renderNamed('answer')
-  const additional = renderNamed('additional')
-  const authority = renderNamed('authority')
+  const answer = renderSection(rule, 'answer', data, countFailure)
+  const additional = renderSection(rule, 'additional', data, countFailure)
+  const authority = renderSection(rule, 'authority', data, countFailure)
   if ('error' in answer) return failed(rcode.SERVFAIL, answer.error)
   if ('error' in additional) return failed(rcode.SERVFAIL, additional.error)
   if ('error' in authority) return failed(rcode.SERVFAIL, authority.error)
@@ -302,27 +294,28 @@ function makeReply(
     authority: authority.records,
     ...(rule.extendedError && extendedError(rule.extendedError.code, rule.extendedError.text)),
   }
-  return whenReady(completeAliases(answer.records, query, context), (completed) => replied({ ...reply, ...completed }))
+  return whenReady(resolveCnames(answer.records, query, context), (completed) => replied({ ...reply, ...completed }))
 }
 
 type Rendered = { readonly records: readonly DnsRecord[] } | { readonly error: string }
 
 function renderSection(
-  section: readonly SectionTemplate[],
+  rule: TemplateRule,
+  section: 'answer' | 'additional' | 'authority',
   data: TemplateObject,
-  countFailure: (metric: TemplateFailure, text: string) => void,
+  countFailure: CountFailure,
 ): Rendered {
   const records: DnsRecord[] = []
-  for (const { render, text } of section) {
+  for (const { render, text } of rule[section]) {
     try {
       const parsed = parseRecord(render(data))
       if ('error' in parsed) {
-        countFailure('coredns_template_rr_failures_total', text)
+        countFailure('coredns_template_rr_failures_total', section, text)
         return { error: `dns: ${parsed.error} at line: ${parsed.place}` }
       }
       records.push(parsed.record)
     } catch (cause) {
-      countFailure('coredns_template_template_failures_total', text)
+      countFailure('coredns_template_template_failures_total', section, text)
       return { error: cause instanceof Error ? cause.message : String(cause) }
     }
   }
@@ -332,8 +325,9 @@ function renderSection(
 type AnswerSection = Pick<Reply, 'answer' | 'truncated'>
 
 /** For an A or AAAA query, resolves each CNAME in the answer in turn, and inserts the target's records after it. */
-function completeAliases(answer: readonly DnsRecord[], query: Query, context: Context): Eventually<AnswerSection> {
+function resolveCnames(answer: readonly DnsRecord[], query: Query, context: Context): Eventually<AnswerSection> {
   const isAddress = query.type === rrType.A || query.type === rrType.AAAA
+  // `Eventually` is a value or a promise. `whenReady` chains like `then`, but stays synchronous for a value.
   let pending: Eventually<AnswerSection> = { answer: [], truncated: false }
   for (const record of answer) {
     pending = whenReady(pending, (done: AnswerSection): Eventually<AnswerSection> => {
