@@ -41,7 +41,7 @@ export interface ListPage<T> {
   readonly problems?: readonly WatchError[]
 }
 
-/** One event of a watch response, which the server sends as one line of JSON. */
+/** One event of a watch response (a "frame"), which the server sends as one line of JSON. */
 export type WatchFrame<T> =
   | { readonly type: 'ADDED' | 'MODIFIED'; readonly object: T }
   | {

@@ -4,6 +4,10 @@ import * as clientNode from '@kubernetes/client-node'
 import type { KubeObject } from '@kubewire/kube-model'
 import { defineResource, type Resource, transformed } from '../api/resource.ts'
 
+/**
+ * A generated class of client-node, such as `V1Pod`. Each attribute has a property `name`, the JSON key `baseName`, and
+ * its TypeScript `type` as text, such as `Array<V1Container>` or `{ [key: string]: string; }`.
+ */
 interface ModelClass<T> {
   new (): T
   getAttributeTypeMap(): readonly { readonly name: string; readonly baseName: string; readonly type: string }[]
@@ -78,6 +82,7 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
   // client-node.
   const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name
+  // `V1beta1Foo` gives `V1beta1` and `Foo`.
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
   // Derive the name of the API class: `networking.k8s.io/v1` gives `NetworkingV1Api`.
   const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
@@ -110,7 +115,7 @@ const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
 
 /**
  * Converts JSON to a model instance. client-node does not export its own deserializer, which would also leave each
- * `V1MicroTime` as a string.
+ * `V1MicroTime` as a string. With `keepsUnknown`, nested objects keep the fields that their models lack.
  */
 function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown: boolean): T {
   const instance = new model()

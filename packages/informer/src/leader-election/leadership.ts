@@ -110,7 +110,7 @@ export async function runAsLeader(
   if (lease.signal.aborted) stop()
   lease.signal.addEventListener('abort', stop)
   const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
-  // The running call of `lead`, if any: the controller of its signal, and a promise for its end.
+  // A term is one call of `lead`. It has the controller of its signal, and a promise for its end.
   let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
   let failure: { readonly error: unknown } | undefined
   const beginTerm = (): void => {
@@ -157,7 +157,6 @@ interface Election {
   readonly candidate: LeaseCandidate
   readonly renewDeadlineMs: number
   readonly retryMs: number
-
   readonly releaseOnAbort: boolean
   readonly clock: Clock
   readonly random: () => number
@@ -198,6 +197,7 @@ async function campaign(
 ): Promise<void> {
   const { clock, retryMs, random } = election
   let state = initialLeaseState
+  // What `onChange` was last called with.
   let reported: Leadership | undefined
   // True if the shutdown interrupted an attempt. Its write may have been stored, so this candidate may hold the Lease
   // without knowing it.
@@ -216,8 +216,11 @@ async function campaign(
     // An attempt is undecided after an error or a lost race. Only a leader needs to report then, because it may have
     // passed its renew deadline.
     if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
-    const pauseMs = reported?.isLeader ? retryMs : retryMs * (1 + jitterFactor * random())
-    await clock.sleep(Math.min(pauseMs, msUntilRenewDeadline(state, election, reported?.isLeader === true)), signal)
+    // A leader wakes up no later than its renew deadline. Other candidates add jitter.
+    const pauseMs = reported?.isLeader
+      ? Math.min(retryMs, msUntilRenewDeadline(state, election))
+      : retryMs * (1 + jitterFactor * random())
+    await clock.sleep(pauseMs, signal)
     if (reported?.isLeader && !stillLeads(state, election)) await announce(false)
   }
   await beforeRelease()
@@ -233,9 +236,9 @@ function stillLeads(state: LeaseState, { candidate, clock, renewDeadlineMs }: El
   return holdsLease(state, candidate, nowMs) && nowMs < (state.renewedAtMs ?? 0) + renewDeadlineMs
 }
 
-/** Returns the time left until the renew deadline, or infinity if this candidate is not the leader. */
-function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: Election, isLeader: boolean): number {
-  if (!isLeader || state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
+/** Returns the time left until the leader's renew deadline, or infinity if no renewal is recorded. */
+function msUntilRenewDeadline(state: LeaseState, { clock, renewDeadlineMs }: Election): number {
+  if (state.renewedAtMs === undefined) return Number.POSITIVE_INFINITY
   return Math.max(0, state.renewedAtMs + renewDeadlineMs - clock.nowMs())
 }
 
@@ -256,7 +259,7 @@ async function tryAcquireOrRenew(
   // A leader's requests time out at the renew deadline, but get at least a second. Without the timeout, a hanging
   // request would hide the loss of leadership.
   const isHolder = holdsLease(state, candidate, clock.nowMs())
-  const timeoutMs = Math.max(1000, msUntilRenewDeadline(state, election, isHolder))
+  const timeoutMs = isHolder ? Math.max(1000, msUntilRenewDeadline(state, election)) : election.renewDeadlineMs
   const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
   try {
     // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
@@ -265,9 +268,8 @@ async function tryAcquireOrRenew(
       const renewed = await writeLease(cluster, election, state, limits)
       if (renewed !== undefined) return { state: renewed, isDecided: true }
     }
-    const path = leasePath(candidate)
     const storedLease = await cluster
-      .request<Lease>({ method: 'GET', path: `${path}/${encodeURIComponent(candidate.name)}`, ...limits })
+      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits })
       .catch(ignoreNotFound)
     const observed =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
@@ -282,7 +284,7 @@ async function tryAcquireOrRenew(
   }
 }
 
-interface Limits {
+interface RequestLimits {
   readonly signal?: AbortSignal
   readonly timeoutMs: number
 }
@@ -293,11 +295,10 @@ async function writeLease(
   cluster: Cluster,
   election: Election,
   state: LeaseState,
-  limits: Limits,
+  limits: RequestLimits,
 ): Promise<LeaseState | undefined> {
   const { candidate, clock, wallMs } = election
   const body = acquiredLease(state, candidate, wallMs())
-  const path = leasePath(candidate)
   // Count the lease duration from before the request. Other candidates count from when they see the change, which is
   // later.
   const startedAtMs = clock.nowMs()
@@ -305,7 +306,7 @@ async function writeLease(
   try {
     const lease = await cluster.request<Lease>({
       method: isNew ? 'POST' : 'PUT',
-      path: isNew ? path : `${path}/${encodeURIComponent(candidate.name)}`,
+      path: isNew ? collectionPath(candidate) : leasePath(candidate),
       body,
       ...limits,
     })
@@ -319,7 +320,7 @@ async function writeLease(
 // Releases the Lease if this candidate holds it. As in client-go, it is read again first, because a write that the
 // shutdown aborted may still have been stored.
 async function release(cluster: Cluster, { candidate, wallMs, onError }: Election): Promise<void> {
-  const request = { path: `${leasePath(candidate)}/${encodeURIComponent(candidate.name)}`, timeoutMs: 5000 }
+  const request = { path: leasePath(candidate), timeoutMs: 5000 }
   for (let attempt = 1; ; attempt++) {
     try {
       const lease = await cluster.request<Lease>({ ...request, method: 'GET' }).catch(ignoreNotFound)
@@ -332,7 +333,11 @@ async function release(cluster: Cluster, { candidate, wallMs, onError }: Electio
   }
 }
 
-function leasePath({ namespace }: LeaseCandidate): string {
+function leasePath(candidate: LeaseCandidate): string {
+  return `${collectionPath(candidate)}/${encodeURIComponent(candidate.name)}`
+}
+
+function collectionPath({ namespace }: LeaseCandidate): string {
   return `/apis/coordination.k8s.io/v1/namespaces/${encodeURIComponent(namespace)}/leases`
 }
 

@@ -1,6 +1,10 @@
 // Applies watch events to a store and computes the resulting `InformerEvent`s, for `createStore`. It drops stale
 // events, because a resumed watch or a faulty server may repeat or reorder them. A list is always trusted, and is
 // compared with the store to find the changes.
+//
+// A list arrives as `init`, one `initApply` for each object, and `initDone`. It is collected in a second
+// `StoreContent`, which replaces the current one at `initDone`. The watch then sends `apply` (added or modified),
+// `delete` and `bookmark`.
 
 import { deepEqual, type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
@@ -27,6 +31,7 @@ export class ContentWriter<T extends KubeObject> {
   readonly #emptyContent: () => StoreContent<T>
   // The content that the current list is building, between `init` and `initDone`.
   #next: StoreContent<T> | undefined
+  // Whether the server may have lost history before the current list, so that equal resourceVersions prove nothing.
   #isHistoryUncertain = false
   #hasSynced = false
   // Maps the uid of a deleted object to the resourceVersion of its deletion.
@@ -58,6 +63,7 @@ export class ContentWriter<T extends KubeObject> {
         return this.#applyLive(event.object)
       case 'delete':
         if (this.#next === undefined) return this.#deleteLive(event.object, event.isHidden === true)
+        // A streamed list can contain deletions. Setting a key to `undefined` removes the object.
         this.#next.set(keyOf(event.object), undefined)
         return []
       case 'bookmark':
@@ -66,9 +72,9 @@ export class ContentWriter<T extends KubeObject> {
     }
   }
 
-  /** If a list is in progress, calls `add` so that its content also gets the newly added indexes. */
-  indexersAdded(add: (content: StoreContent<T>) => void): void {
-    if (this.#next !== undefined) add(this.#next)
+  /** The content that a list in progress is building, if any. */
+  get pendingContent(): StoreContent<T> | undefined {
+    return this.#next
   }
 
   #applyInitial(object: T): readonly InformerEvent<T>[] {

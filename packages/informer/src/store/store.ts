@@ -65,6 +65,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
   const indexFunctions = new Map<string, IndexFunction<T>>()
   const tableOf = (name: string, valuesOf: IndexFunction<T>): IndexTable<T> =>
     new IndexTable(valuesOf, (cause, object) => options.onError?.(indexError(name, cause, object)))
+  // A `StoreContent` holds the objects and their indexes. The writer replaces `current.content` after each list.
   const current = { content: new StoreContent<T>() }
   const addIndexers = (indexers: { readonly [name: string]: IndexFunction<T> }): void => {
     for (const [name, valuesOf] of Object.entries(indexers)) {
@@ -76,9 +77,12 @@ export function createStore<T extends KubeObject, Index extends string = never>(
     }
   }
   addIndexers(options.indexers ?? {})
+  const addAllIndexes = (content: StoreContent<T>): void => {
+    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
+  }
   const emptyContent = (): StoreContent<T> => {
     const content = new StoreContent<T>()
-    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
+    addAllIndexes(content)
     return content
   }
   const writer = new ContentWriter(current, emptyContent)
@@ -103,9 +107,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
       addIndexers: (indexers) => {
         addIndexers(indexers)
         // If a list is in progress, the content that it is building needs the new indexes too.
-        writer.indexersAdded((content) => {
-          for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
-        })
+        if (writer.pendingContent !== undefined) addAllIndexes(writer.pendingContent)
       },
       get staleFrames() {
         return writer.staleFrames

@@ -74,6 +74,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   readonly #watches = new Set<FrameQueue<WatchFrame<T>>>()
   readonly #pendingRejections: { readonly verb: Verb; readonly error: WatchError }[] = []
   readonly #stalled = new Set<Verb>()
+  // The changes so far, which are replayed to a watch that starts from an older version.
   readonly #history: { readonly version: number; readonly frame: WatchFrame<T> }[] = []
   #isSilent = false
 
@@ -89,6 +90,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   async list(query: ListOptions, signal: AbortSignal): Promise<ListPage<T>> {
     await this.#receiveRequest('list', query, signal)
     const all = [...this.objects.values()]
+    // The continue token is the index of the page's first object.
     const from = Number(query.continue ?? 0)
     // kube-apiserver serves version "0" from its watch cache, which does not paginate.
     const size = query.limit === undefined || query.resourceVersion === '0' ? all.length : query.limit
@@ -198,7 +200,7 @@ function aborted(step: 'list' | 'watch'): WatchError {
   return new WatchError({ code: 'INF_CONNECT', step, message: 'aborted' })
 }
 
-function printOptions(options: ListOptions | WatchOptions | object): string {
+function printOptions(options: object): string {
   const entries = Object.entries(options).filter(([, value]) => value !== undefined)
   return entries.map(([name, value]) => `${name}=${value}`).join('&')
 }

@@ -1,6 +1,9 @@
 // Drives the watch state machine (watch-machine.ts) for `createInformer` and `watchResource`. It executes the machine's
 // commands on a `ResourceSource`, and feeds responses, errors and timeouts back as signals. All requests and timers of
 // a watch are here. It never fails, and runs until it is closed.
+//
+// A `WatchSignal` is an input of the state machine, and is called `input` here. `signal` is always an `AbortSignal`. A
+// frame is one event of a watch response.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
@@ -46,7 +49,7 @@ export function runWatch<T extends KubeObject>(
 /**
  * The interval at which an event of a streamed list is passed through the state machine, to extend its idle deadline.
  */
-const aliveEveryMs = 500
+const keepAliveIntervalMs = 500
 /** The minimum time that a watch must stay open before the backoff is reset. */
 const healthyWatchMs = 5000
 /** The reader yields to the event loop after this much synchronous work. */
@@ -60,7 +63,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #random: () => number
   readonly #delays: RetryDelays
   readonly #lifetime = new AbortController()
-  #connection = new AbortController()
+  #currentRequest = new AbortController()
   #state = initialWatchState
   // The most recently changed object that the current list has returned so far. After an outage, a list request for
   // just this object (a "probe") checks that the server has not lost history (see landmark.ts).
@@ -89,27 +92,28 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
   async close(): Promise<void> {
     this.#lifetime.abort()
-    this.#connection.abort()
+    this.#currentRequest.abort()
     this.#wake.abort()
     await Promise.allSettled([...this.#pending])
   }
 
-  #dispatch(signal: WatchSignal<T>): void {
+  /** Passes an input to the state machine, and executes the resulting commands. */
+  #dispatch(input: WatchSignal<T>): void {
     if (this.#lifetime.signal.aborted) return
     const before = this.#state
     const context = { settings: this.#settings, nowMs: this.#clock.nowMs(), random: this.#random }
-    const { state, commands } = watchStep(before, signal, context)
+    const { state, commands } = watchStep(before, input, context)
     this.#state = state
     if (before.phase === 'watching' && state.phase !== 'watching') this.#resetBackoffIfHealthy(before, context.nowMs)
     // Reset the backoff after a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
     // long as the previous one.
-    const isRetriedPage = signal.kind === 'page' && Boolean(before.listing?.repeats)
+    const isRetriedPage = input.kind === 'page' && Boolean(before.listing?.repeats)
     if (isRetriedPage) this.#delays.reset()
-    if (signal.kind === 'opened') this.#hasResponse = true
+    if (input.kind === 'opened') this.#hasResponse = true
     // A request that failed before it got a successful response may be retried quickly, without backoff (see
     // retry-delay.ts).
-    const requestError = signal.kind === 'failed' && !this.#hasResponse ? signal.error : undefined
-    const delayMs = this.#delayOf(commands, requestError)
+    const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
+    const delayMs = this.#nextDelayMs(commands, requestError)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
     // If the deadline moved earlier, the timer must be set again.
@@ -127,7 +131,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
         this.#sink.error(delayMs === undefined ? command.error : withRetry(command.error, delayMs))
         break
       case 'disconnect':
-        this.#connection.abort()
+        this.#currentRequest.abort()
         break
       case 'wait':
         this.#track(this.#wait(delayMs ?? 0))
@@ -140,7 +144,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
-  #delayOf(commands: readonly WatchCommand<T>[], requestError: WatchError | undefined): number | undefined {
+  /** If the commands include `wait`, advances the backoff and returns its delay, which a reported error also states. */
+  #nextDelayMs(commands: readonly WatchCommand<T>[], requestError: WatchError | undefined): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
     this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
@@ -162,10 +167,10 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
   /** Aborts the previous request and runs `read` as the current one. Its failure becomes a `failed` signal. */
   async #read(step: WatchStep, read: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    this.#connection.abort()
-    this.#connection = new AbortController()
+    this.#currentRequest.abort()
+    this.#currentRequest = new AbortController()
     this.#hasResponse = false
-    const { signal } = this.#connection
+    const { signal } = this.#currentRequest
     if (this.#lifetime.signal.aborted) return
     try {
       await read(signal)
@@ -207,7 +212,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const timeSlice = createTimeSlice(this.#clock)
     for await (const frame of frames) {
       if (signal.aborted) return
-      if (this.#isInitial(frame)) this.#initialEvent(frame.object)
+      if (this.#isInitial(frame)) this.#emitInitialObject(frame.object)
       else this.#dispatch({ kind: 'frame', frame, landmark: this.#landmark })
       if (timeSlice.isOver()) await timeSlice.pause()
     }
@@ -219,12 +224,12 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     return this.#state.phase === 'streaming' && (frame.type === 'ADDED' || frame.type === 'MODIFIED')
   }
 
-  // Emits an event of a streamed list directly, since it needs no decision. One event per `aliveEveryMs` goes through
-  // the state machine, to show that the connection is alive.
-  #initialEvent(object: T): void {
+  // Emits an event of a streamed list directly, since it needs no decision. One event per `keepAliveIntervalMs` goes
+  // through the state machine, to show that the connection is alive.
+  #emitInitialObject(object: T): void {
     this.#landmark = laterLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
-    if (nowMs - this.#reportedAliveAtMs < aliveEveryMs) {
+    if (nowMs - this.#reportedAliveAtMs < keepAliveIntervalMs) {
       this.#sink.event({ type: 'initApply', object })
       return
     }

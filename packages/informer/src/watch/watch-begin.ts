@@ -1,6 +1,10 @@
 // The transitions of the watch state machine that start a request: a streamed list, a paged list, a probe or a watch.
 // watch-machine.ts and watch-recovery.ts call them. The request parameters follow client-go 1.36 `reflector.go` (list,
 // watch, watchList).
+//
+// A streamed list is a watch with `sendInitialEvents`. `state.isVersionUnavailable` means that `lastVersion` cannot be
+// used, so the next list requests the most recent state. The functions are pure: they return the next state, and the
+// request as a command.
 
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
@@ -27,6 +31,7 @@ export function streamingIdleMs({ settings }: WatchContext): number {
 export function beginFullSync<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
+  // `hasWaited` lets one list start without a further backoff delay. This list uses that up.
   const next: WatchState = { ...state, hasWaited: false }
   return canStream ? beginStreaming(next, context) : beginList(next, context)
 }
@@ -44,7 +49,11 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
 }
 
 /** Starts an ordinary list at its first page. `isFull` requests all objects without pagination. */
-export function beginList<T>(state: WatchState, context: WatchContext, isFull = false): WatchTransition<T> {
+export function beginList<T>(
+  state: WatchState,
+  context: WatchContext,
+  { isFull = false }: { readonly isFull?: boolean } = {},
+): WatchTransition<T> {
   const { settings } = context
   // Version "0" allows a response from the server's watch cache, and an empty version requests the most recent state.
   const initialVersion = settings.listSemantics === 'any' ? '0' : ''
@@ -128,7 +137,7 @@ function connect<T>(
     phase,
     listing: undefined,
     connection: {
-      openedAtMs: Number.NaN,
+      openedAtMs: Number.NaN, // Set when the response headers arrive.
       timeoutSeconds: options.timeoutSeconds ?? 0,
       lastFrameAtMs: undefined,
       hasBookmark: false,

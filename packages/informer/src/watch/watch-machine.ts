@@ -5,6 +5,9 @@
 // To detect a restore, it remembers a landmark: the object that changed last. Before an interrupted watch resumes, a
 // probe lists that object, and the machine relists if the result shows that the server lost history.
 //
+// A frame is one event of a watch response. A streamed list is a watch with `sendInitialEvents`. Either kind of list is
+// emitted as `init`, one `initApply` for each object, and `initDone`. `stay` returns a state without commands.
+//
 //   idle ─start─▶ streaming ─end bookmark──────────▶ watching ─ended─▶ probing ─▶ connecting ─▶ watching
 //           └───▶ listing ──last page──▶ connecting ─opened─▶ ┘                └─ versions went back ─▶ listing
 //   any failure ─▶ waiting ─elapsed─▶ listing, streaming, probing or connecting
@@ -120,12 +123,12 @@ function withWatchDeadline(state: WatchState, { nowMs, settings }: WatchContext)
 function recordActivity(
   state: WatchState,
   connection: WatchConnection,
-  isBookmark: boolean,
+  isPeriodicBookmark: boolean,
   context: WatchContext,
 ): WatchState {
   const { nowMs } = context
   const isRecentlyRecorded = nowMs - (connection.lastFrameAtMs ?? Number.NEGATIVE_INFINITY) < activityPrecisionMs
-  const hasBookmark = connection.hasBookmark || isBookmark
+  const hasBookmark = connection.hasBookmark || isPeriodicBookmark
   if (isRecentlyRecorded && hasBookmark === connection.hasBookmark && state.consecutiveFailures === 0) return state
   const alive: WatchState = {
     ...state,
@@ -236,7 +239,9 @@ function onFrame<T>(
     const error = errorOfStatus(frame.status, 'watch', isExpired(frame.status) ? 'watch resume' : 'watch')
     return recover(state, { kind: 'failed', error }, context)
   }
-  const active = recordActivity(state, connection, phase === 'watching' && frame.type === 'BOOKMARK', context)
+  // A bookmark during a streamed list does not show that the server sends periodic ones.
+  const isPeriodicBookmark = phase === 'watching' && frame.type === 'BOOKMARK'
+  const active = recordActivity(state, connection, isPeriodicBookmark, context)
   if (phase === 'streaming') return onInitialFrame(active, frame, landmark, context)
   const step = onWatchFrame(active, frame)
   // If the probe did not find the landmark, the watch must deliver its deletion. If the watch reaches the probe's
@@ -247,11 +252,13 @@ function onFrame<T>(
     const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
     return { ...step, state: withWatchDeadline(confirmed, context) }
   }
-  return isOlder(step.state.lastVersion, awaitedDeletion.byVersion) ? step : relistAfterLostHistory(active, context)
+  const mayStillArrive = isOlder(step.state.lastVersion, awaitedDeletion.byVersion)
+  return mayStillArrive ? step : relistAfterLostHistory(active, context)
 }
 
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
 
+/** Handles a frame of a streamed list. `landmark` is the most recently changed object of that list so far. */
 function onInitialFrame<T>(
   state: WatchState,
   frame: UsableFrame<T>,

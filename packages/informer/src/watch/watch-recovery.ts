@@ -4,6 +4,9 @@
 // The "landmark" is the object that changed last. A "probe" is a small list request before a watch resumes. It checks
 // that the server still has the landmark, and so has not lost history.
 //
+// A streamed list is a watch with `sendInitialEvents`. Setting `isVersionUnavailable` makes the next list request the
+// most recent state instead of `lastVersion`. `INF_EXPIRED` is the API server's 410 Gone.
+//
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
 import { WatchError } from '../api/watch-error.ts'
@@ -72,7 +75,7 @@ export function relistAfterLostHistory<T>(state: WatchState, context: WatchConte
   const next: WatchState = {
     ...state,
     phase: 'waiting',
-    resumeWith: 'state',
+    resumeWith: 'state', // Lists all objects again.
     connection: undefined,
     deadlineMs: undefined,
   }
@@ -98,7 +101,8 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   if (isRejectedVersion && listing) {
     // The continue token has expired. List again without pagination, which cannot expire midway (client-go
     // `pager.List`).
-    if (listing.page > 1 && error.code === 'INF_EXPIRED') return withDisconnect(beginList(state, context, true))
+    if (listing.page > 1 && error.code === 'INF_EXPIRED')
+      return withDisconnect(beginList(state, context, { isFull: true }))
     // The version is too old or too new. Retry immediately, once, at the most recent version.
     if (listing.version !== '') return withDisconnect(beginList({ ...state, isVersionUnavailable: true }, context))
   }
@@ -142,7 +146,7 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
   }
 }
 
-/** Switches to a paged list, and keeps using pages for `forMs`. */
+/** Switches to a paged list, and keeps using pages for `forMs`. With 0, only this list is affected. */
 function fallBackToPages<T>(state: WatchState, context: WatchContext, forMs: number): WatchTransition<T> {
   const pagedUntilMs = forMs > 0 ? context.nowMs + forMs : state.pagedUntilMs
   return withDisconnect(beginList({ ...state, pagedUntilMs }, context))
@@ -168,20 +172,12 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
  * opened.
  */
 function watchBroke<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
-  switch (error.code) {
-    case 'INF_CONNECT':
-    case 'INF_IDLE': {
-      const { connection } = state
-      const lastedMs = connection ? context.nowMs - connection.openedAtMs : 0
-      if (lastedMs < shortWatchMs && connection?.lastFrameAtMs === undefined) return backOff(state, error, 'probe')
-      const probe = withDisconnect<T>(
-        beginProbe({ ...state, consecutiveFailures: state.consecutiveFailures + 1 }, context),
-      )
-      return { state: probe.state, commands: [{ kind: 'report', error }, ...probe.commands] }
-    }
-    default:
-      return resumeFailed(state, error)
-  }
+  if (error.code !== 'INF_CONNECT' && error.code !== 'INF_IDLE') return resumeFailed(state, error)
+  const { connection } = state
+  const lastedMs = connection ? context.nowMs - connection.openedAtMs : 0
+  if (lastedMs < shortWatchMs && connection?.lastFrameAtMs === undefined) return backOff(state, error, 'probe')
+  const probe = withDisconnect<T>(beginProbe({ ...state, consecutiveFailures: state.consecutiveFailures + 1 }, context))
+  return { state: probe.state, commands: [{ kind: 'report', error }, ...probe.commands] }
 }
 
 // Handles a failed probe or watch. After a transient error the version is still valid, so the watch resumes, up to
@@ -248,6 +244,7 @@ function errorOf(state: WatchState, ending: RequestEnd): WatchError {
       message: 'the API server closed the response before it was complete',
     })
   }
+  // `openedAtMs` is `NaN` until the response headers arrive.
   const isOpen = state.phase === 'watching' || (state.connection && !Number.isNaN(state.connection.openedAtMs))
   if (!isOpen) return new WatchError({ code: 'INF_CONNECT', step, message: 'timed out waiting for response headers' })
   return new WatchError({ code: 'INF_IDLE', step, message: 'timed out waiting for watch events or bookmarks' })

@@ -1,4 +1,5 @@
-// The state, input signals and output commands of the watch state machine in watch-machine.ts, as plain data.
+// The state, input signals and output commands of the watch state machine in watch-machine.ts, as plain data. A
+// frame is one event of a watch response, and a streamed list is a watch with `sendInitialEvents`.
 
 import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, WatchFrame, WatchOptions } from '../api/source.ts'
@@ -100,8 +101,9 @@ export interface WatchState {
 }
 
 /**
- * An input of the watch state machine: a response, a frame, a failure or a timer. `elapsed` ends a backoff delay, and
- * `tick` checks `deadlineMs`.
+ * An input of the watch state machine. `opened` means that the response headers have arrived, `page` that a page of a
+ * list has been read completely, and `ended` that the server closed a watch. `elapsed` ends a backoff delay, and `tick`
+ * checks `deadlineMs`.
  */
 export type WatchSignal<T> =
   | { readonly kind: 'start' }

@@ -98,7 +98,7 @@ function controllerDefault<K>({ clock = systemClock }: { readonly clock?: Clock 
   return maxOf(exponential<K>(), bucket<K>({ perSecond: 10, burst: 100, clock }))
 }
 
-/** Counts failures per key. `count` returns the failures before this one. */
+/** Counts failures per key. `count` records one more failure, and returns the number of earlier ones. */
 function failureCounter<K>(): Omit<RateLimiter<K>, 'when'> & { count(key: K): number } {
   const failures = new Map<K, number>()
   return {

@@ -44,6 +44,7 @@ export function createWorkQueue<K>(options: WorkQueueOptions<K> = {}): WorkQueue
   return new KeyedQueue(options)
 }
 
+// Here an "item" is the value that the caller adds, and its "key" is `keyOf(item)`, by default the item itself.
 class KeyedQueue<K> implements WorkQueue<K> {
   readonly #clock: Clock
   readonly #keyOf: (item: K) => unknown
@@ -82,6 +83,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
 
   addAfter(item: K, delayMs: number): void {
     if (this.#isShutDown) return
+    // This form also covers NaN.
     if (!(delayMs > 0)) {
       this.add(item)
       return

@@ -28,7 +28,8 @@ interface LoadedUser {
 
 /**
  * Returns the server and credentials of the current context. If `config` has `getCurrentContext`, as client-node's
- * does, selecting another context later has no effect on them.
+ * does, selecting another context later has no effect on them. The HTTP client calls `credentials` for each request,
+ * and `refresh` to discard cached credentials, for example after a 401.
  */
 export function clientNodeCredentials(config: LoadedKubeConfig): Login {
   const cluster = config.getCurrentCluster()
@@ -44,14 +45,14 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
     const headers = impersonateUser ? { 'impersonate-user': impersonateUser } : {}
     return { server, credentials: async () => ({ headers, tls: {} }), refresh: () => {} }
   }
-  const view = withoutExecPlugin(config)
+  const configView = withoutExecPlugin(config)
   const plugin = exec
-    ? execCredentials(exec, async () => clusterInfo(server, (await readRequestOptions(view)).tls))
+    ? execCredentials(exec, async () => clusterInfo(server, (await readRequestOptions(configView)).tls))
     : undefined
   return {
     server,
     credentials: async (signal) => {
-      const { headers, tls } = await readRequestOptions(view)
+      const { headers, tls } = await readRequestOptions(configView)
       // As in kubectl, static credentials take precedence over the exec plugin.
       const hasStaticCredentials = 'Authorization' in headers || Boolean(tls.cert)
       if (plugin === undefined || hasStaticCredentials) return { headers, tls }
@@ -72,12 +73,12 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
 export function contextView(config: LoadedKubeConfig, context?: string): LoadedKubeConfig {
   const selected = context ?? config.getCurrentContext?.()
   if (selected === undefined) return config
-  const view = writableView(config)
+  const configView = writableView(config)
   try {
-    view.setCurrentContext(selected)
+    configView.setCurrentContext(selected)
     // This call only tests that the view works. It throws if the method reads private fields.
-    view.getCurrentCluster()
-    return view
+    configView.getCurrentCluster()
+    return configView
   } catch (error) {
     // A view cannot access the private fields of a custom class, which causes a TypeError. If that class has no
     // `getCurrentContext`, select the context on `config` itself.
@@ -107,18 +108,19 @@ function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
 function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
   // Without `getCurrentContext`, `contextView` would return the caller's own object, which must not be modified.
   if (config.getCurrentContext === undefined) return config
-  const view = contextView(config)
-  view.getCurrentUser = () => {
-    const user = config.getCurrentUser?.call(view)
+  const configView = contextView(config)
+  configView.getCurrentUser = () => {
+    const user = config.getCurrentUser?.call(configView)
     return user && !user.exec ? user : { ...user, exec: undefined }
   }
-  return view
+  return configView
 }
 
 /** Returns the headers and TLS options that client-node would set on a request. */
 async function readRequestOptions(config: LoadedKubeConfig): Promise<Credentials> {
   const options: TlsMaterial & { headers?: Credentials['headers']; auth?: string; agent?: unknown } = {}
   await config.applyToHTTPSOptions(options)
+  // `auth` is `user:password`. The agent is dropped, because this package opens its own connections.
   const { headers, auth, agent: _agent, ...tls } = options
   const basic = auth ? { Authorization: `Basic ${Buffer.from(auth).toString('base64')}` } : {}
   return { headers: { ...basic, ...headers }, tls }

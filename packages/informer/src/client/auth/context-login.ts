@@ -12,19 +12,20 @@ import { type FileReader, fileReader } from './read-file.ts'
 
 /**
  * Returns the server URL and a credential provider for a kubeconfig context. Most programs call `connectCluster`
- * instead.
+ * instead. The HTTP client calls `credentials` for each request, and `refresh` to discard the cached files and exec
+ * plugin output, for example after a 401.
  */
 export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
   const server = serverUrl(cluster.server ?? '')
   // Never send credentials over plain HTTP.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonationHeaders(user), tls: {} }), refresh: () => {} }
-  const file = (path: string | undefined, base = userDirectory): FileReader | undefined =>
+  const readerOf = (path: string | undefined, base: string): FileReader | undefined =>
     path ? fileReader(resolve(base, path)) : undefined
   const files = {
-    ca: file(cluster['certificate-authority'], directory),
-    cert: file(user['client-certificate']),
-    key: file(user['client-key']),
+    ca: readerOf(cluster['certificate-authority'], directory),
+    cert: readerOf(user['client-certificate'], userDirectory),
+    key: readerOf(user['client-key'], userDirectory),
     // If both `tokenFile` and `token` are set, `token` is used only until the file can be read.
     token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
   }
@@ -36,22 +37,21 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
     exec && !hasStaticCredentials(user)
       ? execCredentials(exec, async () => clusterInfo(cluster, await files.ca?.read()))
       : undefined
-  const fromProvider = user['auth-provider'] ? providerToken(server, user['auth-provider']) : undefined
+  const authProviderToken = user['auth-provider'] ? providerToken(server, user['auth-provider']) : undefined
   const staticToken = async (): Promise<string | undefined> =>
     files.token ? (await files.token.read()).trim() : user.token
   return {
     server,
     credentials: async (signal): Promise<Credentials> => {
-      const fromPlugin = await plugin?.credentials(signal)
-      const token = fromPlugin?.token ?? (await fromProvider?.()) ?? (await staticToken())
+      const pluginCredentials = await plugin?.credentials(signal)
+      const token = pluginCredentials?.token ?? (await authProviderToken?.()) ?? (await staticToken())
+      const ca = await files.ca?.read()
+      const cert = pluginCredentials?.clientCertificateData ?? (await files.cert?.read())
+      const key = pluginCredentials?.clientKeyData ?? (await files.key?.read())
       const tls: TlsMaterial = {
-        ...tlsOption('ca', cluster['certificate-authority-data'], await files.ca?.read()),
-        ...tlsOption(
-          'cert',
-          user['client-certificate-data'],
-          fromPlugin?.clientCertificateData ?? (await files.cert?.read()),
-        ),
-        ...tlsOption('key', user['client-key-data'], fromPlugin?.clientKeyData ?? (await files.key?.read())),
+        ...tlsOption('ca', cluster['certificate-authority-data'], ca),
+        ...tlsOption('cert', user['client-certificate-data'], cert),
+        ...tlsOption('key', user['client-key-data'], key),
         ...(cluster['insecure-skip-tls-verify'] === true ? { rejectUnauthorized: false } : {}),
         ...(cluster['tls-server-name'] ? { servername: cluster['tls-server-name'] } : {}),
       }
@@ -74,10 +74,11 @@ function hasStaticCredentials(user: UserEntry): boolean {
   return Boolean(user.token || user.tokenFile || user.username || (hasCertificate && hasKey))
 }
 
-// Returns one TLS option. As in client-go, inline base64 data takes precedence over a file.
-function tlsOption(name: 'ca' | 'cert' | 'key', data: string | undefined, fromFile: string | undefined): TlsMaterial {
-  if (data) return { [name]: Buffer.from(data, 'base64') }
-  return fromFile ? { [name]: fromFile } : {}
+// Returns one TLS option. As in client-go, inline base64 data takes precedence over `pem`, which comes from a file or
+// an exec plugin.
+function tlsOption(name: 'ca' | 'cert' | 'key', base64: string | undefined, pem: string | undefined): TlsMaterial {
+  if (base64) return { [name]: Buffer.from(base64, 'base64') }
+  return pem ? { [name]: pem } : {}
 }
 
 function authorizationHeader(user: UserEntry, token: string | undefined): Credentials['headers'] {
@@ -108,6 +109,7 @@ function escapeHeaderName(text: string): string {
 /** Returns the `spec.cluster` field of an ExecCredential. */
 function clusterInfo(cluster: KubeconfigContext['cluster'], caFile: string | undefined): object {
   const { 'certificate-authority': _path, extensions, ...rest } = cluster
+  // The CA file is passed as data. Inline data in `rest` overrides it.
   return {
     'certificate-authority-data': caFile && Buffer.from(caFile).toString('base64'),
     ...rest,

@@ -16,7 +16,7 @@ const renewBeforeMs = 10_000
 
 /**
  * Returns a provider that runs `plugin` on demand and caches the result until it expires or `forget` is called.
- * Concurrent callers share one run.
+ * Concurrent callers share one run. `clusterInfo` is called only if the plugin sets `provideClusterInfo`.
  */
 export function execCredentials(
   plugin: ExecPlugin,
@@ -66,6 +66,7 @@ async function runPlugin(
   return status
 }
 
+/** Runs the plugin's command and resolves to its standard output. `spec` is passed in KUBERNETES_EXEC_INFO. */
 function pluginOutput(
   plugin: ExecPlugin,
   spec: { readonly interactive: boolean; readonly cluster: object | undefined },
@@ -84,7 +85,7 @@ function pluginOutput(
       env,
       stdio: [spec.interactive ? 'inherit' : 'ignore', 'pipe', 'inherit'],
     })
-    const release = (): void => {
+    const cleanUp = (): void => {
       clearTimeout(timer)
       signal?.removeEventListener('abort', abort)
       child.stdout?.destroy()
@@ -92,7 +93,7 @@ function pluginOutput(
     }
     const fail = (reason: string): void => {
       if (child.pid !== undefined) child.kill()
-      release()
+      cleanUp()
       reject(pluginError(plugin, `failed: ${reason}`))
     }
     const abort = (): void => fail('it was cancelled')
@@ -106,7 +107,7 @@ function pluginOutput(
     })
     child.once('close', (status, killedBy) => {
       if (status !== 0) return fail(`it ended with ${status ?? killedBy}`)
-      release()
+      cleanUp()
       resolve(output)
     })
     signal?.addEventListener('abort', abort)

@@ -78,7 +78,9 @@ const string = v.string('a string')
 const optionalString = v.exactOptional(string)
 const stringOrEmpty = v.optional(string, '')
 const optionalBoolean = v.exactOptional(v.boolean('true or false, without quotes'))
+// `base64`, `section` (a nested mapping) and `list` are optional fields too.
 const base64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
+// valibot would accept an array as an object.
 const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')
 const mapping = <T extends v.ObjectEntries>(entries: T) => v.pipe(notList, v.looseObject(entries, 'a mapping'))
 const section = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mapping(entries))
@@ -173,6 +175,7 @@ function decode<T>(schema: v.GenericSchema<unknown, T>, document: unknown): Deco
   const result = v.safeParse(schema, withoutNulls)
   if (result.success) return { value: result.output }
   const [issue] = result.issues
+  // Converts `users.0.name` to `users[0].name`.
   const field = v.getDotPath(issue)?.replace(/\.(\d+)/g, '[$1]') ?? 'the document'
   return { error: `${field}: expected ${issue.message}` }
 }

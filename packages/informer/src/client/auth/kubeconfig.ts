@@ -67,7 +67,8 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   const { path, text, env = process.env } = options
   const explicitPaths = path || env['KUBECONFIG']
   const paths = explicitPaths || join(env['HOME'] || homeDirectory(), '.kube', 'config')
-  const files = text === undefined ? await readFiles(paths, !explicitPaths) : [parseFile(text, 'text', '.')]
+  const files =
+    text === undefined ? await readFiles(paths, { isDefault: !explicitPaths }) : [parseFile(text, 'text', '.')]
   const currentContext = files.map((file) => file['current-context']).find(Boolean)
   const contextName = options.context || currentContext || ''
   const context = findEntry(files, 'contexts', contextName)?.context
@@ -75,12 +76,8 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   const server = options.server || cluster?.cluster?.server
   if (context === undefined) {
     const hasNoFile = files.length === 0
-    const problem =
-      contextName === ''
-        ? 'current-context is not set; set it with `kubectl config use-context`'
-        : `context "${contextName}" does not exist in the kubeconfig`
-    const error = kubeconfigError(hasNoFile ? `no kubeconfig found at ${paths}` : problem)
-    // A context or path that was requested explicitly must exist.
+    const error = kubeconfigError(hasNoFile ? `no kubeconfig found at ${paths}` : missingContextMessage(contextName))
+    // A context that is named must exist, and so must a file in the `path` option.
     if (contextName !== '' || (hasNoFile && path)) throw error
     // With the `server` option, no context is needed.
     if (!server) return error
@@ -110,6 +107,11 @@ export function kubeconfigError(message: string): WatchError {
   return new WatchError({ code: 'INF_CONNECT', step: 'connect', message: `kubeconfig: ${message}` })
 }
 
+function missingContextMessage(contextName: string): string {
+  if (contextName === '') return 'current-context is not set; set it with `kubectl config use-context`'
+  return `context "${contextName}" does not exist in the kubeconfig`
+}
+
 // Returns the entry from the first file that defines `name`. An omitted name matches an entry with an empty name.
 function findEntry(
   files: readonly Located<KubeconfigFile>[],
@@ -133,7 +135,10 @@ function homeDirectory(): string {
 }
 
 /** Reads the files of a `$PATH`-style list, and skips the missing ones. `isDefault` is true for `~/.kube/config`. */
-async function readFiles(paths: string, isDefault: boolean): Promise<readonly Located<KubeconfigFile>[]> {
+async function readFiles(
+  paths: string,
+  { isDefault }: { readonly isDefault: boolean },
+): Promise<readonly Located<KubeconfigFile>[]> {
   const files: Located<KubeconfigFile>[] = []
   for (const name of paths.split(delimiter)) {
     const bytes = await readFile(name).catch((error: Error) => {

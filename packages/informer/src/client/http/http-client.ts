@@ -65,8 +65,8 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   // `close` aborts this controller, which cancels the pending delays and credential plugins.
   let closing = sharedController()
 
-  // Sends the request with the current credentials, and follows redirects.
-  const attempt = async (request: ApiHttpRequest): Promise<WireResponse> => {
+  // `auth.credentials` returns the current, possibly cached, credentials. `auth.refresh` discards the cached ones.
+  const sendAndFollowRedirects = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
     // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
     // browser can take longer than the request's timeout.
@@ -85,6 +85,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
         signal,
         idleTimeoutMs,
       })
+      // The URL to follow, a `refusal` with the reason for not following it, or `undefined` if there is no redirect.
       const redirect = redirectTarget(method, server.origin + path, response)
       if (redirect === undefined || redirects === maxRedirects) return response
       response.cancel()
@@ -100,11 +101,11 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   }
 
   const send = async (request: ApiHttpRequest): Promise<ApiHttpResponse> => {
-    let response = await attempt(request)
+    let response = await sendAndFollowRedirects(request)
     if (response.statusCode === 401) {
       response.cancel()
       auth.refresh()
-      response = await attempt(request)
+      response = await sendAndFollowRedirects(request)
     }
     for (const text of readWarnings(response)) warn(text)
     const { statusCode, headers } = response
@@ -177,6 +178,7 @@ function withoutRepeats(report: (text: string) => void): (text: string) => void 
   }
 }
 
+/** Converts an exception to `INF_TLS` if it has one of Node's TLS or certificate error codes, or else `INF_CONNECT`. */
 function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)

@@ -9,7 +9,7 @@ const openBrace = 0x7b
 const closeBrace = 0x7d
 const openBracket = 0x5b
 const closeBracket = 0x5d
-const managedFields = Buffer.from('"managedFields":[')
+const managedFieldsStart = Buffer.from('"managedFields":[')
 const metadataKey = Buffer.from('"metadata"')
 
 /**
@@ -38,7 +38,7 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
     if (wasSearched && !isPastMatch) return foundAt
     searchedBuffer = bytes
     searchedFrom = start
-    foundAt = bytes.indexOf(managedFields, start)
+    foundAt = bytes.indexOf(managedFieldsStart, start)
     return foundAt
   }
   return {
@@ -49,7 +49,8 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
         return JSON.parse(bytes.toString('utf8', start, end)) as unknown
       }
       // Remove the field together with one of the adjacent commas.
-      const valueEnd = skipValue(bytes, offset + managedFields.length - 1, end)
+      const openBracketAt = offset + managedFieldsStart.length - 1
+      const valueEnd = skipValue(bytes, openBracketAt, end)
       const hasCommaBefore = bytes[offset - 1] === comma
       const headEnd = hasCommaBefore ? offset - 1 : offset
       const tailStart = !hasCommaBefore && bytes[valueEnd] === comma ? valueEnd + 1 : valueEnd

@@ -55,6 +55,7 @@ function collectFrames<T extends KubeObject>(
   frames: WatchFrame<T>[],
 ): void {
   const type = raw?.type
+  // The JSON may have `null` here.
   const object = raw?.object ?? undefined
   const metadata = object?.metadata
   switch (type) {
@@ -94,10 +95,13 @@ function collectTransformed<T extends KubeObject>(
   } catch (cause) {
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
   }
-  if (object !== undefined) frames.push({ type, object })
+  if (object !== undefined) {
+    frames.push({ type, object })
+    return
+  }
   // The transform filtered the object out or threw, so delete any stored object of that name. `isHidden` says that the
   // object still exists in the cluster.
-  else if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
+  if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
   else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
 }
 

@@ -20,7 +20,7 @@ const itemDepth = 1
  * After this many bytes without a separator, the items are assumed to start with different keys, and brackets are
  * counted instead.
  */
-const longestGuessBytes = 1024 * 1024
+const maxBytesWithoutSeparator = 1024 * 1024
 
 /** An incremental parser for one list response. */
 export interface ListSplitter {
@@ -45,6 +45,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   // The chunks that have arrived but are not yet appended to `unparsed`.
   let pendingChunks: Buffer[] = []
   let pendingBytes = 0
+  // The bytes expected between two items. They are derived once, from the first key of an item.
   let separator: Buffer | undefined
 
   // Parses the complete items at the start of `unparsed` and removes them from it. `isLast` is true at the end of the
@@ -66,7 +67,9 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Count brackets
     // instead if the list has ended, there is no usable separator, or a match was not the end of an item.
     const awaitsSeparator =
-      separator !== undefined && unparsed.length - start < longestGuessBytes && unparsed.indexOf(separator, start) < 0
+      separator !== undefined &&
+      unparsed.length - start < maxBytesWithoutSeparator &&
+      unparsed.indexOf(separator, start) < 0
     if (isLast || !awaitsSeparator) {
       const { ranges, next } = splitByBrackets(unparsed, start)
       for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
@@ -75,6 +78,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     unparsed = unparsed.subarray(start)
     return items
   }
+  // Returns `undefined` if the bytes are not one complete JSON value.
   const tryParse = (start: number, end: number): unknown => {
     try {
       return parser.parse(unparsed, start, end, itemDepth)
@@ -91,7 +95,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     pendingBytes = 0
   }
   // Completes the item that spans the previous chunk and this one. Only that item is concatenated, to avoid copying the
-  // whole chunk.
+  // whole chunk. `next` is the offset in `chunk` of the following item. Returns `undefined`, and leaves `unparsed` as
+  // it was, if this shortcut does not apply.
   const finishSpanningItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
     const separatorAt = separator === undefined ? -1 : chunk.indexOf(separator)
     if (separatorAt < 0 || unparsed.length === 0 || pendingChunks.length > 0) return undefined
@@ -129,11 +134,13 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     },
     end: () => {
       appendPendingChunks()
-      const offset = head === undefined ? findItemsStart(unparsed) : 0
-      // The document has no `items` array, so all of it is the envelope.
-      if (offset === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
-      head ??= unparsed.subarray(0, offset)
-      unparsed = unparsed.subarray(offset)
+      if (head === undefined) {
+        const itemsStart = findItemsStart(unparsed)
+        // The document has no `items` array, so all of it is the envelope.
+        if (itemsStart === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
+        head = unparsed.subarray(0, itemsStart)
+        unparsed = unparsed.subarray(itemsStart)
+      }
       const items = takeItems(true)
       return { items, envelope: JSON.parse(head.toString('utf8') + unparsed.toString('utf8')) as unknown }
     },

@@ -50,8 +50,10 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   const serverTls = server.protocol === 'https:' ? serverTrust(socketAddress(server).host, tls, env) : undefined
   // client-go honours the same environment variable.
   const ALPNProtocols = env['DISABLE_HTTP2'] ? ['http/1.1'] : ['h2', 'http/1.1']
+  // How HTTP/1.1 requests are addressed when they go to the server itself, directly or through a tunnel.
   const directTarget = { headers: { host: server.host }, pathPrefix: '' }
 
+  // Runs the steps after the TCP connection. `trust` holds the TLS options for the server.
   const negotiate = async (tcp: Socket, signal: AbortSignal, trust = serverTls): Promise<HttpConnection> => {
     const socket = proxyTls ? await runStep('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
     // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
@@ -95,7 +97,7 @@ async function runStep<T>(
   name: keyof typeof timeoutsMs,
   signal: AbortSignal,
   run: (signal: AbortSignal) => Promise<T>,
-  peer = '',
+  timeoutMessageSuffix = '',
 ): Promise<T> {
   const limit = new AbortController()
   const timer = setTimeout(() => limit.abort(), timeoutsMs[name])
@@ -103,7 +105,10 @@ async function runStep<T>(
     return await cancellable([signal, limit.signal], run)
   } catch (error) {
     if (!limit.signal.aborted) throw error
-    throw connectionError('ETIMEDOUT', `timed out after ${timeoutsMs[name] / 1000} s waiting for ${name}${peer}`)
+    throw connectionError(
+      'ETIMEDOUT',
+      `timed out after ${timeoutsMs[name] / 1000} s waiting for ${name}${timeoutMessageSuffix}`,
+    )
   } finally {
     clearTimeout(timer)
   }

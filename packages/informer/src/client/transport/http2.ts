@@ -44,6 +44,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   })
   session.setLocalWindowSize(connectionWindowBytes)
 
+  // An exchange is one request with its response.
   const openExchanges = new Set<Http2Exchange>()
   // A retired connection takes no new requests, and is closed once its open requests have finished.
   let isRetired = false
@@ -67,6 +68,7 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   session.on('goaway', () => {
     for (const exchange of openExchanges) exchange.saveIfComplete()
   })
+  // When the socket closes, let the session process the data that has already arrived, and then fail what is left.
   void closed.then(async () => {
     clearInterval(timer)
     await waitUntilDrained(socketStream)

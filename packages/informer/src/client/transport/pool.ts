@@ -85,25 +85,26 @@ export class HttpConnectionPool {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
-    // Whatever made this request hang, such as a stuck load balancer, may affect the other connections too. Retire
-    // them, so that the next request does not wait for another timeout.
-    const retireReusable = (): void => {
+    // A caller's timeout aborts the signal. Whatever made this request hang, such as a stuck load balancer, may affect
+    // the other connections too. Retire them, so that the next request does not wait for another timeout.
+    const retireAvailable = (): void => {
       for (const other of this.#connections) if (other.canSend()) other.retire()
     }
-    const retireReusableIfLate = (): void => {
-      if (performance.now() - sentAtMs >= suspectAfterMs) retireReusable()
+    const retireAvailableIfLate = (): void => {
+      if (performance.now() - sentAtMs >= suspectAfterMs) retireAvailable()
     }
-    signal.addEventListener('abort', retireReusableIfLate)
+    signal.addEventListener('abort', retireAvailableIfLate)
     try {
       const response = await connection.send(request)
       // HTTP/1.1 has no ping to check the idle connections, so they are also retired if reading the body is aborted.
       if (!connection.isMultiplexed) {
-        signal.addEventListener('abort', retireReusable)
-        response.body.once('close', () => signal.removeEventListener('abort', retireReusable))
+        signal.addEventListener('abort', retireAvailable)
+        response.body.once('close', () => signal.removeEventListener('abort', retireAvailable))
       }
       return response
     } finally {
-      signal.removeEventListener('abort', retireReusableIfLate)
+      signal.removeEventListener('abort', retireAvailableIfLate)
+      // This connection may have been opened after the pool was retired.
       if (this.#isRetired) connection.retire()
     }
   }

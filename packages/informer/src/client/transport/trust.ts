@@ -1,5 +1,5 @@
 // Builds the TLS options that dial.ts uses to verify the API server and an HTTPS proxy: the trusted CAs and the
-// expected host name.
+// expected host name. `TlsMaterial` holds the cluster's TLS settings, under the names of Node's options (`ca`, `cert`).
 
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -45,26 +45,31 @@ export function anyUsageTrust(
   material: TlsMaterial,
   peer: X509Certificate,
 ): ConnectionOptions | undefined {
-  const vouchesForPeer = (pem: string): boolean => {
-    try {
-      const issuer = new X509Certificate(pem)
-      // Node's `keyUsage` lists the extended key usages. A certificate without that extension may be used for a server.
-      const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
-      const isUsageAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
-      const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
-      const involvesAnyUsage = usages.flat().includes(anyUsage)
-      const isTrusted = hasSigned || issuer.raw.equals(peer.raw)
-      return isUsageAllowed && involvesAnyUsage && isTrusted
-    } catch {
-      return false
-    }
-  }
-  if (!certificatesIn(String(material.ca)).some(vouchesForPeer)) return undefined
+  if (!certificatesIn(String(material.ca)).some((caPem) => isValidThroughAnyUsage(peer, caPem))) return undefined
   const lines = Buffer.concat([peer.raw, trustedForServers])
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n')
   const anchor = `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`
   return verificationOptions(material.servername || host, () => [anchor], material)
+}
+
+/**
+ * Reports whether `peer` is this CA or is signed by it, both may be used for a server, and at least one of them has
+ * anyExtendedKeyUsage.
+ */
+function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
+  try {
+    const issuer = new X509Certificate(caPem)
+    // Node's `keyUsage` lists the extended key usages. A certificate without that extension may be used for a server.
+    const usages = [peer, issuer].map(({ keyUsage = [serverAuth] }) => keyUsage)
+    const isUsageAllowed = usages.every((usage) => usage.includes(anyUsage) || usage.includes(serverAuth))
+    const hasSigned = issuer.ca && peer.checkIssued(issuer) && peer.verify(issuer.publicKey)
+    const involvesAnyUsage = usages.flat().includes(anyUsage)
+    const isTrusted = hasSigned || issuer.raw.equals(peer.raw)
+    return isUsageAllowed && involvesAnyUsage && isTrusted
+  } catch {
+    return false
+  }
 }
 
 type Authorities = (string | Buffer)[]
