@@ -1,5 +1,8 @@
 // Turns a packet trace from the simulator into a readable tree, for `kubewire proxy explain` and for test failure
 // reports. Each rule is attributed to its Service, and steps that several paths have in common appear only once.
+//
+// A trace has one `Outcome` for each path that the packet can take. Paths fork at a random choice, and at a match that
+// the simulator cannot evaluate. In the second case, each path records what it assumed.
 
 import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -28,7 +31,7 @@ export function explainPacket(trace: Trace): Explanation {
     where: `${protocol} ${from} → ${to}`,
     what: summary === '' ? 'nothing is known' : summary,
     ...(trace.isCut ? { why: 'too many matches are unknown; some paths were not followed' } : {}),
-    steps: nest(linesFrom(trace.outcomes, 0)),
+    steps: nestUnderJumps(linesFrom(trace.outcomes, 0)),
   }
 }
 
@@ -117,13 +120,13 @@ function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
     // These paths have no more steps, so print their results.
     if (step === undefined) return members.map((outcome) => ({ explanation: explainResult(outcome) }))
     const rest = linesFrom(members, depth + 1)
-    return [{ step, explanation: { ...explainStep(step), steps: nest(rest) } }]
+    return [{ step, explanation: { ...explainStep(step), steps: nestUnderJumps(rest) } }]
   })
 }
 
-// Removes lines from the front of `lines` while `belongs` is true, and nests each chain's rules under the jump to that
-// chain.
-function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean = () => true): Explanation[] {
+// Nests each chain's rules under the jump to that chain. It consumes `lines` from the front while `belongs` is true, so
+// a recursive call takes the lines of the target chain, and leaves the rest to its caller.
+function nestUnderJumps(lines: Line[], belongs: (step: TraceStep | undefined) => boolean = () => true): Explanation[] {
   const nested: Explanation[] = []
   for (let line = lines[0]; line !== undefined && belongs(line.step); line = lines[0]) {
     lines.shift()
@@ -131,7 +134,7 @@ function nest(lines: Line[], belongs: (step: TraceStep | undefined) => boolean =
     const target = step?.rule?.target
     // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
     const entersChain = target?.kind === 'jump' && explanation.steps === undefined
-    const steps = entersChain ? nest(lines, (next) => next?.chain === target.chain) : []
+    const steps = entersChain ? nestUnderJumps(lines, (next) => next?.chain === target.chain) : []
     nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
   }
   return nested

@@ -147,7 +147,8 @@ function forNftables(engine: RulesEngine, built: BuiltRuleset, installed: string
 
 /**
  * Detects a `loadBalancerSourceRanges` that is misplaced, misspelt or blank, which would leave the Service open to all
- * clients.
+ * clients. It is called for objects of every kind. `given` is the caller's object, and `decoded` the result of
+ * validating it.
  */
 function findSourceRangeProblems(decoded: DecodedFields, given: Service): ProtectionCheck | undefined {
   const service: Service = decoded.object
@@ -164,6 +165,7 @@ function findSourceRangeProblems(decoded: DecodedFields, given: Service): Protec
   return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
 }
 
+/** Returns the warning that a Service is unrestricted. `client` completes the sentence "every … is admitted". */
 function openToAll(object: Problem['object'], message: string, client: string): Problem {
   const fallback = `every ${client} is admitted, as by kube-proxy`
   return {
@@ -208,7 +210,8 @@ function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot,
  * ranges, and treats the resulting empty list as no restriction.
  */
 function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSnapshot, family: IpFamily): Problem[] {
-  // `vips` are the load balancer IPs, which are the only addresses that source ranges restrict.
+  // `facts` are a port's settings from its Service. `vips` are the load balancer IPs, which are the only addresses that
+  // source ranges restrict.
   const loadBalancerPorts = ports.filter(({ facts: portInfo }) => portInfo.vips.length > 0)
   return [...byService(loadBalancerPorts).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
     const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []

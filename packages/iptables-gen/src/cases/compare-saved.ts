@@ -20,6 +20,7 @@ const dispatchChains = new Set([
 export function readSaved(text: string): SavedTables {
   const tables = new Map<string, Map<string, string[]>>()
   let chains = new Map<string, string[]>()
+  // `*TABLE` starts a table, `:CHAIN POLICY` declares a chain, and `-A CHAIN` is a rule.
   for (const raw of text.split('\n')) {
     const line = raw.replace(/^\[\d+:\d+\] /, '').trimEnd()
     if (line.startsWith('*')) {
@@ -45,6 +46,7 @@ export function toSaveForm(restoreText: string, family: 4 | 6): string {
 
 /** Converts one rule from iptables-restore form to the form that iptables-save prints. */
 export function ruleToSaveForm(table: string, line: string, family: 4 | 6): string {
+  // Wrap the rule, which is `-A CHAIN …`, in a minimal ruleset that declares its chain and its jump targets.
   const ownChain = line.split(' ')[1] ?? ''
   const targetChains = [...line.matchAll(/-j (KUBE-[A-Z0-9-]+)/g)].map((match) => match[1] ?? '')
   const declarations = [...new Set([ownChain, ...targetChains])].map((name) => `:${name} - [0:0]\n`).join('')
@@ -77,7 +79,8 @@ export function chainDifference(
   const extra = foundRules.filter((rule) => !expectedRules.includes(rule))
   const lines = [...missing.map((rule) => `- ${rule}`), ...extra.map((rule) => `+ ${rule}`)]
   // If no rule is missing or extra, only the order (or a repetition) differs, so print the installed rules.
-  return `${table} ${chain} differs:\n${(lines.length > 0 ? lines : ['order', ...foundRules]).join('\n')}`
+  const details = lines.length > 0 ? lines : ['order', ...foundRules]
+  return `${table} ${chain} differs:\n${details.join('\n')}`
 }
 
 // kube-proxy puts this text in the comment of its jumps to KUBE-NODEPORTS.

@@ -1,5 +1,6 @@
 // Runs proxy test scenarios ("cases") in process, without a kernel. This driver generates rules from a scenario's
-// objects and traces packets with the simulator.
+// objects and traces packets with the simulator. `runProxyCase` calls `begin`, and then `step` for each change. In
+// between, it calls the other methods to compare the state with the scenario's expectations.
 
 import {
   deepEqual,
@@ -46,7 +47,7 @@ interface State {
   readonly objects: Map<string, Manifest>
   readonly builders: ReadonlyMap<4 | 6, RulesetBuilder>
   readonly built: Map<4 | 6, BuiltRuleset>
-  options: Map<4 | 6, ProxyOptions>
+  readonly options: Map<4 | 6, ProxyOptions>
   /** The conntrack entries that `seed` added. */
   flows: readonly CaseTracked[]
 }
@@ -79,7 +80,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
         options: new Map(),
         flows: [],
       }
-      sync(state, true)
+      sync(state, { rewritesAll: true })
     },
     async step(step) {
       applyStep(current(), step)
@@ -120,6 +121,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async seed(flows) {
       current().flows = flows
     },
+    // Returns the IDs of the conntrack entries that the proxy would not delete.
     async remaining() {
       const { flows } = current()
       const ports = [...current().built.values()].flatMap((ruleset) => ruleset.ports)
@@ -161,10 +163,11 @@ function applyStep(state: State, step: CaseStep): void {
     const known = state.objects.get(manifestKey(object))
     if (!deepEqual(known, object)) state.objects.set(manifestKey(object), object)
   }
-  sync(state, step.forceFullSync === true)
+  sync(state, { rewritesAll: step.forceFullSync === true })
 }
 
-function sync(state: State, rewritesAll: boolean): void {
+/** Rebuilds the ruleset of each IP family. With `rewritesAll`, unchanged Services are recomputed too. */
+function sync(state: State, { rewritesAll }: { readonly rewritesAll: boolean }): void {
   const node = state.objects.get(`Node /${state.config.nodeName}`) as unknown as Node | undefined
   const snapshot = snapshotOf([...state.objects.values()] as unknown as KubeObject[])
   for (const [family, builder] of state.builders) {

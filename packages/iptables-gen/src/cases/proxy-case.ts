@@ -41,7 +41,10 @@ export type SavedState = Readonly<
   Record<string, Readonly<Record<string, Readonly<Record<string, readonly string[] | null>>>>>
 >
 
-/** A change to the cluster after the first sync, and the state expected after it. */
+/**
+ * A change to the cluster after the first sync (`apply` and `delete`), and the state expected after it. A field that
+ * `ProxyCase` also has means the same as there.
+ */
 export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'> {
   readonly note?: string
   readonly apply?: readonly Manifest[]
@@ -105,7 +108,10 @@ export interface CaseRequest {
   }
 }
 
-/** A conntrack entry that a step's `conntrackTable` creates before the step runs. */
+/**
+ * A conntrack entry that a step's `conntrackTable` creates before the step runs. `origPort` is the original destination
+ * port, and `replyPort` the source port of replies.
+ */
 export interface CaseTrackedFlow {
   readonly id: number
   readonly protocol: string
@@ -149,7 +155,9 @@ export interface ProxyCase {
   }[]
   /** The complete iptables-restore input of the first sync, by IP family. */
   readonly ruleset?: Readonly<Record<string, string>>
+  /** All chains that must be installed in iptables mode, for each table that it lists. */
   readonly saved?: SavedState
+  /** The expected table in nftables mode. */
   readonly tables?: NftTables
   /** The number of local endpoints that each health check node port must report, by port. */
   readonly healthCounts?: Readonly<Record<string, number>>

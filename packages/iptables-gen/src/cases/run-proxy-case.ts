@@ -1,5 +1,6 @@
 // Runs one proxy scenario through a driver (this library, kube-proxy-ts or upstream kube-proxy), and checks the
-// expectations that the driver supports. Each check is called a probe.
+// expectations that the driver supports. Each check is called a probe, and is named after its path in the scenario
+// file, such as `steps[1].flows[0]`. Like `differ`, a probe returns `undefined` if it passes, and otherwise a message.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -19,6 +20,7 @@ import {
   type CaseFlow,
   type CaseRequest,
   type CaseStep,
+  type CaseTrackedFlow,
   expectKeys,
   type NftTables,
   type ProxyCase,
@@ -66,7 +68,7 @@ export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Pro
 
 /** Checks the scenario's top-level expectations, which describe the state after the first sync. */
 async function checkInitialState(driver: CaseDriver, scenario: ProxyCase, probes: Probes): Promise<void> {
-  await checkRules(driver, scenario, probes)
+  await checkRules(driver, scenario, '', probes)
   for (const [i, flow] of (scenario.flows ?? []).entries()) await checkFlow(driver, flow, `flows[${i}]`, probes)
   if (scenario.saved !== undefined) await checkSaved(driver, scenario.saved, 'saved', probes)
   if (scenario.tables !== undefined) await checkTables(driver, scenario.tables, 'tables', probes)
@@ -108,7 +110,7 @@ async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, 
   const flows = [...(step.seed ?? []).map(fromSeedEntry), ...(step.conntrackTable ?? []).map(fromConntrackTableEntry)]
   if (flows.length > 0) await driver.seed(flows)
   await driver.step(step)
-  await checkRules(driver, step, probes, `${name}.`)
+  await checkRules(driver, step, `${name}.`, probes)
   if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, name, probes)
   for (const [i, flow] of (step.flows ?? []).entries()) await checkFlow(driver, flow, `${name}.flows[${i}]`, probes)
   if (expectedRules !== undefined && step.savedChanges !== undefined)
@@ -162,8 +164,8 @@ async function checkSync(
 async function checkRules(
   driver: CaseDriver,
   scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
+  prefix: string,
   probes: Probes,
-  prefix = '',
 ): Promise<void> {
   for (const [i, { table, chain, family, rules, saved }] of (scenario.chains ?? []).entries())
     await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
@@ -222,9 +224,8 @@ async function checkSaved(driver: CaseDriver, expectedRules: SavedState, name: s
     const found = await driver.saved(parseFamily(family))
     for (const [table, chains] of Object.entries(tables)) {
       await probes.check(`${name} ${family} ${table}`, () => {
-        const present = [...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules))
-        const names = new Set([...Object.keys(chains), ...present.map(([chain]) => chain)])
-        const existing = new Map(present)
+        const existing = new Map([...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules)))
+        const names = new Set([...Object.keys(chains), ...existing.keys()])
         const differences = [...names].flatMap(
           (chain) => chainDifference(table, chain, chains[chain] ?? undefined, existing.get(chain)) ?? [],
         )
@@ -306,11 +307,8 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
       differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
     )
   for (const [i, expected] of (step.conntrack ?? []).entries()) {
-    // An entry without an ID refers to a `seed` entry. The reply fields are placeholders, as the ID does not use them.
-    const id =
-      expected['id'] === undefined
-        ? fromSeedEntry({ replySrc: '', replySrcPort: 0, ...expected }).id
-        : String(expected['id'])
+    // An entry without an ID refers to a `seed` entry.
+    const id = expected['id'] === undefined ? fromSeedEntry(expected).id : String(expected['id'])
     await probes.check(`${name}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
       const isKept = remaining.has(id)
       const mustBeKept = expected['op'] === 'keep'
@@ -321,9 +319,7 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
 
 // Converts a `seed` entry. These entries have no ID, so the client's side of the connection serves as one.
 function fromSeedEntry(entry: Readonly<Record<string, unknown>>): CaseTracked {
-  const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry as Readonly<
-    Record<string, string & number>
-  >
+  const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry
   return {
     id: `${protocol} ${src}:${srcPort} ${origDst}:${origDstPort}`,
     protocol: String(protocol).toLowerCase(),
@@ -336,7 +332,7 @@ function fromSeedEntry(entry: Readonly<Record<string, unknown>>): CaseTracked {
   }
 }
 
-function fromConntrackTableEntry(entry: NonNullable<CaseStep['conntrackTable']>[number]): CaseTracked {
+function fromConntrackTableEntry(entry: CaseTrackedFlow): CaseTracked {
   return {
     id: String(entry.id),
     protocol: entry.protocol.toLowerCase(),

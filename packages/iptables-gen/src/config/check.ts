@@ -45,6 +45,7 @@ type AddError = (
   errorType?: 'Invalid' | 'Duplicate' | 'Unsupported',
 ) => void
 
+// `values` has every field by its path in the configuration file, including those that the active mode does not use.
 function checkNumbers({ oomScoreAdj, burst, mode, values }: ProxyConfiguration, addError: AddError): void {
   // `iptables.masqueradeBit` is validated in every mode, and `nftables.masqueradeBit` only in nftables mode.
   const checkMasqueradeBit = (section: string, structName: string): void => {
@@ -111,6 +112,7 @@ function checkAddresses(
 }
 
 function checkHostPort(path: string, text: string, addError: AddError): void {
+  // `[IPv6]:port` or `host:port`.
   const match = /^(?:\[([^\]]*)\]|([^:]*)):([^:]*)$/.exec(text)
   if (match === null) {
     addError(path, JSON.stringify(text), 'must be IP:port')
@@ -167,6 +169,7 @@ function checkHiddenMetrics({ values }: ProxyConfiguration, addError: AddError):
   if (version === '' || version === previousMinor) return
   const value = JSON.stringify(version)
   const reason = `must be omitted or have the value '${previousMinor}'; only the previous minor version is allowed`
+  // kube-proxy's message nests one error in another, so it repeats the name.
   const name = 'showHiddenMetricsForVersion'
   addError('ShowHiddenMetricsForVersion', value, `invalid ${name}: ${name}: Invalid value: ${value}: ${reason}`)
 }

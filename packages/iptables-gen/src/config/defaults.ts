@@ -68,24 +68,27 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
   const values = new Map<string, FieldValue>()
   for (const field of fields) {
     const value = given.get(field.path)
+    // Go cannot distinguish an unset field from its zero value, so for some fields (`zeroIsDefault`) both select the
+    // default.
     const isZero = (value === 0 && !isOfFlags) || value === '' || value === null
     const selectsDefault = field.zeroIsDefault && isZero
     values.set(field.path, value === undefined || selectsDefault ? field.default : value)
   }
   const text = (path: string): string => String(values.get(path) ?? '')
   // An IPv6 `bindAddress` selects IPv6 defaults for the health and metrics servers, but only if it comes from a file.
-  const isIp6 = !isOfFlags && text('bindAddress').includes(':')
+  const usesIpv6Defaults = !isOfFlags && text('bindAddress').includes(':')
   const completeAddress = (path: string, defaultIp: string, defaultPort: number): void => {
     if (text(path) === '') values.set(path, withPort(defaultIp, defaultPort))
     // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
     else if (!isOfFlags) values.set(path, withPort(text(path), defaultPort))
   }
-  completeAddress('healthzBindAddress', isIp6 ? '::' : '0.0.0.0', 10256)
-  completeAddress('metricsBindAddress', isIp6 ? '::1' : '127.0.0.1', 10249)
+  completeAddress('healthzBindAddress', usesIpv6Defaults ? '::' : '0.0.0.0', 10256)
+  completeAddress('metricsBindAddress', usesIpv6Defaults ? '::1' : '127.0.0.1', 10249)
   const isModeDefaulted = text('mode') === '' || given.get('mode') === undefined
   if (text('mode') === '') values.set('mode', 'iptables')
   const mode = text('mode')
-  setActiveSection(mode, values, given, isOfFlags)
+  moveSettingsToActiveMode(mode, values, given, isOfFlags)
+  // In nftables mode, NodePorts are by default served only on the node's primary addresses.
   const addressList = (given.get('nodePortAddresses') ?? []) as readonly string[]
   if (mode === 'nftables' && addressList.length === 0) values.set('nodePortAddresses', ['primary'])
   // `portRange` is accepted, but kube-proxy has long ignored it.
@@ -95,7 +98,12 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
 
 // COMPAT: internally kube-proxy has only one `syncPeriod`, `minSyncPeriod` and `masqueradeAll`. It reads them from the
 // section of the active mode, and prints them only in that section.
-function setActiveSection(mode: string, values: Map<string, FieldValue>, given: GivenValues, isOfFlags: boolean): void {
+function moveSettingsToActiveMode(
+  mode: string,
+  values: Map<string, FieldValue>,
+  given: GivenValues,
+  isOfFlags: boolean,
+): void {
   const active = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
   // There are no flags for the `nftables` section, so with flags nftables mode reads the `iptables` section.
   const source = isOfFlags && active === 'nftables' ? 'iptables' : active

@@ -9,6 +9,7 @@ import type { GivenValues } from './parse.ts'
 
 /** The interpreted command line, which is the input of `loadConfiguration`. */
 export interface ProxyFlags {
+  /** The path in `--config`. Like the other required strings here, it is empty if the flag is not set. */
   readonly config: string
   readonly writeConfigTo: string
   readonly cleanup: boolean
@@ -147,16 +148,13 @@ export function proxyFlagsOf(parsed: ParsedCommandLine): ProxyFlags {
   // Returns a flag's value only if the user set it, so that a flag's default is not mistaken for a setting.
   const given = (name: string): unknown => (parsed.given.has(name) ? parsed.values[name] : undefined)
   const values = new Map<string, FieldValue>()
-  const problems = [...parsed.problems]
   for (const field of fields) {
     const value = field.flag === undefined ? undefined : given(field.flag)
     if (value === undefined) continue
-    values.set(
-      field.path,
-      field.kind === 'gates' ? gatesOf(value as Readonly<Record<string, string>>) : (value as FieldValue),
-    )
+    const fieldValue = field.kind === 'gates' ? gatesOf(value as Readonly<Record<string, string>>) : value
+    values.set(field.path, fieldValue as FieldValue)
   }
-  problems.push(...valueProblems(given))
+  const problems = [...parsed.problems, ...valueProblems(given)]
   const hostname = given('hostname-override')
   // An empty value means no override. Only a value that consists of whitespace is an error.
   if (typeof hostname === 'string' && /^\s+$/.test(hostname))
@@ -243,15 +241,11 @@ function loggingOf(given: (name: string) => unknown): GivenValues {
   if (typeof format === 'string') values.set('logging.format', format)
   if (typeof verbosity === 'number') values.set('logging.verbosity', verbosity)
   if (typeof flushMs === 'number') values.set('logging.flushFrequency', flushMs)
-  const patterns = vmodulePatterns(given)
-  if (patterns.length > 0)
-    values.set(
-      'logging.vmodule',
-      patterns.map((pattern) => {
-        const [filePattern = '', level = '0'] = pattern.split('=')
-        return { filePattern, verbosity: Number(level) }
-      }) as unknown as FieldValue,
-    )
+  const vmodule = vmodulePatterns(given).map((pattern) => {
+    const [filePattern = '', level = '0'] = pattern.split('=')
+    return { filePattern, verbosity: Number(level) }
+  })
+  if (vmodule.length > 0) values.set('logging.vmodule', vmodule as unknown as FieldValue)
   return values
 }
 

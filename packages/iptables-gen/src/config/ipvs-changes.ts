@@ -22,9 +22,15 @@ export interface IpvsChange {
  */
 export function ipvsChanges(configuration: ProxyConfiguration, asIpvs?: ProxyConfiguration): readonly IpvsChange[] {
   const moved = asIpvs === undefined ? [] : movedFields(asIpvs, configuration)
-  return [nodePortAddresses, localhost, scheduler, strictArp, timeouts, excludedCidrs]
-    .flatMap((changes) => changes(configuration))
-    .concat(moved)
+  return [
+    ...nodePortAddressChanges(configuration),
+    ...localhostChanges(configuration),
+    ...schedulerChanges(configuration),
+    ...strictArpChanges(configuration),
+    ...timeoutChanges(configuration),
+    ...excludeCidrChanges(configuration),
+    ...moved,
+  ]
 }
 
 /** Reports settings whose value changes because the new mode reads them from another section of the file. */
@@ -47,7 +53,7 @@ function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): rea
   return changes
 }
 
-function nodePortAddresses({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
+function nodePortAddressChanges({ mode, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
   // nftables mode defaults the list to `primary`, so this value usually means that the field was not set.
   if (mode !== 'nftables' || list.join() !== 'primary') return []
   return [
@@ -59,7 +65,11 @@ function nodePortAddresses({ mode, nodePortAddresses: list }: ProxyConfiguration
   ]
 }
 
-function localhost({ mode, localhostNodePorts, nodePortAddresses: list }: ProxyConfiguration): readonly IpvsChange[] {
+function localhostChanges({
+  mode,
+  localhostNodePorts,
+  nodePortAddresses: list,
+}: ProxyConfiguration): readonly IpvsChange[] {
   const mayIncludeLoopback =
     list.length === 0 || list.some((entry) => /^(?:all$|localhost$|127\.|0\.0\.0\.0\/)/.test(entry))
   if (mode !== 'iptables' || !localhostNodePorts || !mayIncludeLoopback) return []
@@ -76,7 +86,7 @@ function localhost({ mode, localhostNodePorts, nodePortAddresses: list }: ProxyC
 const hashingSchedulers = ['sh', 'mh']
 const roundRobinSchedulers = ['rr', 'wrr']
 
-function scheduler({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function schedulerChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   // `rr` (round robin) is the default scheduler.
   const name = String(values.get('ipvs.scheduler') || 'rr')
   const change = `Each connection goes to a random endpoint; the scheduler ${name} no longer applies.`
@@ -90,7 +100,7 @@ function schedulerAdvice(name: string): string {
   return 'Long-lived connections may be spread less evenly: watch the load of your Pods.'
 }
 
-function strictArp({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function strictArpChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   if (values.get('ipvs.strictARP') !== true) return []
   return [
     {
@@ -107,7 +117,7 @@ const timeoutSuccessors = {
   'ipvs.udpTimeout': 'conntrack.udpTimeout and conntrack.udpStreamTimeout',
 }
 
-function timeouts({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function timeoutChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   return Object.entries(timeoutSuccessors).flatMap(([field, successor]) => {
     const ms = Number(values.get(field))
     if (ms === 0) return []
@@ -116,7 +126,7 @@ function timeouts({ values }: ProxyConfiguration): readonly IpvsChange[] {
   })
 }
 
-function excludedCidrs({ values }: ProxyConfiguration): readonly IpvsChange[] {
+function excludeCidrChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   const cidrs = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   if (cidrs.length === 0) return []
   return [

@@ -24,7 +24,7 @@ export async function loadConfiguration(
   if (flags.problems.length > 0) return { configuration: undefined, problems: flags.problems }
   if (flags.config === '') {
     const fromFlags = withDefaults(withModeOverride(flags.values, flags), { isOfFlags: true })
-    return validateConfiguration(withFlags(fromFlags, flags), [], { kind: 'Flag', name: 'feature-gates' })
+    return validateConfiguration(withFlags(fromFlags, flags), [], flags)
   }
   let text: string
   try {
@@ -35,7 +35,7 @@ export async function loadConfiguration(
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
   const fromFile = withDefaults(withModeOverride(values, flags))
-  return validateConfiguration(withFlags(fromFile, flags), problems, { kind: 'File', name: flags.config })
+  return validateConfiguration(withFlags(fromFile, flags), problems, flags)
 }
 
 // Applies `--proxy-mode-override`. This must precede defaulting, because the defaults depend on the mode.
@@ -69,41 +69,32 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
   }
 }
 
-/**
- * Validates the configuration, and appends its problems to those of parsing. Warnings about feature gates are
- * attributed to `source`: the file, or the `--feature-gates` flag.
- */
+/** Validates the configuration, and appends its problems to those of parsing. */
 function validateConfiguration(
   configuration: ProxyConfiguration,
   parseProblems: readonly Problem[],
-  source: ObjectRef,
+  flags: ProxyFlags,
 ): LoadedConfiguration {
+  // A warning is attributed to the configuration file, or without one to the flag that sets the field.
+  const sourceOf = (flag: string): ObjectRef =>
+    flags.config === '' ? { kind: 'Flag', name: flag } : { kind: 'File', name: flags.config }
   // kube-proxy 1.37 rejects invalid feature gates. Here they cause only warnings, because a gate may be valid in the
   // cluster's version.
-  const gates = gateErrors(configuration.featureGates).map((message) =>
-    gateWarning(source, message, 'the gate is ignored'),
-  )
+  const gates = gateErrors(configuration.featureGates).map((message) => gateWarning(sourceOf('feature-gates'), message))
   const errors = [...checkConfiguration(configuration), ...loggingErrors(configuration)]
-  const problems = [...parseProblems, ...errors, ...gates, ...loopbackWarnings(configuration, addressSource(source))]
+  const loopback = loopbackWarnings(configuration, sourceOf('nodeport-addresses'))
+  const problems = [...parseProblems, ...errors, ...gates, ...loopback]
   return errors.length > 0 ? { configuration: undefined, problems } : { configuration, problems }
 }
 
-/**
- * Returns the object to which warnings about `nodePortAddresses` are attributed: the same file, or
- * `--nodeport-addresses` if `source` is a flag.
- */
-function addressSource(source: ObjectRef): ObjectRef {
-  return source.kind === 'Flag' ? { ...source, name: 'nodeport-addresses' } : source
-}
-
-function gateWarning(source: ObjectRef, message: string, fallback: string): Problem {
+function gateWarning(source: ObjectRef, message: string): Problem {
   return {
     code: 'IPT_CONFIG_VALUE',
     severity: 'warning',
     object: source,
     path: 'featureGates',
     message,
-    fallback,
+    fallback: 'the gate is ignored',
   }
 }
 

@@ -82,6 +82,7 @@ function checkKind(root: Readonly<Record<string, unknown>>, text: string, addPro
   return reject(`no kind ${quoteFound(root['kind'])} is registered for version ${quoteFound(root['apiVersion'])}`)
 }
 
+/** Adds the fields of a mapping to `values`, recursively. `prefix` is the mapping's path, or empty for the root. */
 function readSection(
   section: Readonly<Record<string, unknown>>,
   prefix: string,
@@ -102,14 +103,9 @@ function readSection(
     if (value === null) continue
     if (field !== undefined) {
       const parsed = readValue(field, value)
+      const expected = kindDescriptions[field.kind]
       if (parsed !== undefined) values.set(path, parsed)
-      else
-        addProblem(
-          'IPT_CONFIG_TYPE',
-          'error',
-          path,
-          `expected ${kindDescriptions[field.kind]}, found ${quoteFound(value)}`,
-        )
+      else addProblem('IPT_CONFIG_TYPE', 'error', path, `expected ${expected}, found ${quoteFound(value)}`)
     } else if (isMapping(value)) {
       readSection(value, path, values, addProblem)
     } else {
@@ -133,6 +129,7 @@ const kindDescriptions: { readonly [kind in ConfigField['kind']]: string } = {
   any: 'a value',
 }
 
+/** Returns `undefined` if the value has the wrong type for the field. Durations are converted to milliseconds. */
 function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
   switch (field.kind) {
     case 'string':

@@ -30,30 +30,28 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const { configuration, podCidrs, families, primaryFamily } = input
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
   const isDualStack = families.length > 1
-  const cluster = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
+  const clusterDescription = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
   const otherFamily = `IPv${primaryFamily === 4 ? 6 : 4}`
   const warnings = [...nodePortWarnings(input)]
   const fatal: string[] = []
-  const report = (isFatal: boolean, text: string): void => {
-    if (isFatal) fatal.push(text)
-    else warnings.push(text)
-  }
   const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
     cidrs.length > 0 && familiesOf(cidrs).every((family) => family !== primaryFamily)
   // CIDRs of the wrong family are fatal only if `detectLocalMode` depends on them to recognize Pod traffic. For
   // `clusterCIDRs`, the cluster must also be single-stack.
-  if (hasOnlyOtherFamily(clusterCidrs))
-    report(
-      detectLocalMode === 'ClusterCIDR' && !isDualStack,
-      `${cluster} but clusterCIDRs contains only ${otherFamily} addresses`,
-    )
-  if (hasOnlyOtherFamily(podCidrs))
-    report(detectLocalMode === 'NodeCIDR', `${cluster} but node.spec.podCIDRs contains only ${otherFamily} addresses`)
+  if (hasOnlyOtherFamily(clusterCidrs)) {
+    const messages = detectLocalMode === 'ClusterCIDR' && !isDualStack ? fatal : warnings
+    messages.push(`${clusterDescription} but clusterCIDRs contains only ${otherFamily} addresses`)
+  }
+  if (hasOnlyOtherFamily(podCidrs)) {
+    const messages = detectLocalMode === 'NodeCIDR' ? fatal : warnings
+    messages.push(`${clusterDescription} but node.spec.podCIDRs contains only ${otherFamily} addresses`)
+  }
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
     const isWildcard = ip?.value === 0n
     if (ip === undefined || isWildcard) continue
-    if (!isDualStack && ip.family !== primaryFamily) warnings.push(`${cluster} but ${name} is ${otherFamily}`)
+    if (!isDualStack && ip.family !== primaryFamily)
+      warnings.push(`${clusterDescription} but ${name} is ${otherFamily}`)
   }
   return { warnings, fatal }
 }

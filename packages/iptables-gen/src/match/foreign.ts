@@ -30,14 +30,7 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
     ([range], packet) => (packet.isDestinationUnknown ? undefined : hasAddress(range, packet.destination)),
   ],
   ['connmark --mark', ([text = ''], packet) => hasMark(text, packet.connectionMark ?? 0)],
-  [
-    'conntrack --ctstate',
-    ([states = ''], packet) =>
-      states
-        .toUpperCase()
-        .split(',')
-        .some((state) => isInState(packet, state)),
-  ],
+  ['conntrack --ctstate', ([states = ''], packet) => isInAnyState(packet, states)],
   ['conntrack --ctdir', ([direction = '']) => direction.toUpperCase() === 'ORIGINAL'],
   ['conntrack --ctorigdst', ([range], packet) => hasAddress(range, (packet.original ?? packet).destination)],
   ['conntrack --ctorigdstport', ([range], packet) => hasPort(range, (packet.original ?? packet).destinationPort)],
@@ -76,6 +69,7 @@ export function evaluateForeignMatch(module: string, args: readonly string[], pa
   // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
   if (lacksEntry && !args.includes('--ctstate')) return false
+  // All options must match. One that does not decides the result, even if others are unknown.
   const results: (boolean | undefined)[] = []
   for (const [i, arg] of args.entries()) {
     if (!arg.startsWith('-')) continue
@@ -117,11 +111,18 @@ function isLocalToInterface(args: readonly string[], packet: PacketState): boole
   return isLocalToNode ? undefined : negation !== undefined
 }
 
+function isInAnyState(packet: PacketState, commaSeparatedStates: string): boolean {
+  const states = commaSeparatedStates.toUpperCase().split(',')
+  return states.some((state) => isInState(packet, state))
+}
+
+/** Evaluates `--pkt-type`. The result is known only if the destination is certainly a unicast address. */
 function hasPacketType(packet: PacketState, type: string): boolean | undefined {
   if (hasAddressType(packet, 'destination', 'BROADCAST,MULTICAST') !== false) return undefined
   return /^(unicast|host)$/i.test(type)
 }
 
+/** Parses `PORT` or `FIRST:LAST`, and passes the range to `test`. Returns `undefined` for any other syntax. */
 function testRange(
   range: string | undefined,
   test: (first: number, last: number) => boolean | undefined,

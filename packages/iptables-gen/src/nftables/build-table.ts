@@ -3,6 +3,9 @@
 //
 // A built table stores only the ports, and creates its chains and elements on first access. The builder also derives
 // the changes since its previous table, in time proportional to the changed Services.
+//
+// A "container" is a set or a map. A table has a shared part (the static chains, and the containers to which all ports
+// add elements), and the "own parts" of each port: its chains and affinity sets. A `TableLayout` generates both.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -185,11 +188,11 @@ function buildSharedPart(
   const groups = new Map<string, ElementGroup>()
   // If several ports use the same address and port, their groups have the same ID, and the last one wins.
   for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
-  const content = new Map<string, AnyElement[]>()
-  for (const group of groups.values()) byContainer(group.entries(), content)
-  for (const port of ports) byContainer(membersOf(port), content)
+  const elementsByContainer = new Map<string, AnyElement[]>()
+  for (const group of groups.values()) groupByContainer(group.entries(), elementsByContainer)
+  for (const port of ports) groupByContainer(membersOf(port), elementsByContainer)
   const containers = layout.containers(options).map((container) => {
-    const elements = content.get(container.name) ?? container.elements
+    const elements = elementsByContainer.get(container.name) ?? container.elements
     return {
       ...container,
       elements: container.kind === 'set' ? [...new Set(elements)].sort() : elements,
@@ -207,7 +210,7 @@ function buildSharedPart(
 }
 
 /** Groups elements by the name of their set or map, appending to `content`. */
-function byContainer(
+function groupByContainer(
   entries: readonly ContainerEntry[],
   content = new Map<string, AnyElement[]>(),
 ): Map<string, AnyElement[]> {
@@ -256,7 +259,7 @@ function computeTableChanges(
   options: NftOptions,
 ): NftChanges {
   // One function for each new Service, which generates its chains and sets.
-  const fresh: (() => NewParts)[] = []
+  const newServiceParts: (() => NewParts)[] = []
   const draft = {
     containers: new Map<string, NftSet>(),
     chains: [] as { readonly chain: NftChain; readonly isNew: boolean }[],
@@ -266,7 +269,7 @@ function computeTableChanges(
   for (const { before, after } of services) {
     // A new Service has nothing to compare with, so its chains are generated only when they are printed.
     if (before.length === 0) {
-      if (after.some(layoutOf(options).hasOwnParts)) fresh.push(lazyOwnParts(after, options))
+      if (after.some(layoutOf(options).hasOwnParts)) newServiceParts.push(lazyOwnParts(after, options))
       continue
     }
     const oldParts = buildOwnParts(before, options)
@@ -291,6 +294,7 @@ function computeTableChanges(
     draft.removedChains.push(...oldChains.keys())
     draft.removedSets.push(...oldSets.keys())
   }
+  // Update the index of shared elements. It returns the old and new versions of the affected ones.
   const changed = content.replace(
     services.flatMap((service) => service.before),
     services.flatMap((service) => service.after),
@@ -299,13 +303,13 @@ function computeTableChanges(
     isNewTable: false,
     ...draft,
     containers: [...draft.containers.values()],
-    fresh,
+    fresh: newServiceParts,
     elements: elementChanges(changed, options),
   }
 }
 
 function elementChanges(change: ContentChange, options: NftOptions): readonly ElementChange[] {
-  const [before, after] = [byContainer(change.before), byContainer(change.after)]
+  const [before, after] = [groupByContainer(change.before), groupByContainer(change.after)]
   return layoutOf(options)
     .containers(options)
     .filter(({ name }) => before.has(name) || after.has(name))

@@ -1,5 +1,6 @@
 // Compares the kernel's listing of the nftables table with the desired table. The result is either the changes to
-// apply, or messages for the daemon's periodic audit.
+// apply, or messages for the daemon's periodic audit. A "container" is a set or a map. The `list…` functions render a
+// desired object as nft would list it, so that the two can be compared as text.
 
 import type { BuiltNftTable } from './build-table.ts'
 import type { NftChanges, NftContainer } from './changes.ts'
@@ -28,6 +29,7 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   return {
     isNewTable: false,
     containers: containersFor(chains, containers, toDeclare),
+    // `fresh` is for new chains that are generated on demand. Here, all new chains are in `chains`.
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
     // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.

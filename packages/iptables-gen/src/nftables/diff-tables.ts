@@ -1,5 +1,5 @@
 // Computes the changes between two nftables tables by comparing them in full. For consecutive tables of one builder,
-// `BuiltNftTable.changesSince` is cheaper.
+// `BuiltNftTable.changesSince` is cheaper. A "container" is a set or a map.
 
 import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
 import { containersOf } from './changes.ts'
@@ -83,6 +83,7 @@ export function diffElements(
   after: readonly string[] = [],
 ): readonly ElementChange[] {
   const [oldElements, newElements] = [new Set(before), new Set(after)]
+  // An element is deleted by its key alone. One whose value changed is deleted and added again.
   const gone = [...oldElements].filter((text) => !newElements.has(text)).map(keyOf)
   const added = [...newElements].filter((text) => !oldElements.has(text))
   return gone.length + added.length === 0 ? [] : [{ container, gone, added }]

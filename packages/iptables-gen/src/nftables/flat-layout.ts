@@ -4,6 +4,9 @@
 //
 // The exception is a port with session affinity. It keeps kube-proxy's per-port chains, in which deleting an endpoint's
 // affinity set releases all its clients atomically.
+//
+// `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `ContainerEntry` is the name
+// of a set or map, and one element for it.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import type { PortView } from '../proxy/sections/section.ts'
@@ -97,7 +100,8 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
         [traitSet(isExternalLocal ? 'external-local' : 'external', destination.addressing), destination.key],
         // Under the Local policy, traffic from Pods and from the node may still use all endpoints. So store two pools
         // of endpoints: all of them, and those on this node.
-        ...slotEntries(destination, cluster, isExternalLocal ? local : []),
+        ...slotsOf(destination, 'endpoints', cluster),
+        ...(isExternalLocal ? slotsOf(destination, 'local', local) : []),
       ],
     }),
   )
@@ -107,18 +111,10 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
   return [
     {
       id: `service-ips ${destination.key}`,
-      entries: () => slotEntries(destination, isInternalLocal ? local : cluster, []),
+      entries: () => slotsOf(destination, 'endpoints', isInternalLocal ? local : cluster),
     },
     ...external,
   ]
-}
-
-function slotEntries(
-  destination: Destination,
-  endpoints: readonly EndpointInfo[],
-  local: readonly EndpointInfo[],
-): readonly ContainerEntry[] {
-  return [...slotsOf(destination, 'endpoints', endpoints), ...slotsOf(destination, 'local', local)]
 }
 
 /**

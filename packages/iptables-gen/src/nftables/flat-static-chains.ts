@@ -34,7 +34,9 @@ const protocols = ['tcp', 'udp', 'sctp']
  * without endpoints.
  */
 const traits = ['external', 'external-local', 'rejected'] as const
+/** The packet fields that identify a destination in a set. */
 const keyFields = { ips: serviceIpKey, nodeports: nodePortKey }
+/** Like `keyFields`, without the protocol, for the endpoint maps. A slot number completes the key. */
 const slotFields = { ips: ['daddr', 'dport'], nodeports: ['dport'] } as const
 
 /** Returns the name of the set of destinations that have this trait, such as `flat/rejected-ips`. */
@@ -123,7 +125,7 @@ export function flatChains(options: NftOptions): readonly NftChain[] {
 /**
  * For a rule that looks up one of kube-proxy's verdict maps, returns the rules that do the same job with sets. Sets are
  * used because adding a `goto` element to a map makes the kernel validate the whole table, and adding to a set does
- * not.
+ * not. These rules are placed after the original rule, which remains for the ports that still use the map.
  */
 function setLookups({ when, action }: NftRule): readonly NftRule[] {
   const external = (addressing: Addressing): readonly NftRule[] => [
@@ -170,6 +172,7 @@ function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
   })
   const ladders = protocols.flatMap((protocol) => {
     const map = endpointMap(pool, addressing, protocol)
+    // A ladder is a list with one number for each rule: the rule draws a slot below that number.
     const draw = (slots: number): NftRule => ({
       when: [],
       action: { kind: 'draw', protocol, fields: slotFields[addressing], slots, map },

@@ -85,8 +85,9 @@ function parsePrefix<T>(
   return undefined
 }
 
-const field = '(?:ip6? [sd]addr|meta l4proto|th dport)'
-const key = `(${field}(?: \\. ${field})*)`
+// Regular expression source for one packet field, and for a lookup key such as `ip daddr . meta l4proto . th dport`.
+const fieldPattern = '(?:ip6? [sd]addr|meta l4proto|th dport)'
+const keyPattern = `(${fieldPattern}(?: \\. ${fieldPattern})*)`
 
 // The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
 const conditions: readonly Syntax<TraceableCondition>[] = [
@@ -114,7 +115,7 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
     ([protocol = '', set = ''], { sets }) => sets.get(set) && { kind: 'source-not-in', protocol, set },
   ],
   [
-    new RegExp(`^${key} (!= )?@(\\S+) `),
+    new RegExp(`^${keyPattern} (!= )?@(\\S+) `),
     ([fields = '', notEquals, set = ''], { sets }) =>
       sets.get(set)?.hasRanges === false
         ? negatedIf(notEquals !== undefined, { kind: 'in-set', fields: parseFields(fields), set })
@@ -146,7 +147,7 @@ const statements: readonly Syntax<TraceableStatement>[] = [
     ([mark = '0']) => ({ kind: 'masquerade', clears: Number(mark) }),
   ],
   [
-    new RegExp(`^${key} vmap @(\\S+)$`),
+    new RegExp(`^${keyPattern} vmap @(\\S+)$`),
     ([fields = '', map = ''], { maps }) => maps.get(map) && { kind: 'vmap', fields: parseFields(fields), map },
   ],
   [
@@ -157,6 +158,7 @@ const statements: readonly Syntax<TraceableStatement>[] = [
   [
     /^dnat (?:ip6? )?(?:addr \. port )?to (?:numgen random mod (\d+) map \{ (.+) \}|(\S+))$/,
     ([count = '1', list, single]) => {
+      // A single target is read as a map with one entry.
       const to = choicesOf(list ?? `0 : ${single}`, Number(count), parseTranslation)
       return to && { kind: 'translate', to }
     },

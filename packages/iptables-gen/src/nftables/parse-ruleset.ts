@@ -99,15 +99,16 @@ function linesOf(text: string): readonly string[] {
     .replaceAll(/\r\n?/g, '\n')
     .replaceAll(/,[ \t]*\n/g, ', ')
     .split('\n')
-    .map((line) =>
-      line
-        .replaceAll(/("[^"]*")|#.*/g, '$1')
-        .replaceAll(/\s+/g, ' ')
-        .trim(),
-    )
+    .map((line) => withoutHashComment(line).replaceAll(/\s+/g, ' ').trim())
     .filter((line) => line !== '' && !line.startsWith('comment "'))
 }
 
+/** Removes everything from a `#` that is outside quotes. */
+function withoutHashComment(line: string): string {
+  return line.replaceAll(/("[^"]*")|#.*/g, '$1')
+}
+
+/** Parses the sets and maps of a table, and skips those that are not supported. */
 function containersIn({ blocks }: Block, family: IpFamily): Containers {
   const sets = new Map<string, NftSet>()
   const maps = new Map<string, NftMap>()
@@ -140,6 +141,7 @@ const priorities = new Map(
 )
 const hooks = ['prerouting', 'input', 'forward', 'output', 'postrouting'] as const
 
+/** Parses a line such as `type nat hook prerouting priority dstnat - 10; policy accept;`. */
 function parseHook(line: string): NftHook | undefined {
   const [, type, name, base = '', offset = '0'] =
     /^type (\w+) hook (\w+) priority (-?\w+)(?: ([+-] \d+))?;/.exec(line) ?? []

@@ -4,6 +4,9 @@
 // If there are many new chains, they are created first, in batches, while nothing refers to them yet. (Within one
 // transaction, the kernel compares every new map with every other.) A final transaction then switches traffic over and
 // deletes what is no longer needed.
+//
+// A "container" is a set or a map. `changes.fresh` has one function for each new Service or Service port, which
+// generates its chains and sets. `changes.chains` has the other chains that are new or changed.
 
 import { oncePer } from '../once-per.ts'
 import { type ElementChange, isEndpointMap, type NewParts, type NftChanges, type NftContainer } from './changes.ts'
@@ -47,7 +50,7 @@ export interface NftPlanOptions {
  * differs and `replaces` is not set.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
-  const { fresh: newGroups, isNewTable } = changes
+  const { fresh: newPartGroups, isNewTable } = changes
   const {
     takesRulesInChains,
     batchPorts = takesRulesInChains ? 500 : 2500,
@@ -55,11 +58,10 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
     keepsChains = false,
   } = options
   const printer = createPrinter(options)
-  const head = isNewTable || replaces ? printer.newTable(replaces) : ''
-  if (head === '' && isEmpty(changes)) return []
-  // Each group has the new chains of one Service or Service port. If the groups do not fit into one batch, they are
-  // created before the final transaction.
-  const createsChainsEarly = !replaces && newGroups.length > batchPorts
+  const tableCommands = isNewTable || replaces ? printer.newTable({ replaces }) : ''
+  if (tableCommands === '' && isEmpty(changes)) return []
+  // If the new chains do not fit into one batch, they are created before the final transaction.
+  const createsChainsEarly = !replaces && newPartGroups.length > batchPorts
   // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
   // before the last transaction.
   const fillsMapsEarly = isNewTable && !replaces
@@ -68,20 +70,20 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
 
   const transactions: (() => string)[] = []
   if (createsChainsEarly)
-    for (const batch of inBatches(newGroups, batchPorts))
+    for (const batch of inBatches(newPartGroups, batchPorts))
       transactions.push(() => batch.map((make) => printer.newParts(make())).join(''))
   for (const { container, added } of changes.elements.filter(isFilledEarly))
     for (const batch of inBatches(added, maxElementsPerBatch))
       transactions.push(() => printer.container(container) + printer.elements(container, batch))
   const finalChanges = {
     ...changes,
-    fresh: createsChainsEarly ? [] : newGroups,
+    fresh: createsChainsEarly ? [] : newPartGroups,
     elements: changes.elements.filter((change) => !isFilledEarly(change)),
   }
-  transactions.push(() => printSwitch(finalChanges, printer, keepsChains))
+  transactions.push(() => printSwitch(finalChanges, printer, { keepsChains }))
   return transactions.map((text, i) => ({
     kind: i < transactions.length - 1 ? 'create' : 'switch',
-    text: () => (i === 0 ? head : '') + text(),
+    text: () => (i === 0 ? tableCommands : '') + text(),
   }))
 }
 
@@ -113,7 +115,7 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
 export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
   const basePrinter = createPrinter({ family, takesRulesInChains: false })
   const printer = { ...basePrinter, rules: oncePer(basePrinter.rules) }
-  return (wanted) => printer.newTable(true) + printSwitch(diffNftTables(undefined, wanted), printer, false)
+  return (wanted) => printer.newTable({ replaces: true }) + printSwitch(diffNftTables(undefined, wanted), printer)
 }
 
 function isEmpty(changes: NftChanges): boolean {
@@ -128,7 +130,7 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
-function printSwitch(changes: NftChanges, printer: Printer, keepsChains: boolean): string {
+function printSwitch(changes: NftChanges, printer: Printer, { keepsChains = false } = {}): string {
   const { fresh, containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
   return [
     ...containers.map(printer.container),
@@ -146,6 +148,7 @@ function printSwitch(changes: NftChanges, printer: Printer, keepsChains: boolean
 
 type Printer = ReturnType<typeof createPrinter>
 
+/** Returns functions that print nft commands. `container` and `chain` only declare an object, without its contents. */
 function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
   const hookOf = ({ hook }: NftChain): string =>
@@ -174,7 +177,7 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
     return declareChain(chain) + addRules(chain)
   }
   return {
-    newTable: (replaces: boolean): string => {
+    newTable: ({ replaces }: { readonly replaces: boolean }): string => {
       // Adding the table first makes the deletion succeed even if the table does not exist.
       const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
       return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`

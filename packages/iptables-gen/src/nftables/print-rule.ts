@@ -73,8 +73,10 @@ function printCondition(condition: NftCondition, family: NftTable['family'], for
       return 'ct status dnat'
     case 'address':
       return `${printFields([condition.field], family)} ${not(condition.isNegated)}${printCidr(condition.cidr)}`
-    case 'source-not-among':
-      return `${printFields(['saddr'], family)} != ${form === 'list' ? listRanges(condition.cidrs) : loadRanges(condition.cidrs)}`
+    case 'source-not-among': {
+      const ranges = form === 'list' ? listRanges(condition.cidrs) : loadRanges(condition.cidrs)
+      return `${printFields(['saddr'], family)} != ${ranges}`
+    }
     case 'in-set':
       return `${printFields(condition.fields, family)} @${condition.set}`
     case 'source-not-in':

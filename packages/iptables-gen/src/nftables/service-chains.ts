@@ -1,5 +1,10 @@
 // Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
 // shared sets and verdict maps. Used by both values of `--nftables-layout`: `kube-proxy` and `flat`.
+//
+// `port.facts` are the port's settings from its Service, in which `vips` are the load balancer IPs. `port.endpoints`
+// has the endpoints for the Cluster policy (`cluster`), for the Local policy (`local`), and their union (`reachable`).
+// Its `hasInternal` and `hasExternal` say whether this node has an endpoint for traffic to the cluster IP, and for
+// external traffic. The actions `translate` and `pick` choose a random DNAT target and a random chain.
 
 import { type Cidr, cidrOf, contains, familyBits, type Ip } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
@@ -20,7 +25,7 @@ export interface VerdictMapEntry {
 /** Returns the chains and affinity sets that DNAT the traffic of one Service port. */
 export function natParts(port: PortView, options: NftOptions): NewParts {
   return {
-    chains: [...endpointChains(port), ...dispatchChains(port), ...externalChain(port, options)],
+    chains: [...endpointChains(port), ...endpointChoiceChains(port), ...externalChain(port, options)],
     sets: affinitySets(port),
   }
 }
@@ -63,14 +68,14 @@ function goto(chain: string): NftVerdict {
 }
 
 /** Returns the chains that pick an endpoint: `service-…` among all endpoints, and `local-…` among this node's. */
-function dispatchChains(port: PortView): readonly NftChain[] {
+function endpointChoiceChains(port: PortView): readonly NftChain[] {
   const name = nftServiceName(port.facts)
   const { cluster, local } = port.endpoints
   const chains: NftChain[] = []
   if (usesClusterEndpoints(port.facts) && cluster.length > 0)
-    chains.push({ name: `service-${name}`, rules: dispatchRules(port, cluster) })
+    chains.push({ name: `service-${name}`, rules: endpointChoiceRules(port, cluster) })
   if (usesLocalEndpoints(port.facts) && local.length > 0)
-    chains.push({ name: `local-${name}`, rules: dispatchRules(port, local) })
+    chains.push({ name: `local-${name}`, rules: endpointChoiceRules(port, local) })
   return chains
 }
 
@@ -78,7 +83,7 @@ function dispatchChains(port: PortView): readonly NftChain[] {
  * Returns the rules that pick an endpoint. With session affinity, a known client is first sent to its previous
  * endpoint.
  */
-function dispatchRules(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
+function endpointChoiceRules(port: PortView, endpoints: readonly EndpointInfo[]): readonly NftRule[] {
   const { facts: portInfo } = port
   if (portInfo.affinitySeconds === undefined) {
     const to = endpoints.map((endpoint) => ({ address: endpoint.ip.text, port: endpoint.port }))
@@ -209,7 +214,6 @@ export function dispatchElements(port: PortView): readonly VerdictMapEntry[] {
   const add = (map: string, key: string, chain: string): void => {
     entries.push({ map, element: { key, verdict: goto(chain) } })
   }
-  // `hasInternal` means that an endpoint is usable for traffic to the cluster IP.
   if (endpoints.hasInternal) {
     const chain = portInfo.isInternalLocal ? `local-${name}` : `service-${name}`
     add('service-ips', ipKey(port, portInfo.clusterIp), chain)

@@ -32,15 +32,15 @@ const isNew: NftCondition = { kind: 'new-connection' }
 function baseChains(): readonly NftChain[] {
   const filter = (hook: NftHook['hook'], priority = 0): NftHook => ({ type: 'filter', hook, priority })
   const nat = (hook: NftHook['hook'], priority: number): NftHook => ({ type: 'nat', hook, priority })
-  const services = jump('service-endpoints-check', isNew)
-  const clusterIps = jump('cluster-ips-check', isNew)
+  const checkEndpoints = jump('service-endpoints-check', isNew)
+  const checkClusterIps = jump('cluster-ips-check', isNew)
   return [
     // Source ranges are checked before DNAT, while the destination is still the load balancer IP.
     baseChain('filter-prerouting-pre-dnat', filter('prerouting', -110), jump('firewall-check', isNew)),
     baseChain('filter-output-pre-dnat', filter('output', -110), jump('firewall-check', isNew)),
-    baseChain('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), services),
-    baseChain('filter-forward', filter('forward'), services, clusterIps),
-    baseChain('filter-output', filter('output'), services, clusterIps),
+    baseChain('filter-input', filter('input'), jump('nodeport-endpoints-check', isNew), checkEndpoints),
+    baseChain('filter-forward', filter('forward'), checkEndpoints, checkClusterIps),
+    baseChain('filter-output', filter('output'), checkEndpoints, checkClusterIps),
     baseChain('nat-prerouting', nat('prerouting', -100), jump('services')),
     baseChain('nat-output', nat('output', -100), jump('services')),
     baseChain('nat-postrouting', nat('postrouting', 100), jump('masquerading')),
@@ -75,6 +75,7 @@ function checkChains(options: NftOptions): readonly NftChain[] {
   ]
 }
 
+/** Returns the chains that dispatch to Services and masquerade. `mark` is the packet mark for masquerading. */
 function natChains(options: NftOptions, mark: number): readonly NftChain[] {
   const toLocalAddress: readonly NftCondition[] =
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
@@ -113,6 +114,7 @@ function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: numb
   return [{ when: [toClusterIp, ...notLocal], action: { kind: 'mark', mark }, comment }]
 }
 
+/** Builds a rule that looks up packet fields in a verdict map. service-chains.ts generates the elements. */
 function lookUp(fields: readonly PacketField[], map: string, ...when: readonly NftCondition[]): NftRule {
   return { when, action: { kind: 'vmap', fields, map } }
 }

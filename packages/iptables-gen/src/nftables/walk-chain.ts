@@ -1,5 +1,6 @@
 // Evaluates one nftables chain, and the chains that it jumps to, against a packet. Each random choice forks the path,
-// so that all outcomes are found. Called by simulate.ts for each base chain.
+// so that all outcomes are found. Called by simulate.ts for each base chain. Where a rule cannot be evaluated, the path
+// continues under an assumption, which is recorded as text for the user.
 
 import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -107,6 +108,7 @@ function runRule(
       branch = assuming(branch, `the input interface is not ${condition.name}`)
     if (!matchesCondition(table, condition, packet)) return [fallThrough(branch)]
   }
+  // A rule that was parsed from a listing has its original text.
   const what = 'text' in rule ? rule.text : printNftRule(rule, table.family, 'list')
   const results = runAction(rule.action, { where, what }, branch, walk)
   // Omit the steps of a rule that neither changed the packet nor ended the path, such as a jump to a chain where
@@ -118,6 +120,7 @@ function runRule(
   )
 }
 
+/** Applies a rule's action. Its results continue from `branch`, which records `step`, or from `before` to omit it. */
 function runAction(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
   const branch = withStep(before, step)
   const { packet } = branch
@@ -175,6 +178,7 @@ function follow(verdict: NftVerdict, branch: NftBranch, { table, callers }: Walk
   return results.map((result) => (result.end === 'fall-through' ? { ...result, end: 'returned' } : result))
 }
 
+/** Returns the path on which DNAT goes to this address, which is one of `choices` equally likely ones. */
 function translate({ address, port }: DnatAddress, choices: number, where: string, before: NftBranch): Result {
   const branch = withStep(before, { where, what: `dnat to ${joinHostPort(address, port)}` })
   const destination = parseIp(address) ?? branch.packet.destination
@@ -206,6 +210,7 @@ function mergeDraws(results: readonly Result[]): readonly Result[] {
   const merged = new Map<string | Result, Result>()
   for (const result of results) {
     const { slot, branch } = result
+    // A result without a slot is its own key, so it is never merged.
     const id = slot === undefined ? result : `${printNftElement(slot)} ${branch.packet.mark} ${branch.assumptions}`
     const first = merged.get(id)
     if (first === undefined) {

@@ -84,6 +84,7 @@ export function auditChain(
 
 const perServiceChain = /^KUBE-(?:SVC|SVL|EXT|FW|SEP)-/
 
+/** Returns the rules of an `iptables -S` listing as `printSaveRule` prints them, so that they compare as text. */
 function readListing(
   listing: string,
   table: AuditedChain['table'],

@@ -56,6 +56,7 @@ export function isRemovedChain(table: string, name: string, scope: CleanupScope)
  * @param scope - `obsolete` keeps the chains of iptables mode
  */
 export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
+  // Each table starts with a line `*NAME`.
   return saved
     .split(/^\*/m)
     .slice(1)
@@ -69,6 +70,7 @@ export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
 
 const builtIn = /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/
 
+/** Returns the commands that remove the owned chains, given the iptables-save lines of one table. */
 function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolean): readonly string[] {
   const chains = new Set(
     lines
@@ -101,6 +103,7 @@ function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolea
  */
 export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]): string {
   const excluded = excludeCidrs.flatMap((text) => parseCidrSloppy(text) ?? [])
+  // A virtual server is listed as `-A -t 10.96.0.1:443 …`, with `-u` for UDP and brackets around an IPv6 address.
   return [...saved.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)]
     .map(([, server, address = '']) => {
       const ip = parseIp(address)

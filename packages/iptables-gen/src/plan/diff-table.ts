@@ -1,9 +1,13 @@
 // Computes the difference between an installed and a desired iptables table, for `planRestore`.
 //
-// A generated table is a `PartTable`: it has static chains and one part for each Service, and creates its
-// rules only on demand. Two such tables are compared part by part, and the rules of new chains are not generated until
-// their transaction is printed. Dispatch chains are the shared chains, such as KUBE-SERVICES, to which every Service
-// adds rules.
+// A plain `Table`, such as one read from the kernel, maps names to chains. A generated table is a `PartTable`: it has
+// static chains and one part for each Service, and creates its rules only on demand. Two such tables are compared part
+// by part, and the rules of new chains are not generated until their transaction is printed.
+//
+// Dispatch chains are the shared chains, such as KUBE-SERVICES, to which every Service adds rules. For a part,
+// `maker.shared` returns those rules, `ownChains` its other chains (KUBE-SVC-… and so on), and `maker.estimate` the
+// approximate number of rules in them. `staticChains` and `plainChain` omit the Services' rules, while the
+// `generateStatic…` methods include them.
 
 import { deepEqual, type IpFamily } from '@kubewire/kube-model'
 import { isDispatchChain, isHashedChain } from '../proxy/chain-names.ts'
@@ -67,9 +71,9 @@ export function diffTable(
   if (wanted === undefined || wanted === installed) return undefined
   const draft: Draft = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] }
   const context: Context = { ...options, table, draft }
-  if (!(wanted instanceof PartTable)) diffChains(installed ?? new Map(), wanted, context)
+  if (!(wanted instanceof PartTable)) diffPlainTables(installed ?? new Map(), wanted, context)
   else if (installed instanceof PartTable) diffParts(installed, wanted, context)
-  else diffWithSaved(installed ?? new Map(), wanted, context)
+  else diffPartsWithKernelTable(installed ?? new Map(), wanted, context)
   const isEmpty = Object.values(draft).every((list) => list.length === 0)
   return isEmpty ? undefined : { table, ...draft }
 }
@@ -132,7 +136,7 @@ function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists 
 }
 
 // Compares a generated table with one that was read from the kernel, or with an empty table.
-function diffWithSaved(installed: Table, wanted: PartTable, context: Context): void {
+function diffPartsWithKernelTable(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
   // `stale` starts with all installed per-Service chains, which have a hash in their name. If there are none, all of
@@ -224,7 +228,7 @@ function rewritten(chain: Chain): RewrittenChains {
 }
 
 // Compares two plain tables chain by chain.
-function diffChains(installed: Table, wanted: Table, context: Context): void {
+function diffPlainTables(installed: Table, wanted: Table, context: Context): void {
   const { draft, table } = context
   for (const chain of sortTargetsFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
   if (table !== 'nat') return
@@ -259,6 +263,7 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Conte
   const edits = diffRules(before.rules, chain.rules, family)
   const changedRules = [...edits.added, ...edits.removed]
   if (changedRules.length === 0) return
+  // A rule without an `origin` belongs to no Service.
   const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
   if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
   else draft.rewrites.push(rewritten(chain))
@@ -304,13 +309,13 @@ interface RuleEdits {
   readonly removed: readonly Rule[]
 }
 
-// Rewriting a chain is cheaper than editing it if it has at most `smallChain` rules, or needs more than `maxEdits`
+// Rewriting a chain is cheaper than editing it if it has at most `smallChainRules` rules, or needs more than `maxEdits`
 // edits.
-const smallChain = 100
+const smallChainRules = 100
 const maxEdits = 64
 
 function isCheaperToEdit(size: number, { added, removed }: RuleEdits): boolean {
-  return size > smallChain && added.length + removed.length <= maxEdits
+  return size > smallChainRules && added.length + removed.length <= maxEdits
 }
 
 function pushEdits(chain: string, { added, removed }: RuleEdits, draft: Draft): void {
@@ -343,13 +348,13 @@ function diffRules(before: readonly Rule[], after: readonly Rule[], family: IpFa
 // Sorts chains so that each follows the chains that it jumps to. iptables-restore requires a jump's target to exist,
 // and this order ensures that even across transactions.
 function sortTargetsFirst(chains: readonly Chain[]): readonly Chain[] {
-  const byName = new Map(chains.map((chain) => [chain.name, chain]))
+  const unvisited = new Map(chains.map((chain) => [chain.name, chain]))
   const ordered = new Set<Chain>()
   const visit = (chain: Chain): void => {
-    if (ordered.has(chain) || !byName.has(chain.name)) return
-    byName.delete(chain.name)
+    if (!unvisited.has(chain.name)) return
+    unvisited.delete(chain.name)
     for (const { target } of chain.rules) {
-      const next = target?.kind === 'jump' ? byName.get(target.chain) : undefined
+      const next = target?.kind === 'jump' ? unvisited.get(target.chain) : undefined
       if (next !== undefined) visit(next)
     }
     ordered.add(chain)

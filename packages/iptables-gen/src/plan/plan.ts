@@ -89,6 +89,7 @@ function ruleCountOf(groups: readonly ChainGroup[]): number {
   return groups.reduce((sum, { chains }) => sum + chains.ruleCount, 0)
 }
 
+/** Splits the groups into batches. A batch ends with the group that takes it above `batchRules`. */
 function inBatches(groups: readonly ChainGroup[], batchRules: number): readonly (readonly ChainGroup[])[] {
   const batches: ChainGroup[][] = []
   let rules = 0

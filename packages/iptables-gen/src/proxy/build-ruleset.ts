@@ -3,6 +3,7 @@
 // checks that it gives the same result as a fresh build.
 //
 // The ruleset's tables are `PartTable`s, which store the resolved ports of each Service and generate rules on demand.
+// Each Service is one "part" of a table. The `Tally` holds counts over all Services, and is updated incrementally.
 
 import {
   type ClusterSnapshot,
@@ -138,6 +139,7 @@ interface BuilderState {
   readonly tally: Tally
 }
 
+/** A Service's resolved rules. `before` is absent if it is new, and `after` if it was removed. */
 type ServiceChange = PartChange<ServiceRules>
 
 // Reports whether two sets of options give each Service the same chains. `nodePortAddresses` and the large-cluster
@@ -180,18 +182,18 @@ function findChanges(
     if (key !== undefined) addTo(slicesByKey, key, slice)
   }
   // The Services of the previous build. Those left after the loop were deleted or are no longer proxied.
-  const missing = new Map(before?.services.map((previous) => [previous.key, previous] as const))
+  const unseen = new Map(before?.services.map((previous) => [previous.key, previous] as const))
   const changes: ChangedService[] = []
   for (const service of snapshot.services) {
     if (!isProxiedService(service)) continue
     const key = keyOf(service)
     const slices = slicesByKey.get(key) ?? noSlices
-    const previous = missing.get(key)
-    missing.delete(key)
+    const previous = unseen.get(key)
+    unseen.delete(key)
     if (previous?.service !== service || !haveSameSlices(previous.slices, slices))
       changes.push({ key, service, slices })
   }
-  for (const key of missing.keys()) changes.push({ key, slices: noSlices })
+  for (const key of unseen.keys()) changes.push({ key, slices: noSlices })
   return changes
 }
 
@@ -228,6 +230,7 @@ function nextState(
     { options, mark: 2 ** options.masqueradeBit, isLargeCluster },
     before?.staticTables,
   )
+  // Reuses an unchanged table. A changed one is derived from its predecessor, which lets the two be compared cheaply.
   const tableOf = (name: 'filter' | 'nat'): PartTable<ServiceRules> => {
     const table = before?.tables[name]
     if (table === undefined) return new PartTable(serviceRuleGenerators(name, options), staticTables[name], services)

@@ -84,18 +84,11 @@ function topologyMode(
   if (endpoints.every((endpoint) => endpoint.zoneHints.length + endpoint.nodeHints.length === 0)) return 'none'
   const ready = endpoints.filter((endpoint) => endpoint.isReady)
   if (ready.length === 0) return 'none'
-  if (
-    ready.every((endpoint) => endpoint.nodeHints.length > 0) &&
-    ready.some((endpoint) => endpoint.nodeHints.includes(nodeName))
-  )
-    return 'node'
+  const allHaveNodeHints = ready.every((endpoint) => endpoint.nodeHints.length > 0)
+  if (allHaveNodeHints && ready.some((endpoint) => endpoint.nodeHints.includes(nodeName))) return 'node'
   if (zone === undefined || zone === '') return 'none'
-  if (
-    ready.every((endpoint) => endpoint.zoneHints.length > 0) &&
-    ready.some((endpoint) => endpoint.zoneHints.includes(zone))
-  )
-    return 'zone'
-  return 'none'
+  const allHaveZoneHints = ready.every((endpoint) => endpoint.zoneHints.length > 0)
+  return allHaveZoneHints && ready.some((endpoint) => endpoint.zoneHints.includes(zone)) ? 'zone' : 'none'
 }
 
 function matchesHints(

@@ -55,17 +55,18 @@ export function mergeSlices(
   const ordered =
     slices.length < 2 ? slices : slices.toSorted((a, b) => compareText(a.metadata?.name ?? '', b.metadata?.name ?? ''))
   for (const slice of ordered) addSlice(slice, options, byPort, problems)
-  for (const [key, endpoints] of byPort) if (!isInOrder(endpoints)) byPort.set(key, uniqueInOrder(endpoints))
+  for (const [key, endpoints] of byPort)
+    if (!isSortedAndUnique(endpoints)) byPort.set(key, sortAndDeduplicate(endpoints))
   return withProblems(byPort, problems)
 }
 
-function isInOrder(endpoints: readonly EndpointInfo[]): boolean {
+function isSortedAndUnique(endpoints: readonly EndpointInfo[]): boolean {
   for (let i = 1; i < endpoints.length; i++)
     if ((endpoints[i - 1] as EndpointInfo).text >= (endpoints[i] as EndpointInfo).text) return false
   return true
 }
 
-function uniqueInOrder(endpoints: readonly EndpointInfo[]): EndpointInfo[] {
+function sortAndDeduplicate(endpoints: readonly EndpointInfo[]): EndpointInfo[] {
   const unique: EndpointInfo[] = []
   for (const endpoint of endpoints.toSorted((a, b) => compareText(a.text, b.text))) {
     const last = unique.at(-1)
@@ -83,6 +84,7 @@ function addSlice(
   problems: Problem[],
 ): void {
   const sliceEndpoints = slice.endpoints ?? none
+  // The address of each endpoint, or `undefined` if it is unusable. It is parsed once, and used for every port.
   const addresses: (Ip | undefined)[] = []
   for (let i = 0; i < sliceEndpoints.length; i++) {
     // Like kube-proxy, use only the first address of an endpoint.
@@ -90,15 +92,10 @@ function addSlice(
     const ip = text === undefined ? undefined : parseIpSloppy(text)
     const isOfFamily = ip?.family === family
     addresses.push(isOfFamily ? ip : undefined)
-    if (text !== undefined && !isOfFamily)
-      problems.push(
-        ignoredValue(
-          slice,
-          'IPT_ENDPOINT_ADDRESS',
-          `endpoints[${i}]`,
-          `expected an address of family ${family}, found ${quoteFound(text)}`,
-        ),
-      )
+    if (text !== undefined && !isOfFamily) {
+      const message = `expected an address of family ${family}, found ${quoteFound(text)}`
+      problems.push(ignoredValue(slice, 'IPT_ENDPOINT_ADDRESS', `endpoints[${i}]`, message))
+    }
   }
   const ports = slice.ports ?? none
   for (let i = 0; i < ports.length; i++) {

@@ -78,10 +78,10 @@ export function isProxiedService(service: Service): boolean {
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {
   const clusterIpText = isProxiedService(service) ? clusterIpOf(service, options.family) : undefined
   if (clusterIpText === undefined) return withProblems(none)
-  const parser = new AddressParser(service)
+  const parser = new ServiceParser(service)
   const { namespace = '', name = '' } = service.metadata ?? {}
   if (!dnsLabel.test(name) || !dnsLabel.test(namespace)) {
-    parser.problem(
+    parser.addProblem(
       'IPT_SERVICE_NAME',
       'metadata.name',
       `expected a DNS label, found ${quoteFound(`${namespace}/${name}`)}`,
@@ -96,7 +96,7 @@ export function servicePorts(service: Service, options: ServicePortOptions): Wit
   for (const [i, port] of (service.spec?.ports ?? []).entries()) {
     if (isValidServicePort(port)) info.push(portInfo(port, serviceSettings))
     else
-      parser.problem(
+      parser.addProblem(
         'IPT_SERVICE_PORT',
         `spec.ports[${i}]`,
         `expected a valid port, found ${quoteFound(port)}`,
@@ -148,7 +148,7 @@ function portInfo(
 function serviceInfo(
   service: Service,
   clusterIp: Ip,
-  parser: AddressParser,
+  parser: ServiceParser,
   { family, allowsExternalIps = true }: ServicePortOptions,
 ): ServiceInfo {
   const spec = service.spec ?? {}
@@ -215,8 +215,8 @@ function emptyRange(family: IpFamily): Cidr {
   return parseCidrSloppy(family === 4 ? '0.0.0.0/32' : '::/128') as Cidr
 }
 
-// Parses the addresses of one Service, and collects a problem for each invalid one.
-class AddressParser {
+// Parses the addresses of one Service, and collects all problems with that Service.
+class ServiceParser {
   readonly problems: Problem[] = []
   readonly #service: Service
 
@@ -224,7 +224,8 @@ class AddressParser {
     this.#service = service
   }
 
-  problem(code: string, path: string, message: string, fallback: string): void {
+  /** Adds a warning about the Service. `fallback` states the consequence. */
+  addProblem(code: string, path: string, message: string, fallback: string): void {
     this.problems.push({ code, severity: 'warning', object: refOf(this.#service, 'Service'), path, message, fallback })
   }
 
@@ -238,7 +239,12 @@ class AddressParser {
     for (const text of texts) {
       const ip = parseIpSloppy(text)
       if (ip === undefined)
-        this.problem('IPT_SERVICE_ADDRESS', path, `expected an IP address, found ${quoteFound(text)}`, 'it is ignored')
+        this.addProblem(
+          'IPT_SERVICE_ADDRESS',
+          path,
+          `expected an IP address, found ${quoteFound(text)}`,
+          'it is ignored',
+        )
       else if (ip.family === family) found.push(ip)
     }
     return found
@@ -256,7 +262,7 @@ class AddressParser {
       const cidr = parseCidrSloppy(text.trim())
       if (cidr === undefined) {
         hasInvalid = true
-        this.problem(
+        this.addProblem(
           'IPT_SOURCE_RANGE',
           'spec.loadBalancerSourceRanges',
           `expected a CIDR, found ${quoteFound(text)}`,

@@ -1,6 +1,7 @@
 // Resolves one Service and its EndpointSlices into ports with endpoints, and generates their iptables rules. The
 // ruleset builder stores only the resolved ports. The functions in sections/ generate the rest on demand: the Service's
-// own chains, such as KUBE-SVC-…, and its rules in the chains that all Services share, such as KUBE-SERVICES.
+// own chains, such as KUBE-SVC-…, and its rules in the chains that all Services share, such as KUBE-SERVICES. A
+// "section" is a function that generates one kind of rule for a port.
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -131,7 +132,7 @@ function sharedRules(
       const rules = section(port, context)
       if (rules.length > 0) all = all.length === 0 ? rules : [...all, ...rules]
     }
-  // `loadBalancerSection` returns rules for both tables.
+  // A section can return rules for both tables, as `loadBalancerSection` does, so keep only those for this one.
   return all.every((entry) => entry.table === table) ? all : all.filter((entry) => entry.table === table)
 }
 

@@ -74,13 +74,13 @@ export function staleFlows<F extends TrackedFlow>(
 /** Indexes the UDP Service ports by the destinations at which they are reachable. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
+  // `all` includes the endpoints that this node does not use.
   for (const { facts: portInfo, all } of ports) {
     if (portInfo.protocol !== 'UDP') continue
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
+    const ips = [portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps]
     const keys = [
-      ...[portInfo.clusterIp, ...portInfo.vips, ...portInfo.externalIps].map((ip) =>
-        joinHostPort(ip.text, portInfo.port),
-      ),
+      ...ips.map((ip) => joinHostPort(ip.text, portInfo.port)),
       // Omit a NodePort without a serving endpoint, so that its entries are kept, as in kube-proxy.
       ...(portInfo.nodePort !== undefined && serving.size > 0 ? [portInfo.nodePort] : []),
     ]
@@ -107,7 +107,10 @@ export function isServed(flow: TrackedFlow, frontEnds: readonly UdpFrontEnd[]): 
   return frontEnds.some(({ serving }) => serving.has(reply))
 }
 
-/** Returns a predicate for the addresses on which the rules serve NodePorts under these options. */
+/**
+ * Returns a predicate for the addresses on which the rules serve NodePorts under these options, which never include
+ * `::1`. `isLocal` reports whether an address belongs to the node.
+ */
 export function servesNodePorts(
   { nodePortAddresses, localhostNodePorts }: Pick<ProxyOptions, 'nodePortAddresses' | 'localhostNodePorts'>,
   isLocal: AddressTest,
