@@ -1,6 +1,6 @@
 // Stand-ins for the `debian` and `node` base images, made from packages so that no image registry is needed.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { buildah, commit, withContainer } from './buildah.ts'
 import { condaEnvironment } from './cache.ts'
@@ -39,11 +39,22 @@ const slimDown = String.raw`cd "$1"
   } > etc/apt/apt.conf.d/slim`
 
 async function addDebian(root: string, release: string): Promise<readonly string[]> {
-  const mirrors = await run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', 'Label: Debian']).catch(() => '')
-  const mirror = mirrors.match(/^http\S+/m) ?? []
-  await run(['unshare', '--mount', 'debootstrap', '--variant=minbase', release, root, ...mirror])
+  const mirror = await aptMirror('Debian', 'http://deb.debian.org/debian/')
+  const securityMirror = await aptMirror('Debian-Security', 'http://deb.debian.org/debian-security/')
+  await run(['unshare', '--mount', 'debootstrap', '--variant=minbase', release, root, mirror])
+  // debootstrap configures only the main suite. The official image also has the two suites with updates.
+  appendFileSync(
+    join(root, 'etc/apt/sources.list'),
+    `deb ${mirror} ${release}-updates main\ndeb ${securityMirror} ${release}-security main\n`,
+  )
   await bash(slimDown, root)
   return [path]
+}
+
+/** Returns the URL from which this machine's apt gets the archive with this label, or else `fallback`. */
+async function aptMirror(label: string, fallback: string): Promise<string> {
+  const urls = await run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', `Label: ${label}`]).catch(() => '')
+  return /^http\S+/m.exec(urls)?.[0] ?? fallback
 }
 
 // The program and its own libraries keep their places relative to each other.
