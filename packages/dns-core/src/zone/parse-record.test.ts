@@ -9,6 +9,12 @@ it.each([
   ['A', '::ffff:192.0.2.1', 'refused'],
   ['A', '192.0.2.1 192.0.2.2', 'refused'],
   ['AAAA', '192.0.2.1', 'refused'],
+  ['SRV', '0 0 65535 b.', 'a.example. 60 IN SRV 0 0 65535 b.'],
+  ['SRV', '0 0 65536 b.', 'refused'],
+  ['MX', '010 b.', 'a.example. 60 IN MX 10 b.'],
+  ['MX', '0x10 b.', 'refused'],
+  ['NAPTR', '1 2 "" "" "" .', 'a.example. 60 IN NAPTR 1 2 "" "" "" .'],
+  ['NAPTR', 'x 2 "" "" "" .', 'refused'],
 ])('parses %s %s as: %s', (type, address, expected) => {
   const parsed = parseRecord(`a.example. 60 IN ${type} ${address}`)
   expect('error' in parsed ? 'refused' : printRecord(parsed.record)).toBe(expected)

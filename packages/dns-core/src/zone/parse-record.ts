@@ -142,10 +142,6 @@ export function resolveName(text: string, origin: Name): Name | undefined {
 function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): RecordData | undefined {
   const texts = tokens.map((token) => token.text)
   const nameAt = (index: number): Name | undefined => resolveName(texts[index] ?? '', origin)
-  const leadingNumbers = (count: number): number[] | undefined => {
-    const values = texts.slice(0, count).map(Number)
-    return values.length === count && values.every((n) => Number.isInteger(n) && n >= 0) ? values : undefined
-  }
   if (texts[0] === '\\#') return genericData(type, texts)
   switch (type) {
     case rrType.A:
@@ -166,14 +162,14 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
       return target === undefined ? undefined : { kind: 'name', target }
     }
     case rrType.SRV: {
-      const values = leadingNumbers(3)
+      const values = leadingUint16s(texts, 3)
       const target = nameAt(3)
       if (values === undefined || target === undefined) return undefined
       const [priority = 0, weight = 0, port = 0] = values
       return { kind: 'srv', priority, weight, port, target }
     }
     case rrType.MX: {
-      const preference = leadingNumbers(1)?.[0]
+      const preference = leadingUint16s(texts, 1)?.[0]
       const target = nameAt(1)
       return preference === undefined || target === undefined ? undefined : { kind: 'mx', preference, target }
     }
@@ -184,16 +180,25 @@ function parseData(type: number, tokens: readonly ZoneToken[], origin: Name): Re
     case rrType.SOA:
       return soaData(texts, nameAt)
     case rrType.NAPTR: {
-      const [order = 0, preference = 0] = leadingNumbers(2) ?? []
-      const [flags = '', service = '', regexp = ''] = texts.slice(2, 5).map(unescapeText)
+      const values = leadingUint16s(texts, 2)
       const target = nameAt(5)
-      return target === undefined ? undefined : { kind: 'naptr', order, preference, flags, service, regexp, target }
+      if (values === undefined || target === undefined) return undefined
+      const [order = 0, preference = 0] = values
+      const [flags = '', service = '', regexp = ''] = texts.slice(2, 5).map(unescapeText)
+      return { kind: 'naptr', order, preference, flags, service, regexp, target }
     }
     default: {
       const bytes = parseOpaqueData(type, texts, (text) => resolveName(text, origin))
       return bytes === undefined ? undefined : { kind: 'opaque', bytes }
     }
   }
+}
+
+/** Parses the first `count` fields as decimal 16-bit numbers. Returns `undefined` if one is missing or invalid. */
+function leadingUint16s(texts: readonly string[], count: number): readonly number[] | undefined {
+  const fields = texts.slice(0, count)
+  const isUint16 = (text: string): boolean => /^[0-9]+$/.test(text) && Number(text) <= 0xffff
+  return fields.length === count && fields.every(isUint16) ? fields.map(Number) : undefined
 }
 
 /** Parses the data of a type that is stored as wire-format bytes. */
