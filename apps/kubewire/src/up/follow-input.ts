@@ -36,6 +36,7 @@ const pollMs = 300
  */
 export function followInput(server: Server, input: DemoInput, report: (text: string) => void): { close(): void } {
   let digest = digestOfFiles(input)
+  // The objects on the server, by `printRef`, as the files defined them at the last load.
   let applied: ReadonlyMap<string, KubeObject> = new Map()
   let reported: readonly string[] = []
   const reportNew = (lines: readonly string[]): void => {
@@ -51,7 +52,7 @@ export function followInput(server: Server, input: DemoInput, report: (text: str
     const rejections = writeDifference(server, applied, wanted)
     // A new object that the server rejected does not exist there, so it does not count as applied.
     applied = new Map([...wanted].filter(([key]) => applied.has(key) || !rejections.has(key)))
-    reportNew([...errors.map(printProblem), ...describeSkipped(skipped, 3), ...rejections.values()])
+    reportNew([...errors.map(printProblem), ...describeSkipped(skipped), ...rejections.values()])
   }
   const poll = (): void => {
     const startMs = performance.now()
@@ -89,8 +90,9 @@ function digestOfFiles(input: DemoInput): string {
 }
 
 /**
- * Returns the input as an environment, which is used only to find its source files. These include a kustomization's
- * bases outside the directory.
+ * Returns the input as an environment: a named list of manifest sources, as a kubewire.yaml declares them. Without that
+ * file, it makes up an environment whose only source is `path`. The result is used only to find the source files, which
+ * include a kustomization's bases outside the directory.
  */
 function environmentOf({ path, env }: DemoInput): Environment {
   const declared = configAt(path)

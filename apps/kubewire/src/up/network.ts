@@ -1,14 +1,15 @@
-// Creates and removes the network of `kubewire up`: namespaces, veth links, routes and forwarding. plan.ts describes
-// the topology.
+// Creates and removes the network of `kubewire up`: namespaces, veth links, routes and forwarding. The network
+// namespace `node` routes between four others, each attached by a veth pair: `pods` (the mock Pods), `addons` (the DNS
+// server and nginx), `client` (the Pod `toolbox`) and `outside` (an external client, with the extra address
+// `outsideSecond`).
+//
+// Address pairs in `demoNetwork` and `demoLinks` are IPv4, then IPv6.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inNamespace, ipBatch, mustRun, removeNamespace, splitCommand } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 
-/**
- * The preferred source addresses (IPv4, then IPv6) of each network namespace's default routes. `pods` has the mock
- * Pods, `addons` the DNS server and nginx, and `client` the Pod `toolbox`.
- */
+/** The preferred source addresses (IPv4, then IPv6) of each network namespace's default routes. */
 const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
 
 /** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
@@ -45,7 +46,7 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
       (network) => `route add ${network} via ${withoutPrefixLength(demoNetwork.node[0])}`,
     ),
   ])
-  await mustRun(...splitCommand(inNamespace(node, 'sh', '-c', forwarding)))
+  await mustRun(...splitCommand(inNamespace(node, 'sh', '-c', enableForwardingScript)))
 }
 
 /** Removes whatever exists of the network that `createNetwork` creates. */
@@ -57,7 +58,7 @@ export async function removeNetwork(plan: DemoPlan): Promise<void> {
 }
 
 // Turns on IP forwarding, as on a real node. `rp_filter` is left unchanged, because the demo's routes are symmetric.
-const forwarding =
+const enableForwardingScript =
   'echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding 2>/dev/null; true'
 
 /** Connects the network namespace `role` to that of the node with a veth pair. */
@@ -65,7 +66,7 @@ async function connect(plan: DemoPlan, role: keyof typeof demoLinks): Promise<vo
   const { nodeDevice, nodeAddresses, device, addresses } = demoLinks[role]
   const { node } = plan.namespaces
   const peer = plan.namespaces[role]
-  await mustRun('ip', splitOnSpaces(`link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`))
+  await mustRun('ip', `link add ${nodeDevice} netns ${node} type veth peer name ${device} netns ${peer}`.split(' '))
   await ipBatch(node, [...addressLines('replace', nodeAddresses, nodeDevice), `link set ${nodeDevice} up`])
   await ipBatch(peer, [...addressLines('replace', addresses, device), `link set ${device} up`])
 }
@@ -89,8 +90,4 @@ function nextHop(role: keyof typeof demoLinks, destination: string): string {
 
 function withoutPrefixLength(address: string): string {
   return address.replace(/\/.*$/, '')
-}
-
-function splitOnSpaces(words: string): string[] {
-  return words.split(' ')
 }

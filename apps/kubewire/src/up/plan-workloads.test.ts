@@ -14,7 +14,7 @@ const running = (name: string, ip: string): Pod => pod(`shop/${name}`, [ip], { [
 function plan(deployments: readonly Workload[], pods: readonly Pod[]): string[] {
   return planWorkloads(deployments, pods, 'node-1').map((step: WorkloadStep) => {
     if (step.kind === 'create-pod') return `create ${step.pod.metadata?.name}`
-    if (step.kind === 'start-pod') return `start ${step.name} at ${step.ips[0]}${step.needsNode ? ' on a node' : ''}`
+    if (step.kind === 'start-pod') return `start ${step.name} at ${step.ips[0]}${step.needsBinding ? ' on a node' : ''}`
     return step.kind === 'report' ? `report ${step.replicas}` : `delete ${step.name}`
   })
 }

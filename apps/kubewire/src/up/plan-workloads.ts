@@ -25,7 +25,8 @@ export type WorkloadStep =
       readonly kind: 'start-pod'
       readonly namespace: string
       readonly name: string
-      readonly needsNode: boolean
+      /** Whether the Pod has no `nodeName` yet, and must first be bound to the node. */
+      readonly needsBinding: boolean
       readonly ips: readonly string[]
     }
   | { readonly kind: 'report'; readonly namespace: string; readonly name: string; readonly replicas: number }
@@ -45,6 +46,7 @@ export function planWorkloads(
     .toSorted((a, b) => compareText(keyOf(a), keyOf(b)))
     .flatMap((workload) => workloadSteps(workload, pods, nodeName))
   const owners = new Set(active.map((workload) => `${workload.kind} ${keyOf(workload)}`))
+  // Delete the Pods whose workload no longer exists.
   for (const pod of pods) {
     const { namespace = '', name = '', labels = {} } = pod.metadata ?? {}
     const kind = demoWorkloadKinds.find((workloadKind) => ownerLabel(workloadKind) in labels)
@@ -66,6 +68,7 @@ function podsOf(
   const labels = { ...template?.metadata?.labels, [ownerLabel(kind)]: name }
   return Array.from({ length: replicas }, (_, at): Pod => {
     if (kind !== 'StatefulSet') {
+      // The kind keeps the Pod names distinct if workloads of different kinds have the same name.
       const prefix = kind === 'Deployment' ? name : `${name}-${kind.toLowerCase()}`
       return { metadata: { name: `${prefix}-${at + 1}`, namespace, labels }, spec: { ...template?.spec, nodeName } }
     }
@@ -109,8 +112,8 @@ function startSteps(pods: readonly Pod[]): WorkloadStep[] {
     if (lastOctet === undefined) break
     used.add(`10.244.1.${lastOctet}`)
     const ips = [`10.244.1.${lastOctet}`, `fd00:10:244:1::${lastOctet}`]
-    const needsNode = (pod as { readonly spec?: { readonly nodeName?: string } }).spec?.nodeName === undefined
-    steps.push({ kind: 'start-pod', namespace, name, needsNode, ips })
+    const needsBinding = (pod as { readonly spec?: { readonly nodeName?: string } }).spec?.nodeName === undefined
+    steps.push({ kind: 'start-pod', namespace, name, needsBinding, ips })
   }
   return steps
 }

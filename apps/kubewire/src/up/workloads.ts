@@ -12,7 +12,7 @@ import { whenAborted } from './until-signal.ts'
 /** Starts the controller. Resolves when the Pods of the initial workloads are running, or when `signal` aborts. */
 export async function startWorkloads(
   cluster: Cluster,
-  note: (text: string) => void,
+  logError: (text: string) => void,
   signal: AbortSignal,
 ): Promise<{ close(): Promise<void> }> {
   const workloads = demoWorkloadKinds.map((kind) => {
@@ -31,13 +31,15 @@ export async function startWorkloads(
   const pods = createInformer(cluster.source(Pods)).start()
   const informers = [...workloads.map(({ informer }) => informer), pods]
   await Promise.all(informers.map((informer) => informer.synced()))
+  // After each `markDirty`, the loop calls `snapshot`, `plan` and `apply`. If `plan` returns undefined, it applies
+  // nothing.
   const loop = createSyncLoop<readonly WorkloadStep[], readonly WorkloadStep[]>({
     snapshot: () => planWorkloads(listWorkloads(), [...pods.store], demoNetwork.nodeName),
     plan: (steps) => (steps.length === 0 ? undefined : steps),
     apply: async (steps) => {
       for (const step of steps) await applyStep(cluster, step)
     },
-    onFailure: (error) => note(`workloads: ${error instanceof Error ? error.message : String(error)}`),
+    onFailure: (error) => logError(`workloads: ${error instanceof Error ? error.message : String(error)}`),
     // Leave time for the informers to see the last writes, so that steps are not repeated.
     minIntervalMs: 50,
     retryMs: 200,
@@ -66,12 +68,13 @@ async function applyStep(cluster: Cluster, step: WorkloadStep): Promise<void> {
     const query = { gracePeriodSeconds: 0 }
     await ignoringStatus(404, cluster.request({ method: 'DELETE', path: podPath, query }))
   } else if (step.kind === 'start-pod') {
-    if (step.needsNode) await bind(cluster, podPath, step.name)
+    if (step.needsBinding) await bind(cluster, podPath, step.name)
     const [podIP] = step.ips
     const conditions = [{ type: 'Ready', status: 'True' }]
     const status = { phase: 'Running', podIP, podIPs: step.ips.map((ip) => ({ ip })), conditions }
     await ignoringStatus(404, patchStatus(cluster, podPath, status))
   } else {
+    // A `report` step, which updates a Deployment's status.
     const { replicas } = step
     const status = { replicas, readyReplicas: replicas, availableReplicas: replicas, updatedReplicas: replicas }
     const path = `/apis/apps/v1/namespaces/${step.namespace}/deployments/${step.name}`

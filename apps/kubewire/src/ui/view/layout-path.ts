@@ -46,7 +46,7 @@ const titleCharWidth = 8.3
 const titleLineHeight = 18
 const titleInset = 26
 // In the stacked layout, a card that the request does not pass shows only its name.
-const dimHeight = 36
+const unlitHeight = 36
 const rowGap = 18
 const gutter = 30
 const stackGap = 14
@@ -65,6 +65,7 @@ function layoutAcross(path: Path, width: number, layers: number): PathLayout {
   const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (layers - 1)) / layers))
   const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
   const columns = columnsOf(path, layers)
+  // Cards have a fixed `row` in the diagram of a DNS search list, one row per name. Otherwise each column is centred.
   const hasRows = path.cards.some(({ row }) => row !== undefined)
   const rows = hasRows
     ? Math.max(...path.cards.map(({ row = 0 }) => row)) + 1
@@ -73,10 +74,10 @@ function layoutAcross(path: Path, width: number, layers: number): PathLayout {
   const placedCards = new Map<string, PlacedCard>()
   for (const [layer, column] of columns.entries()) {
     const columnHeight = column.length * cardHeight + (column.length - 1) * rowGap
-    for (const [at, card] of column.entries()) {
+    for (const [index, card] of column.entries()) {
       const top = hasRows
         ? margin + (card.row ?? 0) * (cardHeight + rowGap)
-        : (height - columnHeight) / 2 + at * (cardHeight + rowGap)
+        : (height - columnHeight) / 2 + index * (cardHeight + rowGap)
       const x = margin + layer * (cardWidth + gap)
       const share = shareOf(path, card.id)
       placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
@@ -92,7 +93,7 @@ function layoutDown(path: Path, width: number): PathLayout {
   const ordered = path.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.layer - b.layer)
   let y = margin
   for (const card of ordered) {
-    const height = (card.isLit ? minHeight : dimHeight) + wrappedHeight(card, width - gutter - margin)
+    const height = (card.isLit ? minHeight : unlitHeight) + wrappedHeight(card, width - gutter - margin)
     placedCards.set(card.id, {
       card,
       x: gutter,
@@ -119,17 +120,18 @@ function wrappedHeight({ title }: Card, width: number): number {
 function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: layers }, () => [])
   for (const card of path.cards) columns[card.layer]?.push(card)
+  // By card ID, in rows from the middle of the card's column. Negative values are above the middle.
   const verticalPositions = new Map<string, number>()
   for (const column of columns) {
     const idsInColumn = new Set(column.map(({ id }) => id))
     // A column with wires between its own cards keeps its order, so that each card stays below its predecessor.
     if (!path.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))) {
       const wanted = new Map(
-        column.map((card, at) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? at]),
+        column.map((card, index) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? index]),
       )
       column.sort((a, b) => (wanted.get(a.id) ?? 0) - (wanted.get(b.id) ?? 0))
     }
-    for (const [at, card] of column.entries()) verticalPositions.set(card.id, at - (column.length - 1) / 2)
+    for (const [index, card] of column.entries()) verticalPositions.set(card.id, index - (column.length - 1) / 2)
   }
   return columns
 }
@@ -139,9 +141,8 @@ function meanPredecessorPosition(
   id: string,
   verticalPositions: ReadonlyMap<string, number>,
 ): number | undefined {
-  const before = path.wires.filter(({ to }) => to === id).map(({ from }) => verticalPositions.get(from))
-  const known = before.filter((height) => height !== undefined)
-  return known.length === 0 ? undefined : known.reduce((sum, height) => sum + height, 0) / known.length
+  const positions = path.wires.filter(({ to }) => to === id).flatMap(({ from }) => verticalPositions.get(from) ?? [])
+  return positions.length === 0 ? undefined : positions.reduce((sum, position) => sum + position, 0) / positions.length
 }
 
 function shareOf({ wires }: Path, id: string): string | undefined {
@@ -176,7 +177,8 @@ const lineAcross: Line = (from, to) => {
   return `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`
 }
 
-// A vertical line within a column. It passes behind any cards in between.
+// A vertical line within a column. It passes behind any cards in between. A line to an unlit card is offset, so that it
+// does not coincide with one to a lit card.
 const lineBelow: Line = (from, to) => {
   const x = from.x + (to.card.isLit ? from.width / 2 : from.width / 2 + 14)
   return `M${x} ${from.y + from.height}L${x} ${to.y}`

@@ -1,5 +1,7 @@
 // Builds the boxes and arrows of the web UI's map. An arrow means that NetworkPolicy allows a call, or that a Service
-// has an entry point from outside the cluster.
+// has an entry point (a URL) from outside the cluster. A click on an arrow opens a trace: the view that follows one
+// connection hop by hop. A verdict is the outcome of such a connection, such as `reaches`, `fails` or `login` (the
+// client needs credentials). A folded namespace is one that is collapsed into a single box.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
@@ -59,16 +61,48 @@ const maxLines = 10
 const verdictOfAccess = { allowed: 'reaches', 'partly allowed': 'partly', 'not known': 'unknown' } as const
 const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unknown', 'restricted', 'login', 'fails']
 
-/**
- * Builds the graph. Services of a namespace share a box if they have the same callers, and their Pods may call the same
- * Services.
- */
+/** Builds the graph: a box for each group of Services and for each other client, and the arrows between them. */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
   const callsTo = new Map(services.map((service) => [service, callsOf(service)]))
-  const calls = [...callsTo.values()].flat()
-  const callsFrom = groupBy(calls, ({ workload }) => workload)
+  const boxes = new Map<string, Box>()
+  // The box of each Service and workload, by `printRef`.
+  const boxByRef = new Map<string | undefined, Box>()
+  for (const group of groupServices(services, callsTo, isFolded)) {
+    const namespace = group[0]?.ref.namespace ?? ''
+    const box = isFolded(namespace)
+      ? foldedBox(namespace, group)
+      : servicesBox(`services ${boxes.size}`, namespace, group)
+    boxes.set(box.id, box)
+    for (const ref of group.flatMap((service) => [service.ref, ...service.workloads])) boxByRef.set(printRef(ref), box)
+  }
+  const arrows = new Map<string, MapArrow>()
+  // The first call between two boxes determines their arrow.
+  const sortedCalls = [...callsTo.values()]
+    .flat()
+    .sort((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
+  for (const { service, client, workload, verdict, connection } of sortedCalls) {
+    // A client gets a box of its own only if it is neither behind a Service nor in a folded namespace.
+    const from = boxByRef.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
+    const to = boxByRef.get(printRef(service.ref))?.id ?? ''
+    boxes.set(from.id, from)
+    if (from.id !== to && !arrows.has(`${from.id} ${to}`))
+      arrows.set(`${from.id} ${to}`, { from: from.id, to, verdict, connection })
+  }
+  return { boxes: [...boxes.values()], arrows: [...arrows.values()] }
+}
+
+/**
+ * Returns the groups of Services that share a box: all those of a folded namespace, or those of a namespace that have
+ * the same callers and whose Pods may call the same Services.
+ */
+function groupServices(
+  services: readonly Surveyed[],
+  callsTo: ReadonlyMap<Surveyed, readonly Call[]>,
+  isFolded: (namespace: string) => boolean,
+): Iterable<readonly Surveyed[]> {
+  const callsFrom = groupBy([...callsTo.values()].flat(), ({ workload }) => workload)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
-  // Group Services by the workloads behind them, so that a workload with several Services gets one box.
+  // Services with the same workloads pool their callers, so that a workload with several Services gets one box.
   const workloadsKey = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
   const siblings = groupBy(services, workloadsKey)
   const groupKey = (service: Surveyed): string => {
@@ -82,28 +116,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
       .map((call) => printRef(call.service.ref))
     return JSON.stringify([namespace, distinct(callers), distinct(callees)])
   }
-  const boxes = new Map<string, Box>()
-  // The box of each Service and workload, by `printRef`.
-  const boxByRef = new Map<string | undefined, Box>()
-  for (const group of groupBy(services, groupKey).values()) {
-    const namespace = group[0]?.ref.namespace ?? ''
-    const box = isFolded(namespace)
-      ? foldedBox(namespace, group)
-      : servicesBox(`services ${boxes.size}`, namespace, group)
-    boxes.set(box.id, box)
-    for (const ref of group.flatMap((service) => [service.ref, ...service.workloads])) boxByRef.set(printRef(ref), box)
-  }
-  const arrows = new Map<string, MapArrow>()
-  // The first call between two boxes determines their arrow.
-  const sortedCalls = calls.toSorted((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
-  for (const { service, client, workload, verdict, connection } of sortedCalls) {
-    const from = boxByRef.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
-    const to = boxByRef.get(printRef(service.ref))?.id ?? ''
-    boxes.set(from.id, from)
-    if (from.id !== to && !arrows.has(`${from.id} ${to}`))
-      arrows.set(`${from.id} ${to}`, { from: from.id, to, verdict, connection })
-  }
-  return { boxes: [...boxes.values()], arrows: [...arrows.values()] }
+  return groupBy(services, groupKey).values()
 }
 
 function callsOf(service: Surveyed): readonly Call[] {
@@ -151,10 +164,15 @@ function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
 }
 
 function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {
-  const lines = services.flatMap(({ ref, entryPoints, verdicts, called: [called] }): readonly BoxLine[] => {
-    const client = called?.callers.find(({ example }) => example)?.example
+  const lines = services.flatMap(({ ref, entryPoints, verdicts, called }): readonly BoxLine[] => {
+    // A click on the Service's name traces a call to its first port, from any caller that has an example workload.
+    const [firstPortGroup] = called
+    const client = firstPortGroup?.callers.find(({ example }) => example)?.example
     return [
-      { text: ref.name, connection: client && { from: clientName(client), to: serviceAddress(ref, called?.ports[0]) } },
+      {
+        text: ref.name,
+        connection: client && { from: clientName(client), to: serviceAddress(ref, firstPortGroup?.ports[0]) },
+      },
       ...entryPoints.map(
         ({ host, path, url }): BoxLine => ({
           text: `${host || 'any host'}${path}`,
@@ -164,6 +182,7 @@ function servicesBox(id: string, namespace: string, services: readonly Surveyed[
       ),
     ]
   })
+  // A single extra line is shown, because the summary would take up a line too.
   const shown =
     lines.length > maxLines + 1
       ? [...lines.slice(0, maxLines), { text: `… ${lines.length - maxLines} more in the table` }]

@@ -1,5 +1,7 @@
 // The state of the web UI, and the pure reducer that applies events to it. Side effects are returned as values, and
-// page.ts runs them.
+// page.ts runs them. A web worker does the analysis: it surveys each Service for the map, checks the input for
+// problems, and traces one DNS query, connection or HTTP request through the cluster, which the view `path` shows as a
+// diagram. An `Address` is the parsed URL fragment.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
@@ -46,6 +48,7 @@ export interface PageState {
   readonly summary: ClusterSummary | undefined
   /** The callers and entry point verdicts of each Service, by its `printRef`. */
   readonly surveys: { readonly [service: string]: ServiceSurvey }
+  /** Like `findings`, undefined until the worker has checked the input. */
   readonly problems: readonly Problem[] | undefined
   readonly findings: readonly RuleFinding[] | undefined
   /** The text of the map's filter field. */
@@ -65,9 +68,11 @@ export type PageEvent =
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'moved'; readonly address: Address }
+  // The user edited a trace form (`drafted`), switched to another, or submitted one (`asked`).
   | { readonly kind: 'drafted'; readonly traceRequest: TraceRequest }
   | { readonly kind: 'form-chosen'; readonly form: TraceKind }
   | { readonly kind: 'asked'; readonly traceRequest: TraceRequest }
+  // The worker finished a trace, or could not run it.
   | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
   | { readonly kind: 'card-chosen'; readonly card: string }
@@ -137,7 +142,7 @@ export function stepPage(state: PageState, event: PageEvent): PageStep {
     case 'failed':
       return withoutEffects({ ...state, failure: event.message })
     case 'moved':
-      return move(state, event.address)
+      return navigate(state, event.address)
     case 'drafted':
       return withoutEffects({
         ...state,
@@ -199,7 +204,7 @@ function startTrace(state: PageState, traceRequest: TraceRequest): PageStep {
 }
 
 /** Handles a change of the URL fragment, caused by a link or the browser's back and forward buttons. */
-function move(state: PageState, address: Address): PageStep {
+function navigate(state: PageState, address: Address): PageStep {
   if (address.view !== 'path') return withoutEffects({ ...state, view: address.view, object: undefined })
   const next = { ...state, view: 'path', card: address.card, object: undefined } as const
   const isSame = state.currentRequest !== undefined && isSameRequest(state.currentRequest, address.traceRequest)

@@ -131,6 +131,7 @@ const statusesByKey: readonly (readonly [key: RegExp, statuses: readonly number[
   [/^permanent-redirect$/, [301]],
 ]
 
+/** Returns the statuses that the annotations and `settings` can cause, including those of a snippet's `return`. */
 function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[] {
   const prefix = 'nginx.ingress.kubernetes.io/'
   const annotations = Object.entries(metadata?.annotations ?? {}).flatMap(([key, value]) =>
@@ -154,6 +155,7 @@ export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): read
     const { protocol, host } = new URL(url)
     const httpsRedirectPattern = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
     const expected = new RegExp(`^(?:${statuses})\\b${httpsRedirectPattern}`)
+    // `outside` is the network namespace of the external client.
     const check = programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, expected, { isInTour: true })
     return { ...check, needsIngress: true }
   })

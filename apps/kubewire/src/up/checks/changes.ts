@@ -1,5 +1,7 @@
 // The checks of `kubewire up --once` that modify the running examples/shop cluster, and verify that each change takes
-// effect without a restart.
+// effect without a restart. Commands run in the network namespace of a Pod (`client`) or of an external client
+// (`outside`). 10.96.10.1 is the cluster IP of the Service `tea`, and curl repeats a URL that has a range like
+// `[1-40]`.
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -28,7 +30,7 @@ export const changeChecks: readonly DemoCheck[] = [
     perform: async (context) => {
       await addEndpoint(context)
       const command = ['curl', '-sS', '--max-time', '5', '-H', 'Connection: close', 'http://10.96.10.1/[1-40]'] as const
-      return eventually(async () => endpointsOf((await context.run('client', command)).stdout), hasAdded)
+      return eventually(async () => endpointsOf((await context.run('client', command)).stdout), hasAddedEndpoint)
     },
   },
   {
@@ -39,7 +41,10 @@ export const changeChecks: readonly DemoCheck[] = [
     perform: async (context) => {
       const before = await nginxWorkers(context)
       const command = curlHost('https://shop.example.org/[1-30]', '-k')
-      const output = await eventually(async () => endpointsOf((await context.run('outside', command)).stdout), hasAdded)
+      const output = await eventually(
+        async () => endpointsOf((await context.run('outside', command)).stdout),
+        hasAddedEndpoint,
+      )
       const after = await nginxWorkers(context)
       return `${output}; ${before !== '' && before === after ? 'same workers' : `workers ${before} became ${after}`}`
     },
@@ -117,7 +122,7 @@ export const changeChecks: readonly DemoCheck[] = [
   },
 ]
 
-function hasAdded(output: string): boolean {
+function hasAddedEndpoint(output: string): boolean {
   return output.split('\n').includes(`${addedAddress}:8080`)
 }
 
@@ -151,6 +156,7 @@ async function createIngress(context: DemoContext, name: string, host: string, p
 
 /** Returns the PIDs of the current nginx workers. They change with every reload. */
 async function nginxWorkers(context: DemoContext): Promise<string> {
+  // nginx runs in the network namespace `addons`.
   const { stdout } = await context.runOnHost(['ip', 'netns', 'pids', context.plan.namespaces.addons])
   const workers: string[] = []
   for (const pid of stdout.split('\n').filter((line) => line !== '')) {

@@ -1,5 +1,7 @@
 // The HTTP checks of `kubewire up` for examples/shop. An external client sends requests through the load balancer
-// address to the nginx that ingress-ts configures.
+// address to the nginx that ingress-ts configures. `outside` is that client's network namespace. The Pods are mocks
+// that reply `NAME at ADDRESS got METHOD PATH host HOST …`, and `answeringEndpoints` reduces replies to their
+// addresses.
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'
@@ -123,6 +125,7 @@ export const ingressChecks: readonly DemoCheck[] = [
   {
     name: 'the Ingress status has the address of the controller',
     needsNode: true,
+    // `eventually` appends the elapsed time, as in `203.0.113.10 after 120 ms`.
     expected: /^203\.0\.113\.10 after /,
     describeAction: () => 'GET ingress front: status.loadBalancer.ingress',
     perform: async (context) => {

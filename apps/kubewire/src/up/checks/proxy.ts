@@ -1,6 +1,10 @@
 // The Service checks of `kubewire up` for examples/shop. They send real TCP connections and UDP datagrams through the
 // rules that kube-proxy-ts installed. `client` and `outside` are the network namespaces in which a check runs. A check
 // with `isInTour` also appears among the commands to try that `kubewire up` prints.
+//
+// The addresses are those of the Services and Pods in examples/shop. The Pods are mocks that reply `NAME at ADDRESS got
+// METHOD PATH … from CLIENT`, and `answeringEndpoints` reduces replies to their distinct addresses. curl's exit code 7
+// means a refused connection, and 28 a timeout.
 
 import { demoNetwork } from '../plan.ts'
 import { answeringEndpoints, type DemoCheck, endpointsOf, programCheck } from './check.ts'
@@ -53,6 +57,8 @@ export const proxyChecks: readonly DemoCheck[] = [
     name: 'datagrams reach every endpoint of a UDP Service',
     expected: '10.244.1.51:5005\n10.244.1.52:5005',
     describeAction: () => '[client] 24 datagrams to 10.96.10.6 port 5005',
+    // `runSelf` runs this CLI, whose hidden command `__udp-ask ADDRESS PORT COUNT` sends datagrams and prints the
+    // replies.
     perform: async (context) =>
       endpointsOf((await context.runSelf('client', ['__udp-ask', '10.96.10.6', '5005', '24'])).stdout),
   },

@@ -15,7 +15,10 @@ import { printOutcome } from '@kubewire/nginx-gen'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { DemoCheck } from './check.ts'
 
-/** A packet, its expected outcome, and the name of the check. */
+/**
+ * A packet, its expected outcome, and the name of the check. `from` and `to` are an address, or an object as
+ * `KIND/[NAMESPACE/]NAME`. An outcome lists the endpoints with their probabilities. `untouched` means no translation.
+ */
 type PacketRow = readonly [from: string, to: string, expected: string, name: string]
 
 const packetRows: readonly PacketRow[] = [
@@ -67,34 +70,30 @@ const packetRows: readonly PacketRow[] = [
   ['192.0.2.99', '192.0.2.11:22', 'untouched', 'a port that belongs to no Service is not translated'],
 ]
 
-/** A request, its expected outcome, and the name of the check. */
-type RequestRow = readonly [url: string, headers: { readonly [name: string]: string }, expected: string, name: string]
+/** A request, its expected outcome, and the name of the check. Backends are named `NAMESPACE-SERVICE-PORT`. */
+type RequestRow = readonly [url: string, expected: string, name: string]
 
 const requestRows: readonly RequestRow[] = [
-  ['https://shop.example.org/', {}, 'goes to shop-tea-http as GET /', 'a host is routed to its Service'],
+  ['https://shop.example.org/', 'goes to shop-tea-http as GET /', 'a host is routed to its Service'],
   [
     'http://shop.example.org/cup',
-    {},
     'answers 308 to https://shop.example.org/cup',
     'HTTP is redirected to HTTPS for a host with TLS',
   ],
   [
     'https://shop.example.org/coffee/black',
-    {},
     'goes to shop-coffee-80 as GET /coffee/black',
     'the longest matching path wins',
   ],
   [
     'https://shop.example.org/coffeehouse',
-    {},
     'goes to shop-tea-http as GET /coffeehouse',
     'a Prefix path matches whole segments only',
   ],
-  ['http://api.example.org/v1/orders/7', {}, 'goes to shop-orders-http as GET /orders/7', 'a path is rewritten'],
-  ['http://old.example.org/', {}, 'answers 301 to https://shop.example.org', 'a permanent redirect returns its target'],
+  ['http://api.example.org/v1/orders/7', 'goes to shop-orders-http as GET /orders/7', 'a path is rewritten'],
+  ['http://old.example.org/', 'answers 301 to https://shop.example.org', 'a permanent redirect returns its target'],
   [
     'http://nobody.example.org/',
-    {},
     'goes to upstream-default-backend as GET /',
     'unknown hosts go to the default backend',
   ],
@@ -131,7 +130,7 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
   }
 }
 
-function requestCheck([url, headers, expected, name]: RequestRow): DemoCheck<ClusterSnapshot> {
+function requestCheck([url, expected, name]: RequestRow): DemoCheck<ClusterSnapshot> {
   return {
     name,
     expected,
@@ -140,7 +139,7 @@ function requestCheck([url, headers, expected, name]: RequestRow): DemoCheck<Clu
       const { value: model } = translateInput(snapshot)
       const { protocol, host, pathname, search } = new URL(url)
       const scheme = protocol === 'https:' ? 'https' : 'http'
-      const request = { scheme, host, path: pathname + search, headers } as const
+      const request = { scheme, host, path: pathname + search, headers: {} } as const
       return printOutcome(simulateIngresses(model, request).trace.outcome)
     },
   }
