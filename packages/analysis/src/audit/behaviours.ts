@@ -93,6 +93,7 @@ function ingressesOfServers({ servers }: Model, predicate: (server: Server) => b
  * model omits the paths and aliases that lose a conflict.
  */
 function sharingHosts(accepted: readonly Ingress[]): ObjectRef[] {
+  // `claimsOf` lists the host names that an Ingress uses. A name that is only in `spec.tls` adds no paths to the host.
   const claims = accepted.flatMap((ingress) =>
     claimsOf(ingress).flatMap(({ name, source }) =>
       source === 'tls' ? [] : { name, object: refOf(ingress, 'Ingress') },

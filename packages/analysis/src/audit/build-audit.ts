@@ -4,6 +4,7 @@
 import {
   type ClusterSnapshot,
   compareText,
+  type Ingress,
   type Problem,
   printRef,
   refOf,
@@ -33,6 +34,8 @@ import { implicitBehaviours } from './behaviours.ts'
  * Returns the features in use, sorted by kind, name and object. In each entry, `here` says how ingress-ts treats the
  * feature, and `elsewhere` is its Gateway API equivalent.
  *
+ * @param translation - the controller's model of the Ingresses (`value`), and the problems that it found in them. A
+ *   problem's `fallback` says what the controller does instead.
  * @param configMap - `NAMESPACE/NAME` of the controller's ConfigMap, if it has one.
  */
 export function buildAudit(
@@ -51,34 +54,33 @@ export function buildAudit(
     ...settingEntries(snapshot, problemAt, configMap),
     ...serverBlockEntries(model),
     ...ownershipEntries(snapshot, model),
-    ...problems
-      .filter(({ code }) => code === 'NGX_INGRESS_REFUSED')
-      .map(
-        ({ object, path, message, fallback }): AuditEntry => ({
-          kind: 'behaviour',
-          name: 'invalid-field',
-          object,
-          here: 'refused',
-          detail: `${path}: ${message}; ${fallback}`,
-          elsewhere: '',
-        }),
-      ),
-    ...implicitBehaviours.flatMap(({ name, summary, elsewhere, find }): AuditEntry[] => {
-      const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
-      return [...unique.values()].map((object) => ({
-        kind: 'behaviour',
-        name,
-        object,
-        here: 'supported',
-        detail: summary,
-        elsewhere,
-      }))
-    }),
+    ...problems.filter(({ code }) => code === 'NGX_INGRESS_REFUSED').map(invalidFieldEntry),
+    ...implicitEntries(model, accepted),
   ]
   return entries.sort(
     (a, b) =>
       compareText(a.kind, b.kind) || compareText(a.name, b.name) || compareText(printRef(a.object), printRef(b.object)),
   )
+}
+
+function invalidFieldEntry({ object, path, message, fallback }: Problem): AuditEntry {
+  const detail = `${path}: ${message}; ${fallback}`
+  return { kind: 'behaviour', name: 'invalid-field', object, here: 'refused', detail, elsewhere: '' }
+}
+
+/** Returns an entry for each object that a default behaviour of ingress-nginx affects, such as the HTTPS redirect. */
+function implicitEntries(model: Model, accepted: readonly Ingress[]): AuditEntry[] {
+  return implicitBehaviours.flatMap(({ name, summary: detail, elsewhere, find }): AuditEntry[] => {
+    const unique = new Map(find(model, accepted).map((object) => [printRef(object), object]))
+    return [...unique.values()].map((object) => ({
+      kind: 'behaviour',
+      name,
+      object,
+      here: 'supported',
+      detail,
+      elsewhere,
+    }))
+  })
 }
 
 /**
@@ -111,6 +113,7 @@ function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditE
  * served from a routing table in shared memory, which changes without a reload.
  */
 function serverBlockEntries(model: Model): AuditEntry[] {
+  // `hosts` has one plan for each of `model.servers`, in the same order. `routed` means served from the routing table.
   return renderRouted(model).hosts.flatMap((plan, index) => {
     if (plan.kind === 'routed') return []
     const objects = new Set(model.servers[index]?.locations.flatMap(({ route }) => route.ingress ?? []))
@@ -167,7 +170,9 @@ function annotationStatus(problem: Problem | undefined, isKnown: boolean, differ
 
 interface SettingDefinition {
   readonly summary: string
+  /** The nginx module that the setting needs. */
   readonly module?: string
+  /** How ingress-ts intentionally differs from ingress-nginx for this setting. */
   readonly difference?: string
 }
 

@@ -29,6 +29,7 @@ import type { VersionChange } from '../versions/version-changes.ts'
 import {
   assumedCause,
   assumedServices,
+  type ComparedSample,
   type Comparison,
   comparisonOf,
   knownAs,
@@ -44,6 +45,7 @@ export interface DnsComparePorts {
   /** Sends a query to the running server, and returns its reply or an error message. Several calls run concurrently. */
   ask(query: Query): Promise<Reply | string>
   sleep(ms: number): Promise<void>
+  /** Reports progress. `isSlow` marks a step that takes seconds. */
   progress(text: string, isSlow?: boolean): void
 }
 
@@ -94,7 +96,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   const sampleResults: SampleResult[] = []
   // The differences that the next round must confirm. Undefined before the first round.
   let pending: QueryResult[] | undefined
-  for (let round = 1; pending?.length !== 0; round++) {
+  for (let round = 1; ; round++) {
     const previousResults = new Map(
       pending?.map(({ sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]),
     )
@@ -118,6 +120,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   return comparisonOf('queries', sampleResults, {
     limits: limitations,
     read: inputNotes,
+    // Each entry is `[change, affectedObjects?]`.
     changes: version ? changes.map((change) => [change]) : [],
   })
 }
@@ -140,6 +143,7 @@ async function runRound(
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
   try {
     const listener = plainListener(server)
+    // The cluster zones, such as `cluster.local.`. "Forward" is the opposite of reverse here, not the plugin.
     const zones = forwardZones(server)
     if (zones.length === 0) throw new InputError(`${corefile.fileName}: no kubernetes plugin serves a cluster zone`)
     if (toRepeat === undefined) for (const { zone } of zones) await checkServed(ports, zone)
@@ -155,22 +159,15 @@ async function runRound(
         ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
         const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
         const answer = await listener.answer(query)
-        // Undefined if Kubewire cannot answer without an upstream server.
-        const ours = answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply) ? answer.reply : undefined
-        // Such a query is reported as not compared if it is for a record of a cluster zone, and skipped otherwise.
-        if (ours === undefined && !sampleQuery.isClusterRecord) continue
-        const theirs = ours === undefined ? 'not asked' : await ports.ask(query)
-        const replyComparison = compareReplies(
-          sampleQuery,
-          theirs,
-          ours,
-          inferredServices.has(sampleQuery.service ?? ''),
-        )
-        const hasBothReplies = ours !== undefined && typeof theirs !== 'string'
-        const symptom = hasBothReplies && replyComparison.verdict === 'different' ? symptomOf(theirs, ours) : undefined
-        const explainingChanges = symptom === undefined ? [] : changes.filter(({ symptoms }) => symptoms?.test(symptom))
-        const compared = { ...replyComparison, ...knownAs(explainingChanges) }
-        results[index] = { sampleQuery, compared, ttlSeconds: typeof theirs === 'string' ? 0 : longestTtl(theirs) }
+        if (answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply)) {
+          const isAssumed = inferredServices.has(sampleQuery.service ?? '')
+          results[index] = resultOf(sampleQuery, await ports.ask(query), answer.reply, { isAssumed, changes })
+        } else if (sampleQuery.isClusterRecord) {
+          // Other queries that need an upstream server are skipped.
+          const witness = witnessOf(sampleQuery, 'not asked', 'not known')
+          const compared = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
+          results[index] = { sampleQuery, compared, ttlSeconds: 0 }
+        }
       }
     }
     await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
@@ -200,20 +197,19 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
 }
 
 /**
- * Returns `endpoint name`, `endpoint PTR` or `''` as the symptom of a difference. Both symptoms concern endpoint names
- * that are derived from an IP address. The caller uses the symptom to find a known change between CoreDNS versions, by
- * matching it against the `symptoms` pattern of each change.
+ * Recognizes the two differences that a change between CoreDNS versions can explain. Both concern endpoint names that
+ * are derived from an IP address. The result is matched against the `symptoms` pattern of each change.
  */
-function symptomOf(theirs: Reply, ours: Reply): string {
+function symptomOf(theirs: Reply, ours: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
   const theirRecords = new Set(printData(theirs.answer))
   const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
-  if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return ''
+  if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return undefined
   // Older CoreDNS omits the final 0 from the name of an IPv6 endpoint whose address ends in `::`.
   if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
   // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
   const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length
   const ptrToDashedIp = / PTR [\da-f]*(?:-[\da-f]*){2,}\.[^.]+\.[^.]+\.svc\./
-  return isSubset && lacking.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : ''
+  return isSubset && lacking.every((line) => ptrToDashedIp.test(line)) ? 'endpoint PTR' : undefined
 }
 
 /**
@@ -227,29 +223,47 @@ async function checkServed(ports: DnsComparePorts, zone: string): Promise<void> 
   throw new InputError(`the server does not serve the zone ${zone}: expected its SOA record, found ${found}`)
 }
 
+/** Returns the result of a query that was sent to both servers. `theirs` is an error message if no reply came. */
+function resultOf(
+  sampleQuery: SampleQuery,
+  theirs: Reply | string,
+  ours: Reply,
+  { isAssumed, changes }: { readonly isAssumed: boolean; readonly changes: readonly VersionChange[] },
+): QueryResult {
+  if (typeof theirs === 'string') {
+    const witness = witnessOf(sampleQuery, 'no reply', printReply(ours))
+    return {
+      sampleQuery,
+      compared: { verdict: 'not compared', cause: 'the server does not reply', witness },
+      ttlSeconds: 0,
+    }
+  }
+  const compared = compareReplies(sampleQuery, theirs, ours, isAssumed)
+  const symptom = compared.verdict === 'different' ? symptomOf(theirs, ours) : undefined
+  const explainingChanges = symptom === undefined ? [] : changes.filter(({ symptoms }) => symptoms?.test(symptom))
+  return { sampleQuery, compared: { ...compared, ...knownAs(explainingChanges) }, ttlSeconds: longestTtl(theirs) }
+}
+
+/** Returns the example that the report shows: the query, and what each server replied. */
+function witnessOf(sampleQuery: SampleQuery, running: string, kubewire: string): ComparedSample {
+  return {
+    subject: sampleQuery.service ?? sampleQuery.name,
+    question: printSampleQuery(sampleQuery),
+    running,
+    kubewire,
+  }
+}
+
 /**
  * Compares two replies. `isAssumed` means that the Service's address or endpoints were inferred, so that a different
  * answer proves nothing.
  */
-function compareReplies(
-  sampleQuery: SampleQuery,
-  theirs: Reply | string,
-  ours: Reply | undefined,
-  isAssumed: boolean,
-): SampleResult {
-  const printTheirs = (print: typeof printReply): string => (typeof theirs === 'string' ? 'no reply' : print(theirs))
-  const disagreement = (kind: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
-    verdict: kind,
+function compareReplies(sampleQuery: SampleQuery, theirs: Reply, ours: Reply, isAssumed: boolean): SampleResult {
+  const disagreement = (verdict: 'different' | 'not compared', cause: string, print = printReply): SampleResult => ({
+    verdict,
     cause,
-    witness: {
-      subject: sampleQuery.service ?? sampleQuery.name,
-      question: printSampleQuery(sampleQuery),
-      running: ours === undefined ? 'not asked' : printTheirs(print),
-      kubewire: ours === undefined ? 'not known' : print(ours),
-    },
+    witness: witnessOf(sampleQuery, print(theirs), print(ours)),
   })
-  if (ours === undefined) return disagreement('not compared', 'the answer depends on another server')
-  if (typeof theirs === 'string') return disagreement('not compared', 'the server does not reply')
   if (theirs.truncated || ours.truncated)
     return disagreement('not compared', 'the answer is too large for DNS', printCode)
   if (printReply(theirs) !== printReply(ours))
@@ -299,7 +313,7 @@ function printData(records: readonly DnsRecord[]): readonly string[] {
 
 /**
  * Prints records in a form on which two correct servers agree: sorted, without duplicates, and with the SOA serial set
- * to 0.
+ * to 0. Unless `keepsTtl` is true, the TTL is set to 0 too.
  */
 export function comparableRecords(records: readonly DnsRecord[], keepsTtl: boolean): readonly string[] {
   const lines = records.map((record) => {

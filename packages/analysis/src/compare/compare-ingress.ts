@@ -61,10 +61,8 @@ const limitations = [
   'worker processes, resolvers, hash sizes, socket options, and keepalive connections to backends',
 ]
 
-type Simulators = readonly [
-  running: (request: SimulatedRequest) => ConfigResult,
-  ours: (request: SimulatedRequest) => ConfigResult,
-]
+type Simulator = (request: SimulatedRequest) => ConfigResult
+type Simulators = { readonly theirs: Simulator; readonly ours: Simulator }
 
 /**
  * Compares the running nginx.conf with Kubewire's, request by request and then in its global settings.
@@ -89,14 +87,16 @@ export function compareIngress(
   const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
     (one) => runningVersion || isWithin(one, possibleVersions),
   )
+  // Otherwise assume the oldest possible version, so that no change since then is missed.
   const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
   const context = { ...controller, input, changes: ingressChanges(input, controller, version) }
   const model = controller.translation.value
   const ours = sourceTree(renderConfig(model))
-  const simulators: Simulators = [
-    configSimulator(running, upstreamLua(model, listenPort(running, 'https'))),
-    configSimulator(ours, withEndpoints(model)),
-  ]
+  // The simulator cannot run Lua, so each side passes a function that imitates its controller's Lua blocks.
+  const simulators: Simulators = {
+    theirs: configSimulator(running, upstreamLua(model, listenPort(running, 'https'))),
+    ours: configSimulator(ours, withEndpoints(model)),
+  }
   const hosts = sampleRequests([...serverSamples(model), ...(isPartial ? [] : configSamples(running))])
   const globalDifferences = [
     ...luaDifferences(running, controller),
@@ -128,6 +128,7 @@ function describeConfigMap(
   if (configMapNamed(snapshot, configMap) !== undefined)
     return `the settings are those of ConfigMap ${configMap}${configMapFlag ? '' : ', which is assumed; --configmap names another'}`
   const [namespace = ''] = configMap.split('/')
+  // `partial` has an entry for a kind that could be listed only in some of a cluster's namespaces.
   const namespacesRead = partial?.['ConfigMap']
   if (namespacesRead !== undefined && !namespacesRead.includes(namespace))
     return `the namespace of ConfigMap ${configMap} was not read, so the default settings are assumed`
@@ -160,7 +161,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
   // record every request with its two results: first the running side's, then Kubewire's.
   const resultsByRequest = new Map<string, ConfigResult[]>()
   const recording =
-    (simulate: Simulators[number]): RequestEvaluator =>
+    (simulate: Simulator): RequestEvaluator =>
     (request) => {
       const key = describeRequest(request)
       const result = simulate(request)
@@ -169,7 +170,7 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
       return new Map([['', [result.accessPath]]])
     }
   const findings = groupBy(
-    classifyHost(samples, [recording(simulators[0]), recording(simulators[1])], { isExact: true }),
+    classifyHost(samples, [recording(simulators.theirs), recording(simulators.ours)], { isExact: true }),
     ({ request, client }) => describeRequest(request, client.address),
   )
   // Caches the directive differences, which are the same for all requests that reach the same locations.

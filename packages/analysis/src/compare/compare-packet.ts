@@ -39,13 +39,13 @@ export function comparePacket(
 ): SampleResult {
   const { protocol, ip, port, service } = context.destination
   const address = joinHostPort(ip.text, port)
-  const example = () => ({
+  const describeSample = () => ({
     subject: service ?? address,
     question: `${protocol} to ${address}${service ? ` (${service})` : ''} from ${client.name}`,
-    running: running ? printAnswer(running) : 'not known',
-    kubewire: printAnswer(generated),
+    running: running ? printResult(running) : 'not known',
+    kubewire: printResult(generated),
   })
-  const notCompared = (cause: string): SampleResult => ({ verdict: 'not compared', cause, witness: example() })
+  const notCompared = (cause: string): SampleResult => ({ verdict: 'not compared', cause, witness: describeSample() })
   if (running === undefined) return notCompared(`the file has no IPv${context.family} rules`)
   if (running.unknown !== undefined) return notCompared('the packet meets a rule that is not understood')
   const cause = causeOf(running, generated)
@@ -55,15 +55,16 @@ export function comparePacket(
   // external ones. version-changes.ts calls this symptom `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const explainingChanges = isLocalDrop ? context.changes.filter(({ symptoms }) => symptoms?.test('local drop')) : []
-  return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: example() }
+  return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: describeSample() }
 }
 
 /** Describes how two results differ, or returns undefined if they agree. */
 function causeOf(running: PacketResult, generated: PacketResult): string | undefined {
   if (isSameDistribution(running.outcomes, generated.outcomes))
     return running.affinitySeconds === generated.affinitySeconds ? undefined : 'other session affinity'
+  // `outcomes` maps each outcome, such as `drop` or `10.244.1.5:80 masqueraded`, to its probability.
   const outcomeKeys = ({ outcomes }: PacketResult): string => [...outcomes.keys()].sort().join()
-  const targets = (answer: PacketResult): string => outcomeKeys(answer).replaceAll(' masqueraded', '')
+  const targets = (result: PacketResult): string => outcomeKeys(result).replaceAll(' masqueraded', '')
   if (targets(running) === targets(generated))
     return outcomeKeys(running) === outcomeKeys(generated)
       ? 'other shares of the endpoints'
@@ -76,7 +77,7 @@ function causeOf(running: PacketResult, generated: PacketResult): string | undef
     : 'other endpoints'
 }
 
-function printAnswer({ outcomes, affinitySeconds, unknown }: PacketResult): string {
+function printResult({ outcomes, affinitySeconds, unknown }: PacketResult): string {
   if (unknown !== undefined) return `depends on ${unknown}`
   return `${printDistribution(outcomes)}${affinitySeconds === 0 ? '' : `; affinity for ${affinitySeconds} s`}`
 }

@@ -56,7 +56,8 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const node = options.node ? nodeOf(input.snapshot, options) : undefined
   if (node === undefined) throw new ArgumentError('expected --node with the name of a Node that is in the input')
   // Without a configuration, saved nftables rules imply nftables mode, with the chain layout of kube-proxy.
-  const infersNftMode = options.configuration === undefined && isNftRuleset(options.rules.text)
+  const isNftDump = isNftRuleset(options.rules.text)
+  const infersNftMode = options.configuration === undefined && isNftDump
   const settings: ProxyCompareOptions = infersNftMode
     ? { nftablesLayout: 'kube-proxy', ...definedOptions(options) }
     : options
@@ -65,7 +66,8 @@ export function compareProxy(input: Input, options: ProxyCompareOptions): Compar
   const [version] = [pods, input.objects].flatMap((objects) =>
     runningVersions('kube-proxy', objects, options.runningVersion),
   )
-  const changes = applicableChanges('kube-proxy', version, isNftRuleset(options.rules.text) ? 'nftables' : 'iptables')
+  // The changes in kube-proxy since that version, which may explain a difference.
+  const changes = applicableChanges('kube-proxy', version, isNftDump ? 'nftables' : 'iptables')
   const inputNotes = [
     options.configFile
       ? `the configuration is from ${options.configFile}`
@@ -100,6 +102,7 @@ function compareFamily(
   const nodeIps = nodeNetworks(node).flatMap(({ address }) => (address.family === family ? address : []))
   const destinations = destinationsOf(ports, settings.isPartial ? undefined : running, nodeIps, family)
   const clients = clientsOf(node, options, nodeIps[0])
+  // The Services whose cluster IP or endpoints are not in the input, and were inferred.
   const assumed = assumedServices(input)
   const localPolicyServices = servicesWithLocalPolicy(input)
   return destinations.flatMap((destination, index) => {
@@ -122,6 +125,7 @@ function compareFamily(
 
 /** Both sets of rules of one IP family, and the node that they run on. */
 interface NodeRules {
+  /** Undefined if the saved rules have none for this IP family. */
   readonly running: ProxySide | undefined
   readonly generated: ProxySide
   readonly machine: Machine

@@ -63,7 +63,7 @@ export function listenPort(nodes: readonly SourceNode[], scheme: 'http' | 'https
 
 /**
  * Returns a function that simulates requests against a configuration. The simulated client passes every authentication
- * check, and the result lists the credentials that were required.
+ * check, and the result lists the credentials that were required. `lua` imitates the configuration's Lua blocks.
  */
 export function configSimulator(
   config: readonly SourceNode[],
@@ -120,7 +120,7 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   const all = [...directivesAt(levels)]
   // If nginx answers the request itself, only the listener, TLS and response header directives matter.
   if (outcome.kind !== 'proxy') return new Map(all.filter(([name]) => /^(?:listen|ssl_|more_set_headers)/.test(name)))
-  // Drop the directives of the upstream modules that do not handle this request.
+  // Drop the directives of the upstream modules that do not handle this request. `by` is a directive like `grpc_pass`.
   const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
   const directives = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
   const authLocation = locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path'])
@@ -152,13 +152,14 @@ function argumentOf(levels: Levels, name: string): string | undefined {
 /** Converts a trace to the form that `diff` compares. */
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
-  if (outcome.kind === 'answer' && outcome.location !== undefined)
-    return nginxResponse(
-      request,
-      { ...trace, outcome: { ...outcome, location: withoutDefaultPort(outcome.location) } },
-      true,
-    )
-  if (outcome.kind !== 'proxy') return nginxResponse(request, trace, true)
+  if (outcome.kind !== 'proxy') {
+    const isRedirect = outcome.kind === 'answer' && outcome.location !== undefined
+    const normalized = isRedirect ? { ...outcome, location: withoutDefaultPort(outcome.location) } : outcome
+    // Attribute every `deny` to source ranges. nginx.conf does not say which setting it comes from.
+    const hasRanges = true
+    return nginxResponse(request, { ...trace, outcome: normalized }, hasRanges)
+  }
+  // The `what` of such a step is its description, which starts with the status.
   const errorPage = steps.find(({ phase }) => phase === 'error-page')
   if (errorPage !== undefined)
     return {
@@ -233,15 +234,14 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
     /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''),
   )
   const url = withoutPassword(target?.args[1] ?? argumentOf([location], 'proxy_pass')) ?? path ?? ''
-  return withoutDefaultPort(
-    url.replace(/(?<=:\/\/)[^/?]+/, (host) => {
-      const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
-      // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
-      const authUpstream = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
-        ?.args[1]
-      return authUpstream?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
-    }),
-  )
+  const resolveUpstream = (host: string): string => {
+    const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
+    // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
+    const authUpstream = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
+      ?.args[1]
+    return authUpstream?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
+  }
+  return withoutDefaultPort(url.replace(/(?<=:\/\/)[^/?]+/, resolveUpstream))
 }
 
 /**
@@ -275,6 +275,7 @@ function uncertaintyOf({ outcome, steps, unknownVariables }: Trace, levels: Leve
     ['', '_block', '_file'].flatMap((kind) => effectiveDirectives(levels, `${phase}_by_lua${kind}`)),
   )
   if (outcome.kind === 'other' || !scripts.every(isKnownScript)) return 'Lua code or a file decides'
+  // Lua code computes `$redirect_to`, the target of `from-to-www-redirect`.
   const isUnknownUrl =
     outcome.kind === 'answer' && outcome.location !== undefined && unknownVariables.includes('redirect_to')
   return isUnknownUrl ? 'Lua code or a file decides' : undefined

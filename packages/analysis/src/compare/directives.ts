@@ -20,6 +20,7 @@ export type Directives = ReadonlyMap<string, string>
 const ignoredDirectives = [
   // The simulated requests already show the effect of these directives.
   /^(?:server|server_name|location|if|set|set_(?!real_ip)\w+|rewrite|return|allow|deny|satisfy|\w+_pass|mirror)$/,
+  // `certificate_name` is the pseudo-directive with which config-simulator.ts marks a check of a certificate's subject.
   /^(?:auth_request|auth_digest\w*|certificate_name)$/,
   // Definitions, Lua code, and files that the two controllers name differently.
   /^(?:map|geo\w*|upstream|include|fastcgi_param)$|lua|_(?:zone|path|user_file|certificate|certificate_key|crl)$/,
@@ -38,6 +39,8 @@ const impliedDirectives = [
   // If `global-auth-response-headers` is empty, ingress-nginx still writes the directives that copy one header from the
   // auth response, with an empty header name.
   /^\w+ \$authHeader0(?: \$upstream_http_)?$/,
+  // The error page for `auth-signin`, whose location has a generated name. Its URL is compared with the request's
+  // outcome.
   /^error_page 401 = @(?:signin-)?[\da-f]+$/,
 ]
 
@@ -98,6 +101,7 @@ function entriesOf(node: SourceNode, levels: Levels): readonly (readonly [name: 
  * which differs between the controllers.
  */
 function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly string[] {
+  // `limit_req zone=NAME …` refers to `limit_req_zone KEY zone=NAME:SIZE rate=…`. `limit_conn` has the bare name.
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', _zoneAndSize, ...rate] =
     effectiveDirectives(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []

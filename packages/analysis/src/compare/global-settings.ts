@@ -1,5 +1,6 @@
 // The checks of `ingress compare` that do not belong to one host: TCP and UDP ports, `map` and `geo` blocks, and the
-// settings that older ingress-nginx versions embed in Lua.
+// settings that older ingress-nginx versions embed in Lua. `running` is the parsed nginx.conf of the running
+// ingress-nginx, and `ours` is the one that Kubewire generates from the same objects.
 
 import type { Model, SourceNode } from '@kubewire/nginx-gen'
 import { effectiveDirectives, httpLevel } from '@kubewire/nginx-gen/internal'
@@ -21,6 +22,7 @@ export function luaDifferences(
   { translation, options }: InferredController,
 ): readonly DirectiveDifference[] {
   const { settings } = translation.value
+  // The reader of nginx.conf has removed all whitespace from this code.
   const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
   const compared = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
@@ -64,7 +66,7 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
  */
 export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
   const backends = new Map(
-    // Build the backend names that ingress-nginx uses, such as `tcp-shop-db-5432`.
+    // Name Kubewire's backends as ingress-nginx does, such as `tcp-shop-db-5432`, so that the two are comparable.
     stream.map(({ protocol, port, service, servicePort }) => [
       `${protocol} port ${port}`,
       `${protocol.toLowerCase()}-${service.namespace}-${service.name}-${servicePort}`,

@@ -56,6 +56,7 @@ export function explainRequestDifference(
       intended: stricterLink,
       witness: sample,
     }
+  // ingress-nginx either serves the canary Ingress as an ordinary one, or lacks a path whose backend has a canary.
   const isRunning404 = theirs.accessPath.answer === notServed || oldAnswer.status === 404
   if (isCanary(owner, context) || (isRunning404 && decision.targets[0]?.backend.canary !== undefined))
     return {
@@ -108,17 +109,15 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Infer
  * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
  * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
  */
-function isImprovement(
-  name: string,
-  { owner, accessPath, directives }: ConfigResult,
-  context: InferredController,
-): boolean {
+function isImprovement(name: string, theirs: ConfigResult, context: InferredController): boolean {
   if (name.startsWith('error_page'))
-    return Boolean(accessPath.answer.details?.['sign-in page']) && !directives().has(name)
+    return Boolean(theirs.accessPath.answer.details?.['sign-in page']) && !theirs.directives().has(name)
+  if (isCanary(theirs.owner, context)) return true
   const isGlobalHeader = context.translation.value.global.requestHeaders.some(
     ([header]) => name === `proxy_set_header ${header.toLowerCase()}`,
   )
-  return isCanary(owner, context) || (isGlobalHeader && directives().get(name)?.includes('; ') === true)
+  // The values of a repeated directive are joined with `; `.
+  return isGlobalHeader && theirs.directives().get(name)?.includes('; ') === true
 }
 
 /**
@@ -142,8 +141,8 @@ function rejectionOf(
 
 /**
  * Returns the changes between ingress-nginx versions that make ingress-ts reject a value of this Ingress unless a
- * compatibility setting is used. Omits `strict-validate-path-type`, which affects only the admission webhook and no
- * response.
+ * compatibility `setting` (a key and its value) is used. Omits `strict-validate-path-type`, which affects only the
+ * admission webhook and no response.
  */
 function changesAffecting(
   ingress: ObjectRef | undefined,
@@ -204,7 +203,10 @@ const keyOfDirective = new Map([
   ['limit_req', 'limit-rps and limit-rpm'],
 ])
 
-/** Determines why a directive or setting differs, and which ConfigMap key to check. */
+/**
+ * Determines why a directive or setting differs, and which ConfigMap key to check. With `theirs`, the running
+ * controller's result for the request, it also recognizes intended improvements.
+ */
 export function explainDirectiveDifference(
   { name, ...values }: DirectiveDifference,
   sample: Pick<ComparedSample, 'subject' | 'question'>,

@@ -48,16 +48,7 @@ export interface ProxySide {
  * in place when the proxy is replaced.
  */
 export function iptablesSide(fullRuleset: Ruleset): ProxySide {
-  const jumpsToProxyChain = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
-  const tables = Object.entries(fullRuleset.tables).map(([table, chains = new Map()]) => {
-    // Only built-in chains have a policy. Reduce them to their jumps into kube-proxy's chains, which makes all foreign
-    // chains unreachable.
-    const proxyChains = [...chains.values()].map((chain) =>
-      chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(jumpsToProxyChain) },
-    )
-    return [table, new Map(proxyChains.map((chain) => [chain.name, chain]))]
-  })
-  const ruleset: Ruleset = { family: fullRuleset.family, tables: Object.fromEntries(tables) as Ruleset['tables'] }
+  const ruleset = onlyProxyChains(fullRuleset)
   const natRules = (chain: string): readonly Rule[] => ruleset.tables.nat?.get(chain)?.rules ?? []
   return {
     targets: () =>
@@ -80,12 +71,27 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
         sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
           match.kind === 'source' ? match.cidr : [],
         ),
+        // The simulator records an assumption for each condition that it cannot evaluate.
         unknown: outcomes.flatMap(({ assumptions }) => assumptions)[0],
       }
     },
   }
 }
 
+/** Reduces the built-in chains to their jumps into kube-proxy's chains, which makes all other chains unreachable. */
+function onlyProxyChains({ family, tables }: Ruleset): Ruleset {
+  const jumpsToProxyChain = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
+  const reducedTables = Object.entries(tables).map(([table, chains = new Map()]) => {
+    // Only built-in chains have a policy.
+    const reducedChains = [...chains.values()].map((chain) =>
+      chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(jumpsToProxyChain) },
+    )
+    return [table, new Map(reducedChains.map((chain) => [chain.name, chain]))]
+  })
+  return { family, tables: Object.fromEntries(reducedTables) as Ruleset['tables'] }
+}
+
+/** Returns the chain that a rule jumps to, or `''` if it does not jump. */
 function jumpOf(rule: Rule | undefined): string {
   return rule?.target?.kind === 'jump' ? rule.target.chain : ''
 }
@@ -126,6 +132,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
 
 type NftCondition = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]['when'][number]
 
+/** Returns the ranges against which a condition tests the source address. */
 function rangesOf(condition: NftCondition): readonly SourceRange[] {
   if (condition.kind === 'not') return rangesOf(condition.condition)
   if (condition.kind === 'source-not-among') return condition.cidrs

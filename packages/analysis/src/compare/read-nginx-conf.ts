@@ -20,8 +20,10 @@ export function readNginxConf({ text, fileName }: Dump): readonly SourceNode[] {
   if (error !== undefined)
     throw new InputError(`cut off, or no nginx.conf: ${printProblem({ ...error, fallback: '' })}`)
   const nodes = sourceTree(tree).flatMap(withLuaBlocks)
-  const locations = serversOf(nodes).flatMap(({ children }) => children)
-  const hasControllerLua = locations.some(({ children }) => children.some(({ code }) => code?.includes(rewriteCode)))
+  const serverContents = serversOf(nodes).flatMap(({ children }) => children)
+  const hasControllerLua = serverContents.some(({ children }) =>
+    children.some(({ code }) => code?.includes(rewriteCode)),
+  )
   if (!hasControllerLua)
     throw new InputError(
       `${fileName}: expected the nginx.conf of ingress-nginx, found no location that runs its Lua code`,
@@ -35,7 +37,7 @@ const rewriteCode = 'lua_ingress.rewrite('
 /** Recursively replaces ingress-nginx's Lua directives with equivalents that the simulator understands. */
 function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   const { name, args, children, code } = node
-  if (code !== undefined) return readInlineLua(node, code.replaceAll(/\s/g, ''))
+  if (code !== undefined) return convertInlineLua(node, code.replaceAll(/\s/g, ''))
   // Drop this placeholder, which would hide the target of a snippet's own `proxy_pass`.
   if (name === 'set' && args.join(' ') === '$proxy_upstream_name -') return []
   const runs = (file: string): boolean =>
@@ -53,7 +55,7 @@ function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
 /**
  * Converts an inline Lua block, which versions before 1.12 use instead of Lua files. `code` has all whitespace removed.
  */
-function readInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
+function convertInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
   const set = (...args: readonly string[]): SourceNode => ({ name: 'set', args, children: [], source: node.source })
   // Recognize the code of `from-to-www-redirect`, and then that of an auth subrequest.
   const [, host, port = ''] = /redirectScheme,"([^"]+)",(?:"(:\d+)",)?request_uri\)$/.exec(code) ?? []
@@ -80,6 +82,7 @@ export function versionsOf(nodes: readonly SourceNode[]): {
     return has(({ args }) => args[0] === 'X-Original-Forwarded-Host')
       ? { name: '1.13 or later', since: '1.13' }
       : { name: '1.12', since: '1.12', until: '1.13' }
+  // The template lost its AJP support in 1.9, and has the `http2` directive since 1.10.
   if (has(({ name }) => name === 'ajp_temp_path')) return { name: '1.8', since: '1.8', until: '1.9' }
   const since = has(({ name }) => name === 'http2') ? '1.10' : '1.9'
   return { name: `${since} to 1.11`, since, until: '1.12' }
@@ -113,6 +116,7 @@ export function upstreamLua(model: Model, httpsPort: number): LuaPort {
       if (isOn('force_ssl_redirect')) return 'force'
       return isOn('ssl_redirect') ? 'tls' : 'off'
     }
+    // Set the nginx variables from which Kubewire's Lua code reads its redirect settings.
     const values = new Map(state.values)
       .set('ssl_redirect', redirectMode())
       .set('redirect_slash', isOn('preserve_trailing_slash') ? 'keep' : '')
@@ -148,7 +152,12 @@ export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
         (_, rest: string) => `*${rest.replaceAll('\\', '')}`,
       )
       const paths = locations.length === 0 ? [['/']] : locations.map(({ args }) => args)
-      return paths.map((args) => pathSample(host, args.at(-1) ?? '/', args[0]?.startsWith('~') ?? false, false))
+      return paths.map((args) => {
+        const isRegex = args[0]?.startsWith('~') ?? false
+        // `hasTls` only decides whether HTTP or HTTPS is sampled first.
+        const hasTls = false
+        return pathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
+      })
     })
   })
 }

@@ -57,6 +57,7 @@ export function dnsSampleQueries(
   const queries = new Map<string, SampleQuery>()
   for (const query of all) {
     const key = printSampleQuery(query)
+    // Among duplicates, prefer a cluster record, because its query is never skipped silently.
     if (query.isClusterRecord || !queries.has(key)) queries.set(key, query)
   }
   return [...queries.values()]
@@ -87,23 +88,13 @@ function directiveQueries(
   files: MountedFiles,
 ): readonly SampleQuery[] {
   const tokens = [...args, ...block.flatMap((line) => [line.name, ...line.args])].map(({ text }) => text)
+  // A and AAAA, and any record type that the directive mentions.
   const types = [
     rrType.A,
     rrType.AAAA,
     ...Object.values(rrType).filter((type) => type !== rrType.ANY && tokens.includes(typeName(type))),
   ]
-  // For `hosts`, query every name and the reverse name of every address, both from its file and from its inline
-  // entries.
-  if (plugin === 'hosts') {
-    const inFile = String(files[tokens[0] ?? ''] ?? '')
-      .replaceAll(/#.*/g, '')
-      .split(/\s+/)
-    const entries = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
-    return [...inFile, ...entries.map(({ text }) => text)].flatMap((token) => {
-      const name = reverseNameOf(token)
-      return name ? { name, type: rrType.PTR, isClusterRecord: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
-    })
-  }
+  if (plugin === 'hosts') return hostsQueries(String(files[tokens[0] ?? ''] ?? ''), block, types)
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
   return tokens.flatMap((token) => {
     const isRegex = /[\\^$(*]/.test(token)
@@ -113,6 +104,17 @@ function directiveQueries(
       one,
       { ...one, name: `${absentLabel}.${one.name}`, isConfiguredName: false },
     ])
+  })
+}
+
+/** Returns queries for every name, and the reverse name of every address, in a hosts file and the inline entries. */
+function hostsQueries(fileText: string, block: readonly Directive[], types: readonly number[]): readonly SampleQuery[] {
+  const fileTokens = fileText.replaceAll(/#.*/g, '').split(/\s+/)
+  const inlineTokens = block.flatMap((line) => (parseIp(line.name.text) ? [line.name, ...line.args] : []))
+  return [...fileTokens, ...inlineTokens.map(({ text }) => text)].flatMap((token) => {
+    const name = reverseNameOf(token)
+    // The final dot lets `nameIn` accept a name with a single label.
+    return name ? { name, type: rrType.PTR, isClusterRecord: false } : tokenQueries(token.replace(/\.?$/, '.'), types)
   })
 }
 
