@@ -1,5 +1,8 @@
 // Implements `diff`, which reviews a change to a set of manifests. It reports changes of access first, then every other
 // change, and finally what could not be compared. The old and the new input are called the two sides.
+//
+// Changes that no simulation covers come in two lists. Those in `differing` may affect access, and set
+// `hasUncomparedChanges`. Those in `harmless` cannot, and are only mentioned in `notCompared`.
 
 import type { Corefile } from '../input/cluster-dns.ts'
 import { listNames } from '../input/describe-skipped.ts'
@@ -63,9 +66,9 @@ export function diff(
     (one) => one.uncomparedValues ?? [],
   )
   const uncoveredLines = titledListLines('objects with several definitions that differ', uncoveredObjects)
-  const overlayUncertainties = environments.flatMap(({ result }) => result.uncertainties)
+  const environmentUncertainties = environments.flatMap(({ result }) => result.uncertainties)
   const uncomparedChanges = [
-    ...new Set([...uncoveredLines, ...uncertainties, ...uncomparedOf(inputs).differing, ...overlayUncertainties]),
+    ...new Set([...uncoveredLines, ...uncertainties, ...uncomparedOf(inputs).differing, ...environmentUncertainties]),
   ]
   const hasUncomparedChanges = uncomparedChanges.length > 0
   return {
@@ -73,7 +76,7 @@ export function diff(
     ...Object.fromEntries(sections),
     ...(suggestedValues.length > 0 && { uncomparedValues: [...new Set(suggestedValues)] }),
     hasChanges: mainResult.hasChanges || hasUncomparedChanges || sections.some(([, changes]) => changes.length > 0),
-    notCompared: [...new Set([...uncoveredLines, ...mainResult.notCompared, ...overlayUncertainties])],
+    notCompared: [...new Set([...uncoveredLines, ...mainResult.notCompared, ...environmentUncertainties])],
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }
@@ -100,7 +103,6 @@ function compare(
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
-  // `differing` has the changed settings that may affect access but were not simulated.
   const uncertainties = [...unsimulated.differing]
   if (doubtful.length > 0) {
     const subjects = doubtful.map(({ subject }) => subject)
@@ -125,28 +127,29 @@ function compare(
       ...componentResults.flatMap((part) => part.changes).filter(({ verdict }) => verdict !== 'lost-protection'),
     ],
   }
+  // The changed settings of the applications themselves, as opposed to those of the cluster's network.
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
   uncertainties.push(...applications.differing)
   // The separate Ingress, proxy and DNS diffs list NetworkPolicies as not compared. This function does compare them, so
   // that line is removed.
   const policyLines = policiesNotCompared(inputs)
-  const notCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
+  const componentsNotCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
     (line) => !policyLines.includes(line),
   )
-  // `diff.harmlessValues` lists the values, such as `image.tag`, whose changes count as harmless. If a protection is
-  // lost, a changed value may be the cause, so none is suggested for that list.
+  // The changed chart values, such as `image.tag`, that the report suggests adding to `diff.harmlessValues` in
+  // kubewire.yaml. If a protection is lost, a changed value may be the cause, so none is suggested.
   const suggestedValues = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
-  const gaps = [
-    ...uncertainties,
-    ...notCompared,
-    ...unsimulated.harmless,
-    ...connections.notCompared,
-    ...endToEnd.notCompared,
-  ]
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
     ...sections,
-    notCompared: [...gaps, ...applications.harmless],
+    notCompared: [
+      ...uncertainties,
+      ...componentsNotCompared,
+      ...unsimulated.harmless,
+      ...connections.notCompared,
+      ...endToEnd.notCompared,
+      ...applications.harmless,
+    ],
     ...(suggestedValues.length > 0 && { uncomparedValues: suggestedValues }),
     uncertainties,
     // Every component reports the same unreadable documents, so the first is enough.

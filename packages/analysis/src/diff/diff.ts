@@ -46,7 +46,6 @@ export function diffDns(before: Source, after: Source, corefile?: Corefile, plug
   return resultOf(
     [oldInput, newInput],
     dnsChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, corefile, plugins),
-    [],
   )
 }
 
@@ -60,7 +59,6 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
   return resultOf(
     [oldInput, newInput],
     proxyChanges(oldInput.snapshot, withOldAddresses(oldInput)(newInput).snapshot, settings),
-    [],
   )
 }
 
@@ -86,6 +84,7 @@ export function ingressResult(
   options: IngressOptions,
 ): DiffResult {
   const inputs = [sides[0].input, sides[1].input] as const
+  // The field-by-field comparison of the Gateway API objects, if there are any.
   const gateways = diffGateways(sides)
   // `lost` has the lost protections on hosts with Gateway API routes, `ofRoutes` the other changes on those hosts, and
   // `ofIngresses` the changes on hosts with only Ingresses.
@@ -136,13 +135,14 @@ export function policiesNotCompared(inputs: readonly [Input, Input]): readonly s
 function resultOf(
   inputs: readonly [Input, Input],
   changes: readonly EffectChange[],
-  extraNotCompared: readonly string[],
+  extraNotCompared: readonly string[] = [],
 ): DiffResult {
   const problems = inputs.flatMap((input) => input.problems)
-  const objectsWithProblem = (code: string, what: string): readonly string[] => {
+  const objectsWithProblem = (code: string, label: string): readonly string[] => {
     const names = problems.filter((problem) => problem.code === code).map(({ object }) => printRef(object))
-    return names.length === 0 ? [] : [`${what}: ${listNames(names)}`]
+    return names.length === 0 ? [] : [`${label}: ${listNames(names)}`]
   }
+  // The changes that no model covers. Those in `differing` may affect access, and those in `harmless` cannot.
   const uncompared = uncomparedOf(inputs)
   const notCompared = [
     ...extraNotCompared,

@@ -42,20 +42,24 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
   const objectEdits = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
-    return editedValues(
-      digestsOf(oldByName.get(name)),
-      digestsOf(newByName.get(name)),
-      definitions.slice(0, 1).flatMap(harmlessIn),
-    )
+    // All definitions of a name have the same kind, so the first decides which paths are harmless.
+    const harmless = definitions.slice(0, 1).flatMap(harmlessIn)
+    return editedValues(digestsOf(oldByName.get(name)), digestsOf(newByName.get(name)), harmless)
   })
-  // Charts and files that were not rendered are compared by their digests. `origins` says how each part is deployed.
-  const unrendered = ({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] => [
+  return [...objectEdits, ...editedValues(nonObjectDigests(before), nonObjectDigests(after), harmlessValues)]
+}
+
+/**
+ * Returns the digests of the charts and files that were not rendered (`skipped`), and how each directory, file and
+ * release is deployed (`origins`). Content that cannot be split into values is stored under the empty path.
+ */
+function nonObjectDigests({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] {
+  return [
     ...skipped.flatMap(({ name, id = name, digest, values }): readonly NamedDigests[] =>
       digest === undefined ? [] : [[id, values ?? { '': digest }]],
     ),
     ...[...origins].map(([id, origin]): NamedDigests => [`origin of ${id}`, { '': origin }]),
   ]
-  return [...objectEdits, ...editedValues(unrendered(before), unrendered(after), harmlessValues)]
 }
 
 /**

@@ -35,6 +35,7 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
       .filter((object) => multiplyDefined.has(nameOfObject(object)))
       .map((object) => [nameOfObject(object), networkingOf(object)])
 
+  // `directories` returns one input for each directory that was read. Without them, no pair can be built.
   const oldDirectories = before.directories?.() ?? []
   const newDirectories = after.directories?.() ?? []
   if (oldDirectories.length === 0 || newDirectories.length === 0)
@@ -119,6 +120,6 @@ function closestDirectory({ directory = '' }: Input, candidates: readonly Input[
 function commonEndLength(path: string, otherPath: string): number {
   const components = path.split(/[/:]/).reverse()
   const otherComponents = otherPath.split(/[/:]/).reverse()
-  const firstDifference = components.findIndex((component, at) => component !== otherComponents[at])
+  const firstDifference = components.findIndex((component, index) => component !== otherComponents[index])
   return firstDifference < 0 ? components.length : firstDifference
 }

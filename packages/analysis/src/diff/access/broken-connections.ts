@@ -1,6 +1,10 @@
 // Finds connections that break after routing, for example because of a wrong port, a selector that matches no Pod, or a
 // client without cluster DNS. It follows each connection on both sides of the diff (the old and the new input) with the
 // engine of `explain`. Called by `diff` and try-fixes.ts.
+//
+// An "answer" is the result of one connection on one side. `classify` compares two answers and picks the section of the
+// report, such as `cut`. An entry is headed by its `subject` (a host or Service) and `question` (the connection), and
+// its `witness` is an example that demonstrates it.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
@@ -16,7 +20,7 @@ import { connectionChecks } from '../samples/connection-checks.ts'
 import { workloadsOf } from '../samples/workloads.ts'
 import type { AccessComparison, AccessEntry } from './entry.ts'
 
-type Inputs = readonly [Input, Input]
+type Inputs = readonly [before: Input, after: Input]
 type ConnectionSample = SampleDescription & Pick<EffectChange, 'subject' | 'question' | 'url'>
 
 /**
@@ -40,11 +44,12 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
     return entriesOf(inputs, isSeenOnlyPrivately ? { ...check, explain: undefined } : check, oldAnswer, newAnswer)
   })
   return {
-    entries: [...lostEndpoints(inputs), ...followedEntries, ...uncheckedPorts(inputs)],
+    entries: [...lostEndpoints(inputs), ...followedEntries, ...unverifiablePortChanges(inputs)],
     notCompared: omittedUrls === 0 ? [] : [`the verdicts of ${omittedUrls} more URLs in the changed namespaces`],
   }
 }
 
+/** @param otherObjects - where to look for the changed fields if none of the objects in the answers has changed */
 function entriesOf(
   inputs: Inputs,
   sample: ConnectionSample,
@@ -53,6 +58,7 @@ function entriesOf(
   otherObjects?: () => readonly ObjectRef[],
 ): readonly AccessEntry[] {
   const { subject, question, url } = sample
+  // The kind `function` compares whether the connection works, rather than who is allowed to make it.
   return classify(oldAnswer, newAnswer, { kind: 'function' }).map(({ section, before, after }) => ({
     section,
     change: {
@@ -76,6 +82,7 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
       if (oldAnswer.outcome !== 'admitted' || newAnswer.outcome !== 'not-admitted') return []
       const subject = printRef(refOf(service, 'Service'))
       const question = `${protocol} ${port}`
+      // `callees` has the Service ports, by keys such as `Service shop/tea TCP 80`.
       const { endpoints = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
       const workloads = (): readonly ObjectRef[] =>
         endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
@@ -89,7 +96,7 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
  * Returns an entry for each rule whose backend port has changed, if the backend's Service is not in the input. The
  * connection's result is then `unknown` on both sides, so comparing the results would miss the change.
  */
-function uncheckedPorts(inputs: Inputs): readonly AccessEntry[] {
+function unverifiablePortChanges(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   const ruleKeyOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
   // A publication is one backend of an Ingress or route rule. Its `question` is a sample request for that rule.

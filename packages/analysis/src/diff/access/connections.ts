@@ -31,6 +31,7 @@ export interface PolicyEntry extends AccessEntry {
  */
 export function connectionEntries(inputs: readonly [Input, Input]): AccessComparison {
   const { entries, notCompared } = serviceEntries(inputs)
+  // An entry of `workloadEntries` always has exactly one affected workload.
   const covered = new Set(
     entries.flatMap(({ section, affectedWorkloads }) => affectedWorkloads.map((one) => `${section} ${one}`)),
   )
@@ -128,7 +129,10 @@ function workloadsBehind({ endpoints }: Callee): readonly string[] {
   return endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? printRef(peer.pod.ref) : []))
 }
 
-/** Reports whether the callee's Pods are missing from the input and were assumed from the Service's selector. */
+/**
+ * Reports whether the callee's Pods are missing from the input and were assumed from the Service's selector. Such a Pod
+ * has the Service as its `ref`.
+ */
 function isAssumed(callee: Callee | undefined): boolean {
   return callee?.endpoints.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'Service') === true
 }
@@ -153,10 +157,10 @@ function explainArgs(
  */
 export function workloadEntries(inputs: readonly [Input, Input]): readonly PolicyEntry[] {
   const sides = [workloadsOf(inputs[0]), workloadsOf(inputs[1])] as const
-  return policyChecks(sides).flatMap((checks) => entriesOf(inputs, sides, checks))
+  return policyChecks(sides).flatMap((checks) => workloadEntriesFor(inputs, sides, checks))
 }
 
-function entriesOf(
+function workloadEntriesFor(
   inputs: readonly [Input, Input],
   sides: WorkloadSides,
   checks: PolicyChecks,
@@ -168,6 +172,8 @@ function entriesOf(
   const newPolicies = podPolicies(sides[1], 1, checks)
   const findings = connections.flatMap((connection) => {
     const [oldAnswer, newAnswer] = [oldPolicies.answer(connection), newPolicies.answer(connection)]
+    // With `isExcluded`, admitting this peer is a lost protection: it is an arbitrary one, or the old policies excluded
+    // it.
     return (
       classify(oldAnswer, newAnswer, { kind: 'policy', isExcluded: connection.other.isExcluded ?? false })
         // A `doubtful` finding is a connection that may be cut. Only `serviceEntries` reports those.
@@ -184,9 +190,12 @@ function entriesOf(
       ([1, 0] as const).flatMap((side) => policyObjects(sides[side], subject.peers[side], direction))
     const source = sides[1].clients.get(client.name)
     const target = destination.peers[1]
-    const address = target.kind === 'address' && target.ip ? joinHostPort(target.ip.text, ports[1]) : undefined
-    const explain = source && address && [`${address}/${protocol.toLowerCase()}`, '--from', clientArg(source.ref)]
-    const sample = { client: client.name, request: `${port} of ${destination.name}`, explain: explain || undefined }
+    // An `explain` command is suggested only for a connection from a workload to an IP address.
+    const explain =
+      source && target.kind === 'address' && target.ip
+        ? [`${joinHostPort(target.ip.text, ports[1])}/${protocol.toLowerCase()}`, '--from', clientArg(source.ref)]
+        : undefined
+    const sample = { client: client.name, request: `${port} of ${destination.name}`, explain }
     const witness = witnessOf(inputs, sample, oldAnswer, newAnswer, objects)
     const isIsolationLost = section === 'lostProtections' && newPolicies.names.length === 0
     const texts = isIsolationLost

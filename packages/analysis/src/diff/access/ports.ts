@@ -1,5 +1,9 @@
 // Compares external access that does not go through HTTP routing: load balancers, node ports, host ports and TCP/UDP
 // listeners. Called by `diff`.
+//
+// The sides are the old and the new input. A `PortPath` is one way in to a port, with its source ranges and required
+// credentials. Its `subject` and `portLabel` name the object and the port, and its `target` is the argument with which
+// `kubewire explain` reaches it. An "answer" says whether one client is admitted on one side.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { isPrivateAddress, printClient } from '../../engine/client.ts'
@@ -45,6 +49,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
     const [oldPaths = [], newPaths = []] = [oldPorts.get(key), newPorts.get(key)]
     const paths = [...newPaths, ...oldPaths]
     const { subject = '', portLabel = '', target } = paths[0] ?? {}
+    // Test one client for each combination of address and credentials that the paths may treat differently.
     const findings = addressesFor(paths)
       .flatMap((address) => clientsAt(address, paths))
       .flatMap((client) => {
@@ -59,7 +64,7 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
         // If something else now serves the client, such as a public load balancer, show that change instead of the old
         // and new answers.
         const isOtherFrontEnd = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
-        const [from, to] = isOtherFrontEnd
+        const [oldText, newText] = isOtherFrontEnd
           ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
           : [finding.before, finding.after]
         const address = addressToExplain(client, paths)
@@ -69,8 +74,8 @@ export function portEntries([before, after]: readonly [DiffSide, DiffSide]): rea
         const change = {
           subject,
           question: protection === undefined ? portLabel : `${portLabel}: ${protection}`,
-          ...(from !== undefined && { before: from }),
-          ...(to !== undefined && { after: finding.isGuardRemoved ? 'none' : to }),
+          ...(oldText !== undefined && { before: oldText }),
+          ...(newText !== undefined && { after: finding.isGuardRemoved ? 'none' : newText }),
           witness: witnessOf(
             inputs,
             { client: printClient(client), request: portLabel, explain },

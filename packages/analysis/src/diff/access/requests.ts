@@ -1,6 +1,10 @@
 // Compares external HTTP access on the two sides of a diff: which clients an Ingress or route admits, with which
 // credentials, and to which backend. It sends sample requests to both sides and turns the differences into entries for
 // `diff` and `diffIngress`.
+//
+// An "answer" is the result of one request on one side, and its `rule` is the Ingress path or route rule that matched.
+// A rule's `source` names it, and `isBySpecification` means that its controller is not simulated, so that only the API
+// specification was applied. An entry is headed by its `subject` (the host) and `question` (the path or request).
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -72,6 +76,7 @@ export function compareRequests(
   // The simulation also needs the servers of the wildcards that cover a changed host, because a request may fall back
   // to them.
   const isNeeded = (name: string): boolean => coveringNames.has(hostnameOf(name)) || isAffected(hostnameOf(name))
+  // Selects the nginx servers to simulate. A server whose name is a pattern might match any host, so it is always kept.
   const isWanted = (server: Server): boolean =>
     hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
   const reachedRules = new Set<string>()
@@ -147,6 +152,7 @@ function modelsOf({ input, model, otherControllers }: DiffSide): ControllerModel
 function sampledRoutes(side: DiffSide, hasAllControllers: boolean): readonly Sample[] {
   const gateways = hasAllControllers ? new Set([...specifiedGateways(side).values()].flat()) : []
   const specified = [...gateways].flatMap(({ listeners, isAssumed }) => {
+    // `servedRules` takes a controller's model, of which it reads only the listeners.
     const samples = routeSamples(servedRules({ gateway: { ports: [{ listeners }] } }))
     return isAssumed ? samples.map((sample) => ({ ...sample, sockets: [httpsSocket] })) : samples
   })
@@ -304,6 +310,7 @@ function requestWitness(
     return [...rules.map(({ ingress }) => refOf(ingress, 'Ingress')), ...nearby.map((one) => refOf(one))]
   }
   const witness = witnessOf(inputs, description, oldAnswer, newAnswer, otherObjects)
+  // For an exposure, the finding's texts may also name the Pods that the request reaches.
   return finding.section === 'exposed' ? { ...witness, before: finding.before, after: finding.after } : witness
 }
 

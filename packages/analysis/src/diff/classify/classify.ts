@@ -6,7 +6,10 @@
 // - `cut`: a connection no longer works;
 // - `opened`: NetworkPolicy now allows a connection inside the cluster.
 //
-// An answer's `guards` are the protections that still apply to an admitted client, such as a rate limit.
+// An answer is the result for one client on one side (the old or the new input). Its `outcome` is `admitted`,
+// `not-admitted`, `partly` or `unknown`, and its `rule` is the Ingress path or route rule that matched, if any.
+// `deniedBy` names the protection that stopped the client, and `guards` are the protections that still apply to an
+// admitted client, such as a rate limit.
 
 import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../evaluate/answer.ts'
 import { printBackend } from '../evaluate/backends.ts'
@@ -92,9 +95,10 @@ export function classify(
   const hasNarrowed =
     newAnswer.outcome === 'not-admitted' || (newAnswer.outcome === 'partly' && oldAnswer.outcome !== 'not-admitted')
   if (hasNarrowed) return cut()
-  // From here on, either access has widened, or `admitted` has become `unknown`. The latter is reported only under
-  // `changes`.
-  if (kind === 'function' || oldAnswer.outcome === 'admitted') return [finding('changes')]
+  // `admitted` has become `unknown`.
+  if (oldAnswer.outcome === 'admitted') return [finding('changes')]
+  // From here on, access has widened.
+  if (kind === 'function') return [finding('changes')]
   if (kind === 'policy')
     return isExcluded && newAnswer.outcome !== 'unknown'
       ? [finding('opened'), finding('lostProtections')]
@@ -116,6 +120,7 @@ function findingOf(
   section: DiffFinding['section'],
   protection?: string,
 ): DiffFinding {
+  // For a change of source ranges, show the ranges instead of the responses.
   const before = oldAnswer.ranges ?? oldAnswer.text
   const after = newAnswer.ranges ?? newAnswer.text
   if (protection === 'source ranges' && before !== after) return { section, protection, before, after }
@@ -213,6 +218,7 @@ function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
   const isWeakened = (guard: Guard): boolean => {
     const counterpart = matchingGuard(guard, newAnswer)
     if (guard.onlyWithRoutes && !involvesRoute(oldAnswer, newAnswer)) return false
+    // If the guard that this one is part of is gone too, only that loss is reported.
     if (guard.partOf !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.partOf)) return false
     // The loss of a guard that was never configured explicitly is not reported. A higher level is more permissive.
     return counterpart === undefined
@@ -314,19 +320,18 @@ function changedDetails(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): reado
     return before !== after && (bothUseExternalAuth || !name.startsWith('external-auth.'))
   })
   if (names.length + gainedGuards.length === 0) return []
-  const print = (details: typeof oldDetails, side: 'before' | 'after'): string =>
-    [
-      ...names.map((name) => `${name}: ${details[name] || 'not set'}`),
-      ...gainedGuards.map((one) => `${one.protection}: ${one[side]}`),
-    ].join('; ')
+  const print = (details: typeof oldDetails, guardLines: readonly string[]): string =>
+    [...names.map((name) => `${name}: ${details[name] || 'not set'}`), ...guardLines].join('; ')
   // `gainedGuards` was computed with the sides swapped, so its `before` and `after` are swapped too.
+  const oldGuardLines = gainedGuards.map(({ protection, after }) => `${protection}: ${after}`)
+  const newGuardLines = gainedGuards.map(({ protection, before }) => `${protection}: ${before}`)
   return [
     {
       section: 'changes',
       isDetail: true,
       dedupKey: [names, gainedGuards.map(({ protection }) => protection)],
-      before: print(oldDetails, 'after'),
-      after: print(newDetails, 'before'),
+      before: print(oldDetails, oldGuardLines),
+      after: print(newDetails, newGuardLines),
     },
   ]
 }

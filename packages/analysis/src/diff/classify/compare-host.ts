@@ -1,6 +1,9 @@
 // Sends the same requests from the same clients to both sides of a diff (the old and the new configuration), and passes
 // each pair of answers to `classify`. An entry point is an Ingress class or Gateway that receives a request. Used by
 // `diff` and `ingress compare`.
+//
+// A network path (`AccessPath`) is one way from a client through an entry point, with the source ranges and credentials
+// that it requires. It is not a URL path. `answerFor` gives the result for one client over a list of such paths.
 
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { type Client, outsideAddress } from '../../engine/client.ts'
@@ -90,6 +93,7 @@ export function clientsAt(address: string, paths: readonly AccessPath[]): readon
 const pathsOf = (entryPoints: PathsByEntryPoint): readonly AccessPath[] => [...new Set(entryPoints.values())].flat()
 const pathsOfBoth = ({ before, after }: SentRequest): readonly AccessPath[] => [...pathsOf(before), ...pathsOf(after)]
 
+/** Compares one client's request. `onAllSockets` has the same request on every scheme and port, including this one. */
 function compareRequest(
   { request, before, after }: SentRequest,
   onAllSockets: readonly SentRequest[],
@@ -113,11 +117,12 @@ function compareRequest(
   const hasRemoved = keptEntryPoints.length < before.size
   const hasAdded = keptEntryPoints.length < after.size
   const pairs = keptEntryPoints.map((name) => [before.get(name) ?? [], after.get(name) ?? []])
+  // Added and removed entry points have no counterpart, so also compare all entry points together.
   if (hasRemoved || hasAdded) pairs.push([pathsOf(before), pathsOf(after)])
   const comparePaths = (
     oldPaths: readonly AccessPath[],
     newPaths: readonly AccessPath[],
-    isEntryPointGone = false,
+    { isEntryPointGone }: { readonly isEntryPointGone: boolean },
   ): ReturnType<typeof compareRequest> => {
     const answers = { oldAnswer: answerFor(oldPaths, client), newAnswer: answerFor(newPaths, client) }
     const findings = classify(answers.oldAnswer, answers.newAnswer, { ...context, schemes, isEntryPointGone })
@@ -136,8 +141,8 @@ function compareRequest(
     ? []
     : [...before].filter(([name, paths]) => !after.has(name) && !isReplaced(paths))
   return [
-    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => comparePaths(oldPaths, newPaths)),
-    ...removedEntryPoints.flatMap(([, oldPaths]) => comparePaths(oldPaths, pathsOf(after), true)),
+    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => comparePaths(oldPaths, newPaths, { isEntryPointGone: false })),
+    ...removedEntryPoints.flatMap(([, oldPaths]) => comparePaths(oldPaths, pathsOf(after), { isEntryPointGone: true })),
   ]
 }
 

@@ -1,7 +1,8 @@
 // Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff (the old or
 // the new input), and the network paths through each. ingress-nginx and ingress-ts are simulated. A Gateway of another
 // implementation (a foreign Gateway) is simulated with ingress-ts where possible. Everything else is evaluated from the
-// API specification. Called by access/requests.ts.
+// API specification. A network path (`AccessPath`) has the result of a request, with the source ranges and credentials
+// that it requires. Called by access/requests.ts.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -59,24 +60,10 @@ export function createEvaluator(
   otherSide: DiffSide,
   { isWanted, hasAllControllers }: EvaluationScope,
 ): RequestEvaluator {
-  const simulated = oncePer((model: Model) => forSimulation(model, isWanted))
-  const simulate = (model: Model, request: SimulatedRequest, gateway?: string): ControllerResult =>
-    simulateController(simulated(model), request, gateway)
-  const entryPointOf = (model: Model, request: SimulatedRequest, result: ControllerResult): RankedEntryPoint => {
-    const name = result.gateway ? printRef(result.gateway.port.gateway) : classEntryPointName(model)
-    const simulation = { ...side, model: simulated(model), request, isForeign: side.foreignGateways.has(name) }
-    return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
-  }
-  // The entry point at the address that the main controller shares with its Gateways. `foreignModel` is the model for
-  // foreign Gateways. It is built without the controller's ConfigMap, so its result counts only if such a Gateway
-  // serves the request.
-  const defaultEntryPoint = (request: SimulatedRequest): RankedEntryPoint => {
-    const result = simulate(side.foreignModel, request)
-    const isForeign = result.gateway !== undefined && side.foreignGateways.has(printRef(result.gateway.port.gateway))
-    if (isForeign || side.foreignModel === side.model) return entryPointOf(side.foreignModel, request, result)
-    return entryPointOf(side.model, request, simulate(side.model, request))
-  }
-  if (!hasAllControllers) return (request) => new Map([['', defaultEntryPoint(withPassword(request)).paths]])
+  const simulator = { side, prepare: oncePer((model: Model) => forSimulation(model, isWanted)) }
+  // `withPassword` adds a dummy password, so that the simulation continues past basic authentication. With only one
+  // entry point, its name is empty.
+  if (!hasAllControllers) return (request) => new Map([['', sharedEntryPoint(simulator, withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
   // If the other side serves an object that this side rejects, the rejection is taken to be real. Any other rejected
@@ -92,37 +79,17 @@ export function createEvaluator(
     ({ host }) => host === '',
   )
 
-  /**
-   * Returns the entry points of one Gateway for a request, from the simulation where possible. If ingress-ts stands in
-   * for a foreign Gateway and cannot serve the route, the result comes from the specification instead.
-   */
-  const gatewayEntryPoints = (gateway: SpecifiedGateway, request: SimulatedRequest): readonly RankedEntryPoint[] => {
-    const name = printRef(gateway.ref)
-    const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
-    const model = isManaged ? side.model : side.foreignModel
-    const result = gateway.isAssumed ? undefined : simulate(model, request, keyOf(gateway.object))
-    const simulatedEntryPoint = result?.gateway && entryPointOf(model, request, result)
-    const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
-    const rank = routeRank(gateway, request.host)
-    const isAmong = (names: ReadonlySet<string>): boolean =>
-      names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
-    if (isManaged) {
-      const asWritten = isAmong(meantToBeServed) ? [{ name: `${name} as written`, rank, paths }] : []
-      return simulatedEntryPoint ? [simulatedEntryPoint, ...asWritten] : asWritten
-    }
-    const hasFailed = result?.branches.some(({ target }) => target?.failure !== undefined)
-    if (!simulatedEntryPoint || hasFailed || isAmong(unserved)) return [{ name, rank, paths }]
-    return [simulatedEntryPoint]
-  }
-
   return (sampleRequest) => {
     const request = withPassword(sampleRequest)
-    const classEntryPoints = side.otherControllers.map(({ translation: { value: model } }) =>
-      entryPointOf(model, request, { gateway: undefined, branches: [simulateIngresses(simulated(model), request)] }),
-    )
+    const classEntryPoints = side.otherControllers.map(({ translation: { value: model } }) => {
+      const branch = simulateIngresses(simulator.prepare(model), request)
+      return entryPointOf(simulator, model, request, { gateway: undefined, branches: [branch] })
+    })
     const gatewaysOfHost = new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? []))
-    const ofGateways = [...gatewaysOfHost].flatMap((gateway) => gatewayEntryPoints(gateway, request))
-    const mainEntryPoint = defaultEntryPoint(request)
+    const ofGateways = [...gatewaysOfHost].flatMap((gateway) =>
+      gatewayEntryPoints(simulator, gateway, request, meantToBeServed),
+    )
+    const mainEntryPoint = sharedEntryPoint(simulator, request)
     const all = [mainEntryPoint, ...classEntryPoints, ...specifiedClasses(request), ...ofGateways].filter(
       ({ paths }) => paths.length > 0,
     )
@@ -138,6 +105,68 @@ export function createEvaluator(
     if (mayShareAddress && isIngressHost) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)
     return entryPoints
   }
+}
+
+/** One side, and a function that reduces each of its models to the wanted servers and makes it ready for simulation. */
+interface Simulator {
+  readonly side: DiffSide
+  readonly prepare: (model: Model) => Model
+}
+
+/** Converts the result of simulating a request against `model` into the entry point that received it. */
+function entryPointOf(
+  { side, prepare }: Simulator,
+  model: Model,
+  request: SimulatedRequest,
+  result: ControllerResult,
+): RankedEntryPoint {
+  const name = result.gateway ? printRef(result.gateway.port.gateway) : classEntryPointName(model)
+  const simulation = { ...side, model: prepare(model), request, isForeign: side.foreignGateways.has(name) }
+  return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
+}
+
+/**
+ * Returns the entry point at the address that the main controller shares with its Gateways. `foreignModel` is the model
+ * for foreign Gateways. It is built without the controller's ConfigMap, so its result counts only if such a Gateway
+ * serves the request.
+ */
+function sharedEntryPoint(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
+  const { model, foreignModel, foreignGateways } = simulator.side
+  const result = simulateController(simulator.prepare(foreignModel), request)
+  const isForeign = result.gateway !== undefined && foreignGateways.has(printRef(result.gateway.port.gateway))
+  if (isForeign || foreignModel === model) return entryPointOf(simulator, foreignModel, request, result)
+  return entryPointOf(simulator, model, request, simulateController(simulator.prepare(model), request))
+}
+
+/**
+ * Returns the entry points of one Gateway for a request, from the simulation where possible. If ingress-ts stands in
+ * for a foreign Gateway and cannot serve the route, the result comes from the specification instead.
+ */
+function gatewayEntryPoints(
+  simulator: Simulator,
+  gateway: SpecifiedGateway,
+  request: SimulatedRequest,
+  meantToBeServed: ReadonlySet<string>,
+): readonly RankedEntryPoint[] {
+  const { side, prepare } = simulator
+  const name = printRef(gateway.ref)
+  // A managed Gateway is one that ingress-ts itself serves.
+  const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
+  const model = isManaged ? side.model : side.foreignModel
+  const result = gateway.isAssumed ? undefined : simulateController(prepare(model), request, keyOf(gateway.object))
+  const simulatedEntryPoint = result?.gateway && entryPointOf(simulator, model, request, result)
+  // The paths according to the specification.
+  const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
+  const rank = routeRank(gateway, request.host)
+  const hasGatewayOrRoute = (names: ReadonlySet<string>): boolean =>
+    names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
+  if (isManaged) {
+    const asWritten = hasGatewayOrRoute(meantToBeServed) ? [{ name: `${name} as written`, rank, paths }] : []
+    return simulatedEntryPoint ? [simulatedEntryPoint, ...asWritten] : asWritten
+  }
+  const hasFailed = result?.branches.some(({ target }) => target?.failure !== undefined)
+  if (!simulatedEntryPoint || hasFailed || hasGatewayOrRoute(unservedObjects(side))) return [{ name, rank, paths }]
+  return [simulatedEntryPoint]
 }
 
 function classEntryPointName({ options }: Model): string {
@@ -176,6 +205,7 @@ export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer(
     const denying = problems.filter(
       ({ effect, code, severity }) => effect === 'denies' || (code === 'NGX_GATEWAY' && severity === 'error'),
     )
+    // A ConfigMap that denies requests does so for every Ingress and Gateway of the controller.
     const deniesAll = denying.some(({ object }) => object.kind === 'ConfigMap')
     const all = [...accepted, ...(value.gateway?.resolution.gateways ?? []).map(({ ref }) => ref)]
     return [...refused, ...denying.map(({ object }) => object), ...(deniesAll ? all : [])].map(printRef)
@@ -249,15 +279,15 @@ export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly
 )
 
 /**
- * Returns the listeners that may receive a request, each wrapped in an array because `routePath` takes one. A Gateway
- * that is not in the input (`isAssumed`) is treated as serving only HTTPS on port 443.
+ * Returns the listeners that may receive a request. A Gateway that is not in the input (`isAssumed`) is treated as
+ * serving only HTTPS on port 443.
  */
 function listenersFor(
   { listeners, isAssumed }: SpecifiedGateway,
   { scheme, port, host }: SimulatedRequest,
-): readonly ResolvedGateway['listeners'][] {
-  if (isAssumed) return scheme === 'https' && port === 443 ? listeners.map((one) => [one]) : []
+): ResolvedGateway['listeners'] {
+  if (isAssumed) return scheme === 'https' && port === 443 ? listeners : []
   const onPort = listeners.filter(({ object }) => object.port === port && object.protocol.toLowerCase() === scheme)
   const [best] = coveringHostnames(host).flatMap((name) => onPort.filter(({ hostname }) => hostname === name))
-  return best === undefined ? [] : [[best]]
+  return best === undefined ? [] : [best]
 }

@@ -114,11 +114,14 @@ function balancerRanges(service: Service): readonly string[] {
       ? loadBalancerSourceRanges.map((text) => text.trim())
       : annotatedProtections(service).ranges
   const isIPv6 = (range: string): boolean => range.includes(':')
+  // Treat `0.0.0.0/0` without an IPv6 range as no restriction.
   const isOnlyAllOfIPv4 = written.includes(allOfIPv4) && !written.some(isIPv6)
   if (written.length === 0 || isOnlyAllOfIPv4) return []
   const isDualStack = ipFamilies?.length === 2 || ipFamilyPolicy?.endsWith('DualStack')
-  const unlisted = [allOfIPv4, allOfIPv6].filter((all) => !written.some((one) => isIPv6(one) === isIPv6(all)))
-  return isDualStack ? [...written, ...unlisted] : written
+  const unrestrictedFamilies = [allOfIPv4, allOfIPv6].filter(
+    (all) => !written.some((one) => isIPv6(one) === isIPv6(all)),
+  )
+  return isDualStack ? [...written, ...unrestrictedFamilies] : written
 }
 
 function hostPortPaths({ objects }: Input): readonly PortPath[] {
@@ -138,6 +141,7 @@ function routeStreams(input: Input): readonly PortPath[] {
   // placeholders for Gateways that a route refers to but the input lacks.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
+    // `filters` has the source ranges of the Gateway's load balancer, and `allowed` and `denied` those of its proxy.
     const { isInternal, filters, allowed, denied, objects } = gatewayExposure(input, ref)
     return servedStreams({ listeners }, assumed.has(keyOf(object))).map(
       ({ route, listener, port, hostname, backend }) => {

@@ -3,6 +3,7 @@
 //
 // A `Guard` may have these fields:
 //
+// - `id`: distinguishes guards that have the same name.
 // - `level`: a higher level is more permissive.
 // - `isImplicit`: a higher level is reported, but the guard's removal is not.
 // - `onlyWithRoutes`: its loss is reported only if a Gateway API route is involved.
@@ -20,11 +21,13 @@ interface ProxiedRequest {
   readonly model: Model
   readonly request: SimulatedRequest
   readonly trace: Trace
+  /** The matched rule's access settings: authentication, source ranges and limits. */
   readonly protections: Protections
   /**
    * How client certificates are verified, in the terms of `auth-tls-verify-client`, such as `on`, `optional` or `off`.
    */
   readonly certificateMode: string
+  /** Whether `proxy-body-size` has its default value, rather than being configured. */
   readonly hasDefaultBodyLimit?: boolean
 }
 
@@ -46,6 +49,7 @@ export function guardsOf({
     const text = certificateLevel === 0 ? 'is required' : 'is verified if the client sends one'
     guards.push({ name: 'client certificate', level: certificateLevel, text })
   }
+  // Its removal already shows as a client without a session being admitted. Other guards refer to it by `partOf`.
   if (protections.authUrl !== undefined) guards.push({ name: 'external authentication', isImplicit: true })
   const hasAuthentication = protections.passwords !== undefined || protections.authUrl !== undefined
   if (hasAuthentication || protections.allowed.length > 0) guards.push(satisfyGuard(protections))

@@ -70,7 +70,7 @@ export function hasGatewayObjects({ objects }: Input): boolean {
 }
 
 /**
- * Adds the assumed objects to both inputs and builds their controller models. In a conversion, each side also gets the
+ * Adds the assumed objects to both inputs and builds their controller models. In a migration, each side also gets the
  * supporting objects, such as Services, that only the other side has.
  */
 export function completeSides(
@@ -121,6 +121,7 @@ function sideOf(input: Input, added: readonly KubeObject[], options: IngressOpti
     input,
     model,
     foreignGateways,
+    // `configMap: ''` builds the model without any ConfigMap.
     foreignModel:
       foreignGateways.size === 0 ? model : findController(completed, { ...flags, configMap: '' }).translation.value,
     otherControllers: classes

@@ -13,7 +13,14 @@ import {
   refOf,
 } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
-import { defaultBackendName, type Model, printOutcome, type SimulatedRequest, type Trace } from '@kubewire/nginx-gen'
+import {
+  type Backend,
+  defaultBackendName,
+  type Model,
+  printOutcome,
+  type SimulatedRequest,
+  type Trace,
+} from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 import type { ControllerResult, RequestBranch } from '@kubewire/nginx-gen/internal'
 import { accessOf } from '../../engine/auth-requirements.ts'
@@ -57,9 +64,11 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
   const { input, snapshot, model, request } = simulation
   const matched = gateway === undefined ? ingressMatchOf(simulation, branches[0]) : routeMatchOf(simulation, gateway)
   const { rule, filters } = matched
+  const routeNamespace = gateway?.rules[0]?.route.namespace ?? ''
   // The LoadBalancer and NodePort Services through which clients reach nginx.
   const frontingServices = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
   const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
+  // A route rule with weighted backends has a branch for each. A branch's `target` is that backend with its filters.
   return branches.flatMap((branch): readonly AccessPath[] => {
     // `model.plain` has the settings of an Ingress without annotations.
     const { probability, trace, decision, features = model.plain, target } = branch
@@ -71,7 +80,12 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
       ...matched.objects,
       ...settingsObjects(model),
       ...frontingServices.map((one) => refOf(one, 'Service')),
-      ...(target?.filters.extensions ?? []).map(extensionOf),
+      // The objects that the route's ExtensionRef filters refer to.
+      ...(target?.filters.extensions ?? []).map(({ kind = 'ConfigMap', name }) => ({
+        kind,
+        name,
+        namespace: routeNamespace,
+      })),
     ]
     const servingBackends = (isPassthrough ? decision.targets : decision.backends).filter(
       ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
@@ -103,13 +117,7 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
     return servingBackends.map((weightedBackend) => {
       const service = weightedBackend.backend.service as ObjectRef
       const path = outcome.kind === 'proxy' ? outcome.path : undefined
-      // The label marks a Service that is not in the input and was assumed. Its port numbers cannot be compared.
-      const labels = snapshot.services.get(service.name, service.namespace)?.metadata?.labels
-      const hasUnknownPorts = labels?.[unknownPortsLabel]
-      const port = hasUnknownPorts
-        ? undefined
-        : (weightedBackend.backend.servicePort?.port ?? weightedBackend.backend.port)
-      const backend = { ...backendAt(input, service, port), path }
+      const backend = { ...backendAt(input, service, comparablePort(snapshot, service, weightedBackend.backend)), path }
       const upstream = printBackend(backend)
       const text =
         outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
@@ -128,14 +136,20 @@ export function simulatedPaths(simulation: Simulation, { gateway, branches }: Co
       }
     })
   })
-
-  /** Returns the object that an ExtensionRef filter of the matched route refers to. */
-  function extensionOf({ kind = 'ConfigMap', name }: { readonly kind?: string; readonly name: string }): ObjectRef {
-    return { kind, name, namespace: gateway?.rules[0]?.route.namespace ?? '' }
-  }
 }
 
-/** Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. */
+/**
+ * Returns a backend's Service port, or undefined if the Service is not in the input and its port numbers are unknown.
+ */
+function comparablePort(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef, backend: Backend) {
+  const hasUnknownPorts = snapshot.services.get(name, namespace)?.metadata?.labels?.[unknownPortsLabel]
+  return hasUnknownPorts ? undefined : (backend.servicePort?.port ?? backend.port)
+}
+
+/**
+ * Returns the answer for a request that reaches no backend: a denial, a redirect or an error from nginx. With
+ * `hasRanges`, a denied address is attributed to source ranges.
+ */
 export function nginxResponse(request: SimulatedRequest, { outcome, steps }: Trace, hasRanges: boolean): AccessAnswer {
   const { scheme, host, path } = request
   const hasStep = (fact: string): boolean => steps.some((step) => step.fact === fact)
@@ -184,8 +198,8 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   const exposure = ingressExposure(ingress)
   const prefix = `${model.options.annotationsPrefix}/`
   const annotations = Object.keys(ingress.metadata?.annotations ?? {}).map((key) => key.replace(prefix, ''))
-  const names = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
-  const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => names.includes(host)))
+  const hostnames = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
+  const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => hostnames.includes(host)))
   const path = location?.route.rulePath ?? ''
   // The loss of a guard with `onlyWithRoutes` is reported only if a Gateway API route is involved, as in a migration.
   const guards: Guard[] = annotations
@@ -203,6 +217,7 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
       path,
       servedBy: `${printRef(owner)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
       source: `${printRef(refOf(ingress, 'Ingress'))} ${path}`,
+      // The number of match conditions besides a path prefix. For an Ingress, only an exact path is one.
       conditions: Number(location?.route.pathType === 'Exact'),
       lacksCertificate: request.scheme === 'https' && !hasCertificate,
       isUncertain: decision.kind === 'unknown' && decision.by === 'regex',
@@ -245,9 +260,11 @@ function routeMatchOf({ input, request, isForeign }: Simulation, gatewayTrace: G
     },
     guards: [
       ...(isSecure ? [{ name: 'TLS', text: 'configured' }] : []),
-      ...(isForeign && matchedRule ? vendorFilterGuards(input, matchedRule.route, matchedRule.rule.index) : []),
       ...(isForeign && matchedRule
-        ? policyGuards(input, port.gateway, listener, matchedRule.route, matchedRule.rule.index)
+        ? [
+            ...vendorFilterGuards(input, matchedRule.route, matchedRule.rule.index),
+            ...policyGuards(input, port.gateway, listener, matchedRule.route, matchedRule.rule.index),
+          ]
         : []),
     ],
     details: {

@@ -97,10 +97,10 @@ export function ingressPaths(
 ): readonly AccessPath[] {
   const [path = '/'] = (request.path ?? '/').split('?')
   const matching = matchingRules(rules, request.host, path)
-  const matchOf = (rule: IngressPathRule | undefined): string =>
+  const matchKeyOf = (rule: IngressPathRule | undefined): string =>
     `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
   return matching
-    .filter((rule) => matchOf(rule) === matchOf(matching[0]))
+    .filter((rule) => matchKeyOf(rule) === matchKeyOf(matching[0]))
     .map(({ ingress, backend, path: rulePath, pathType }) => {
       const exposure = ingressExposure(ingress)
       const ref = refOf(ingress, 'Ingress')
@@ -135,21 +135,23 @@ export function ingressPaths(
 const tlsGuard: Guard = { name: 'TLS', text: 'configured' }
 
 /**
- * Returns the network path of a request through the given listeners of a Gateway, or `undefined` if no route rule
+ * Returns the network path of a request through one listener of a Gateway, or `undefined` if no route rule
  * matches. `gateway.isAssumed` means that the Gateway is not in the input.
  */
 export function routePath(
   input: Input,
   gateway: ResolvedGateway & { readonly isAssumed: boolean },
-  listeners: readonly ResolvedListener[],
+  listener: ResolvedListener,
   request: SimulatedRequest,
 ): (AccessPath & { readonly route: ObjectRef }) | undefined {
   const { scheme = 'http', port = 80, path = '/' } = request
   const webRequest = { ...request, scheme, port, path, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
-  const chosen = chooseRule(listeners, webRequest, undefined, gateway.ref)
+  // `explain` uses the same function to select the rule, hence the conversion to its form of a request.
+  const chosen = chooseRule([listener], webRequest, undefined, gateway.ref)
   if (chosen === undefined) return undefined
   const { ref: route } = chosen.route
   const { index, matches, targets } = chosen.rule
+  // `exposure` describes the Gateway's load balancer. The other fields are the access settings of its proxy.
   const { allowed, denied, authentication, ...exposure } = gatewayExposure(input, gateway.ref)
   const objects = [...exposure.objects, route]
   const match = matches.find((one) => path.startsWith(one.path)) ?? matches[0]
@@ -195,7 +197,7 @@ export function routePath(
     }
   const guards = [
     ...vendorGuards,
-    ...listeners.flatMap((listener) => policyGuards(input, gateway.ref, listener, route, index)),
+    ...policyGuards(input, gateway.ref, listener, route, index),
     ...authentication.map((key) => ({ name: `${key} of the Gateway` })),
     ...(scheme === 'https' ? [tlsGuard] : []),
   ]
@@ -206,7 +208,10 @@ export function routePath(
   }
 }
 
-/** Returns a guard for each vendor access policy attached to a rule, its route, its listener or its Gateway. */
+/**
+ * Returns a guard for each vendor policy that is attached to a rule, its route, its listener or its Gateway, and that
+ * appears to control access or limit requests. `index` is the rule's position in the route's `spec.rules`.
+ */
 export function policyGuards(
   input: Input,
   gateway: ObjectRef,
@@ -235,6 +240,7 @@ export function filterGuards(input: Input, route: ObjectRef, index: number): rea
   return [...vendorFilterGuards(input, route, index), ...(hasExternalAuth ? [{ name: 'filter ExternalAuth' }] : [])]
 }
 
+/** Returns the filters of a route's rule and of its backends. `writtenRoute` is the route's manifest. */
 function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {
   const { filters = [], backendRefs = [] } = writtenRoute(snapshot, route)?.spec?.rules?.[index] ?? {}
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
@@ -243,6 +249,7 @@ function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readon
 /** Returns the result for an admitted request that goes to these backends. */
 function admittedAnswer(backends: readonly ReachedBackend[], objects: readonly ObjectRef[]): AccessAnswer {
   const services = backends.map(({ service }) => {
+    // `service` is `namespace/name`, followed by a space and the external name for an ExternalName Service.
     const [namespace = '', name = ''] = service.split(/[/ ]/)
     return { kind: 'Service', namespace, name }
   })

@@ -21,6 +21,7 @@ export function dnsChanges(
   const corefileFor = (snapshot: ClusterSnapshot): Corefile => ({ ...(corefile ?? corefileOf(snapshot)), plugins })
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
+  // `forwardZones` lists the cluster's zones without the reverse ones, and `listClusterZones` lists all of them.
   const forward = changesIn(forwardZones)
   // The reverse zones (PTR records) mostly repeat the other zones, so they are compared only if those have no
   // difference.

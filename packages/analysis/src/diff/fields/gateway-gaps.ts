@@ -31,6 +31,8 @@ export function errorEffects(
   isConversion: boolean,
 ): readonly ObservedEffect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
+  // The controller's errors, references to a parent that no controller handles, and violations of the CRD schema. Each
+  // has a `fallback`, which says what happens instead.
   const errors = [
     ...translation.problems.filter(
       ({ code, severity, object }) =>
@@ -87,6 +89,7 @@ export function unservedRoutes({ model }: DiffSide): readonly string[] {
       'routes for hosts that an Ingress of the new side still serves (remove it to compare them)',
       hosts,
     ),
+    // `gatewayFaults` lists the failed status conditions.
     ...gatewayFaults(model)
       .filter(({ type }) => type === 'Programmed')
       .map(({ object, message }) => `the routes of ${printRef(object)}, which are not served: ${message}`),

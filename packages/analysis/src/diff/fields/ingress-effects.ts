@@ -41,8 +41,8 @@ function effectsAgainst(
       leafEffects(`backend ${name}`, {
         ...rest,
         endpoints: endpoints.map(({ address, port }) => joinHostPort(address, port)).sort(),
-        // If the input has no EndpointSlices for the Service, `endpointDeterminingFields` adds the fields that decide its
-        // endpoints, such as its selector.
+        // If the input has no EndpointSlices for the Service, compare the fields that decide its endpoints instead,
+        // such as its selector.
         ...endpointDeterminingFields(snapshot, service && snapshot.services.get(service.name, service.namespace)),
       }),
     ),
@@ -64,6 +64,10 @@ function hostEffects(snapshot: ClusterSnapshot, model: Model): readonly Observed
   return [...model.servers.flatMap(routeEffects), ...requestEffects(model), ...settingEffects(snapshot, model)]
 }
 
+/**
+ * Returns the backend of each Ingress path (`rulePath`). One such path can give several nginx locations, each with its
+ * own `match` and `path`, so the answer lists them: `shop-tea-80 (exact /tea, prefix /tea/)`.
+ */
 function routeEffects({ host, locations }: Server): readonly ObservedEffect[] {
   const routes = locations.map(({ route }) => route)
   return [...groupBy(routes, ({ rulePath }) => rulePath)].map(([rulePath, routesOfPath]) => ({
@@ -89,15 +93,15 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
       [...paths].map((path): ObservedEffect => {
         const request = { scheme, host: name, path }
         const { trace, decision } = simulateIngresses(model, request)
-        const { backends: serving } = decision
-        // With `https`, the steps would include the certificate, which belongs to the host and would be repeated for
-        // every path. So the scheme is always `http` here.
-        const dataPlaneSteps = explainDataPlane(model, serving, { ...request, scheme: 'http' })
+        const { backends: servingBackends } = decision
+        // The choices that nginx makes at run time, such as that of the backend. With `https`, they would repeat
+        // the host's certificate for every path, so the scheme is always `http` here.
+        const dataPlaneSteps = explainDataPlane(model, servingBackends, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,
           question: `GET ${scheme}://${name}${path}`,
           answer: [
-            printAnswer(model, trace.outcome, serving),
+            printAnswer(model, trace.outcome, servingBackends),
             ...dataPlaneSteps.map(({ where, what }) => `${where}: ${what}`),
           ].join('; '),
         }

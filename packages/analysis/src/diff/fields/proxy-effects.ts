@@ -87,8 +87,8 @@ function proxyEffects(
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
     const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
-    // If the Service's Pods are not in the input, `endpointDeterminingFields` returns the fields that determine its endpoints,
-    // such as the selector, so that those are compared instead.
+    // If the Service's Pods are not in the input, compare the fields that determine its endpoints instead, such as the
+    // selector.
     const spec = {
       trafficDistribution: service.spec?.trafficDistribution,
       ...endpointDeterminingFields(snapshot, service),
@@ -129,20 +129,21 @@ function endpointState({ ready = true, serving = true, terminating = false }): s
   return serving && terminating ? 'terminating' : 'not ready'
 }
 
+/** Returns the effects of one IP family: the outcome of each sample packet, and the settings of each Service port. */
 function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
   const { family } = options
   const { ruleset, ports } = buildRuleset(snapshot, options)
   // `detector` is how kube-proxy recognizes traffic from Pods. A packet from a Pod is simulated only if that is a CIDR.
   const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
-  const clients: readonly (readonly [string, Ip | undefined])[] = [
-    ['from a pod', podIp],
-    ['from outside', outsideAddress(family)],
+  const clients = [
+    { from: 'from a pod', source: podIp },
+    { from: 'from outside', source: outsideAddress(family) },
   ]
   // A `view` is one Service port, and its `facts` are the port's addresses and settings. Its front ends are the
   // addresses and ports at which clients reach it.
   const packets = ports.flatMap((view) =>
     frontEnds(view, node).flatMap(({ ip, port, name }) =>
-      clients.flatMap(([from, source]): ObservedEffect[] => {
+      clients.flatMap(({ from, source }): ObservedEffect[] => {
         if (source === undefined) return []
         // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
         const isForAnyClient = options.detector === undefined && ip === view.facts.clusterIp
@@ -158,7 +159,7 @@ function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: S
       }),
     ),
   )
-  return [...packets, ...ports.flatMap((view) => policyEffects(view, family))]
+  return [...packets, ...ports.flatMap((view) => portSettingEffects(view, family))]
 }
 
 /** The node on which packets are simulated. */
@@ -203,7 +204,7 @@ const fieldNames: { readonly [setting: string]: string } = {
   healthCheckNodePort: 'spec.healthCheckNodePort',
 }
 
-function policyEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
+function portSettingEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
   // Keep only the settings, such as session affinity. The simulated packets already cover the names and addresses.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = servicePort
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
@@ -214,6 +215,7 @@ function policyEffects({ facts: servicePort }: PortView, family: IpFamily): read
     subjectPart: family === 4 ? name : `${name} over IPv6`,
     question: fieldNames[setting] ?? setting,
     answer,
+    // A default answer counts as equal to a missing one, so an added port does not list its disabled settings.
     isDefault: answer === 'false' || answer === emptyListText,
   }))
 }

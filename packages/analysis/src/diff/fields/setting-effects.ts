@@ -2,6 +2,9 @@
 // ingress-effects.ts compares between the two sides of a diff. An effect pairs a setting's name (`question`) with its
 // value (`answer`). The model is flattened into leaves such as `proxy.bodySize`, so a new annotation or ConfigMap key
 // is compared without any change to this file.
+//
+// An effect's `subject` and `subjectPart` say where it applies, such as a host and one of its paths. `isDefault` makes
+// it equal to a missing effect, and `because` returns the annotations or ConfigMap that caused it.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -43,6 +46,7 @@ function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf
   const leafCache = new Map<Location['features'], ReadonlyMap<string, string>>()
   const canaries = canariesOf(snapshot, model)
   return ({ host }, { features, denied, route }) => {
+    // `features` has the settings that the Ingress's annotations give this location.
     const leaves = leafCache.get(features) ?? settingLeaves(features)
     leafCache.set(features, leaves)
     const subject = `host ${host}`
@@ -86,10 +90,10 @@ function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string
   const byName = new Map(model.backends.map((backend) => [backend.name, backend]))
   return new Map(
     model.backends.flatMap(({ name, alternatives }): [string, AttachedCanary][] => {
-      const alternative = byName.get(alternatives[0] ?? '')
-      if (alternative === undefined) return []
-      const leaves = flattenValue({ canary: { backend: alternative.name, ...alternative.canary } })
-      return [[name, { leaves, ingresses: () => ingressesOf(snapshot, alternative) }]]
+      const canaryBackend = byName.get(alternatives[0] ?? '')
+      if (canaryBackend === undefined) return []
+      const leaves = flattenValue({ canary: { backend: canaryBackend.name, ...canaryBackend.canary } })
+      return [[name, { leaves, ingresses: () => ingressesOf(snapshot, canaryBackend) }]]
     }),
   )
 }
@@ -129,14 +133,15 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
 
 function globalEffects({ settings: values, global, options }: Model): readonly ObservedEffect[] {
   const because = (): readonly string[] => (options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`])
-  const fallbacks = flattenValue(
+  // The default value of each ConfigMap key.
+  const defaults = flattenValue(
     Object.fromEntries(Object.entries(settings).map(([key, { fallback }]) => [key, fallback])),
   )
   return [...flattenValue(values), ...flattenValue(global)].map(([question, answer]) => ({
     subject: 'every host',
     question,
     answer,
-    isDefault: answer === emptyListText || fallbacks.get(question) === answer,
+    isDefault: answer === emptyListText || defaults.get(question) === answer,
     because,
   }))
 }

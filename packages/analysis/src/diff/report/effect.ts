@@ -2,7 +2,7 @@
 // answer, such as a DNS query and its records. The modules in diff/fields list the effects of each input, and a change
 // that alters no answer is not reported.
 
-import { compareText, escapeLine } from '@kubewire/kube-model'
+import { compareText, escapeLine, groupBy } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../../report/escape.ts'
 import { flattenValue } from './flatten-value.ts'
 
@@ -112,23 +112,21 @@ interface ChangeInParts {
 }
 
 /** Merges the changes of a group of settings that is enabled or disabled as a whole into one change. */
-function mergeSettingGroups(groups: readonly ChangeInParts[]): readonly ChangeInParts[] {
-  const byMergeKey = new Map<string, ChangeInParts[]>()
-  for (const group of groups) {
-    const { change, parts: subjectParts, settingGroup } = group
-    const isAddedOrRemovedSetting =
-      settingGroup !== undefined && (change.before === undefined || change.after === undefined)
+function mergeSettingGroups(entries: readonly ChangeInParts[]): readonly ChangeInParts[] {
+  const mergeKeyOf = ({ change, parts, settingGroup }: ChangeInParts): string => {
+    const isAddedOrRemoved = change.before === undefined || change.after === undefined
+    // Any other change gets a key of its own.
+    if (settingGroup === undefined || !isAddedOrRemoved) return JSON.stringify(change)
     const direction = change.before === undefined ? 'on' : 'off'
-    const key = isAddedOrRemovedSetting
-      ? JSON.stringify([change.subject, subjectParts, settingGroup, direction, change.because])
-      : JSON.stringify(change)
-    byMergeKey.set(key, [...(byMergeKey.get(key) ?? []), group])
+    return JSON.stringify([change.subject, parts, settingGroup, direction, change.because])
   }
-  return [...byMergeKey.values()].map(([first, ...others]) => {
-    if (first === undefined || first.settingGroup === undefined || others.length === 0) return first as ChangeInParts
+  return [...groupBy(entries, mergeKeyOf).values()].map((members) => {
+    const first = members[0] as ChangeInParts
+    if (first.settingGroup === undefined || members.length === 1) return first
     const side = first.change.before === undefined ? 'after' : 'before'
+    // The questions are like `GROUP.setting`. The merged change has the question `GROUP`, and lists `setting value`.
     const prefix = `${first.settingGroup}.`
-    const settings = [first, ...others].map(({ change }) => `${change.question.slice(prefix.length)} ${change[side]}`)
+    const settings = members.map(({ change }) => `${change.question.slice(prefix.length)} ${change[side]}`)
     return { ...first, change: { ...first.change, question: first.settingGroup, [side]: settings.join(', ') } }
   })
 }

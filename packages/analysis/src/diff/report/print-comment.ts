@@ -1,5 +1,9 @@
 // Formats the result of `diff` as a pull request comment: whether the check passes, up to ten sentences on changes of
 // access, and everything else in a collapsed block. Called by `printDiff`.
+//
+// A change has a `subject` (such as a host), a `question` (the request or setting) and its result `before` and `after`.
+// Its `witness` is an example request that demonstrates it. `isAccepted` means that the team has recorded it as
+// intended.
 
 import { groupBy, printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
@@ -7,9 +11,9 @@ import { type EffectChange, printChanges } from './effect.ts'
 import { failingSections, type NetworkDiff } from './network-diff.ts'
 import { uncomparedSentence } from './uncompared-sentence.ts'
 
-const labels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
+const sectionLabels = { lostProtections: 'Protection lost', cut: 'Cut', exposed: 'Exposed', opened: 'Opened' } as const
 /** For each section, why the check fails if that section has changes. */
-const reasons: { readonly [section: string]: string } = {
+const failureReasons: { readonly [section: string]: string } = {
   exposed: 'something is newly reachable from outside',
   lostProtections: 'a protection is lost',
   cut: 'a connection is cut',
@@ -35,10 +39,10 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     uncomparedValues = [],
     problems,
   } = result
-  const entries = (Object.keys(labels) as (keyof typeof labels)[]).flatMap((section) =>
+  const entries = (Object.keys(sectionLabels) as (keyof typeof sectionLabels)[]).flatMap((section) =>
     result[section].map((change) => ({
       ...change,
-      label: `${labels[section]}${change.isAccepted ? ' (accepted)' : ''}`,
+      label: `${sectionLabels[section]}${change.isAccepted ? ' (accepted)' : ''}`,
     })),
   )
   const sentences = [
@@ -48,6 +52,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     ...sentencesOf(entries.filter(({ isAccepted }) => isAccepted)),
     ...acceptedUncompared.map((line) => `- **Not compared (accepted):** ${shortened(uncomparedSentence(line))}\n`),
   ]
+  // The sentences beyond the limit move into the collapsed block.
   const hidden = sentences.splice(maxSentences)
   const details = [
     hidden.join(''),
@@ -63,7 +68,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     `<details><summary>${summary}</summary>\n\n${details.join('').trim()}\n\n</details>\n`
   const failing = [
     ...(problems.length > 0 ? ['a file cannot be read'] : []),
-    ...failingSections(result, failOn).map((name) => reasons[name]),
+    ...failingSections(result, failOn).map((name) => failureReasons[name]),
   ]
   if (failing.length + sentences.length === 0) {
     const line = `Kubewire passes: no change of access${notCompared.length > 0 ? ' in what was compared' : ''}.`
@@ -115,6 +120,7 @@ export function describeChange({
   after = 'closed',
   witness,
 }: EffectChange): string {
+  // The subject of a `lost-protection` change is only the heading `lost protections`, so it is omitted.
   if (url === undefined || witness === undefined || witness.before === witness.after)
     return `${verdict === 'lost-protection' ? '' : `${subject}, `}${question} (before: ${before}; now: ${after})`
   return `${witness.request} from ${witness.client} now ${witness.after} (before: ${witness.before})`

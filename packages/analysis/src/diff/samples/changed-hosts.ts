@@ -2,6 +2,7 @@
 // access/requests.ts sends sample requests only to those.
 
 import { deepEqual, groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
+import { anyHostname } from '@kubewire/kube-model/gateway'
 import { backendsByName, type Model, type Server, settings } from '@kubewire/nginx-gen'
 import { frontServices, servicesWithSnat } from '../../engine/client-address.ts'
 import { rulesIn } from '../../engine/ingress-rules.ts'
@@ -22,7 +23,7 @@ export interface ControllerModels {
 export function changedHostnames(before: ControllerModels, after: ControllerModels): ReadonlySet<string> {
   const globalStates = ({ input, models }: ControllerModels): unknown =>
     models.map((model) => globalState(input, model))
-  if (!deepEqual(globalStates(before), globalStates(after))) return new Set([hostnameOf('')])
+  if (!deepEqual(globalStates(before), globalStates(after))) return new Set([anyHostname])
   const [oldStates, newStates] = [stateByHostname(before), stateByHostname(after)]
   return new Set(
     [...oldStates.keys(), ...newStates.keys()].filter((name) => !deepEqual(oldStates.get(name), newStates.get(name))),
@@ -83,6 +84,7 @@ function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<strin
     }
     for (const redirect of model.wwwRedirects) add(redirect.from, redirect)
   }
+  // Add the Ingresses as written, because the models omit rejected ones and those of other classes.
   const byName = (a: Ingress, b: Ingress): number => (printRef(refOf(a)) < printRef(refOf(b)) ? -1 : 1)
   for (const { host, ingress, backend } of rulesIn([...input.snapshot.ingresses].sort(byName))) {
     const { metadata, spec } = ingress

@@ -2,7 +2,7 @@
 // `explain`: published URLs, the Service ports of changed namespaces, and each workload's use of cluster DNS. Called by
 // access/broken-connections.ts.
 
-import { keyOf, printRef, refOf } from '@kubewire/kube-model'
+import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
 import { type ExplainContext, portOf } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
@@ -69,6 +69,7 @@ export function connectionChecks(
       request: to,
       url: to,
       explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
+      // `{ kind: 'address' }` is a client outside the cluster.
       follow: (context) => followPublished(context, { kind: 'address' }, question).hops,
     }
   })
@@ -83,33 +84,39 @@ function servicePortChecks(
   inputs: readonly [Input, Input],
   namespaces: ReadonlySet<string>,
 ): readonly ConnectionCheck[] {
-  // An `unseen` client is a Pod that is not in the input.
-  const from = { kind: 'unseen', name: 'a Pod' } as const
   return [...inputs[1].snapshot.services]
     .filter(({ metadata }) => namespaces.has(metadata?.namespace ?? ''))
     .flatMap((newService) =>
       (newService.spec?.ports ?? []).flatMap(({ port, protocol = 'TCP' }) => {
         const ref = refOf(newService, 'Service')
-        // A plan is the list of steps that `explain` follows. There is one for each endpoint.
-        const endpointPlans = (context: ExplainContext): readonly Plan[] => {
-          const service = context.snapshot.services.get(ref.name, ref.namespace)
-          const servicePort = service && portOf(service, port, protocol)
-          if (service === undefined || servicePort === undefined) return []
-          const call = { from, service, port, protocol, via: 'endpoints' } as const
-          return endpointsOf(context, slicesFor(context, service), servicePort).map((end) => [
-            next('endpoint', { flow: { from, to: end.peer, port: end.port, protocol }, call }),
-          ])
-        }
-        if (inputs.some((input) => endpointPlans(workloadsOf(input).context).length === 0)) return []
+        const plansIn = (context: ExplainContext): readonly Plan[] => endpointPlans(context, ref, port, protocol)
+        if (inputs.some((input) => plansIn(workloadsOf(input).context).length === 0)) return []
         return {
           subject: printRef(ref),
           question: `${protocol} ${port}`,
-          client: from.name,
+          client: anyPod.name,
           request: `${protocol} ${port} of Service ${keyOf(newService)}`,
-          follow: (context: ExplainContext) => follow(context, [split(endpointPlans(context), 'endpoints')]),
+          follow: (context: ExplainContext) => follow(context, [split(plansIn(context), 'endpoints')]),
         }
       }),
     )
+}
+
+/** A client Pod that is not in the input. */
+const anyPod = { kind: 'unseen', name: 'a Pod' } as const
+
+/**
+ * Returns a plan, which is a list of steps for `explain` to follow, for each endpoint of a Service port. Its one step
+ * checks the connection from `anyPod` to that endpoint. `split` combines such plans as alternatives.
+ */
+function endpointPlans(context: ExplainContext, ref: ObjectRef, port: number, protocol: string): readonly Plan[] {
+  const service = context.snapshot.services.get(ref.name, ref.namespace)
+  const servicePort = service && portOf(service, port, protocol)
+  if (service === undefined || servicePort === undefined) return []
+  const call = { from: anyPod, service, port, protocol, via: 'endpoints' } as const
+  return endpointsOf(context, slicesFor(context, service), servicePort).map((endpoint) => [
+    next('endpoint', { flow: { from: anyPod, to: endpoint.peer, port: endpoint.port, protocol }, call }),
+  ])
 }
 
 /**

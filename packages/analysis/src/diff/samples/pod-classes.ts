@@ -26,6 +26,7 @@ export interface Party {
 export type WorkloadSides = readonly [before: Workloads, after: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
+/** The name of a synthetic namespace. No real namespace can have it. */
 const unnamedNamespace = '(another)'
 /** The maximum number of sample workloads per group and side. */
 const maxExamples = 5
@@ -62,6 +63,7 @@ export function syntheticParty(
   )
   const name = `${describePod(labels)} in ${describeNamespace(namespace, namespaceLabels)}`
   const ref = { kind: 'Pod', namespace, name }
+  // `typicalDnsPod` only supplies defaults for the remaining fields.
   const peer = {
     kind: 'pod',
     pod: { ...typicalDnsPod, ref, name, namespace, labels, spec: { containers: [{ ports }] } },
@@ -96,6 +98,7 @@ export function podClasses(
   portNames: readonly string[],
 ): readonly Party[] {
   const [before, after] = sides
+  // One candidate for each combination of sample namespace (`name`) and sample Pod labels.
   const candidates = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
     .flatMap((peer) =>
@@ -121,6 +124,7 @@ export function podClasses(
     return lacksSpecificPods || isWider || isExcluded ? [...examples, synthetic] : examples
   })
   // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
+  // If the labels of that namespace are not in the input, it is taken to have none.
   const isNamespaceKnown = before.context.policies.environment.namespaceLabels(namespace) !== undefined
   const arbitraryPods = [
     { ...syntheticParty(unnamedNamespace, {}, portNames, {}), isExcluded: true },
@@ -136,9 +140,12 @@ function isProperSubset(labels: Labels, superset: Labels): boolean {
   return keys.length < Object.keys(superset).length && keys.every((key) => labels[key] === superset[key])
 }
 
+/** A sample namespace. */
 interface NamespaceClass {
   readonly name: string
+  /** Set only for a synthetic namespace. */
   readonly namespaceLabels?: Labels
+  /** Whether the selector excludes the namespace, by `NotIn` or `DoesNotExist`. */
   readonly isException: boolean
 }
 

@@ -39,6 +39,7 @@ export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
   const ofWorkloads = [...after.clients].flatMap(([name, pod]) => {
     const oldPod = before.clients.get(name)
     if (oldPod === undefined) return []
+    // `policyProfile` has the Pod's labels and ports, and the policies that select it.
     return directions
       .filter(
         (direction) =>
@@ -90,6 +91,7 @@ function connectionsOf(sides: WorkloadSides, subject: Party, direction: Directio
   const oldPeers = oldRules.flatMap((rule) => rule.peers)
   const [subjectPeer] = subject.peers
   const namespace = subjectPeer.kind === 'pod' ? subjectPeer.pod.namespace : ''
+  // The opposite ends: a sample from each group of Pods and of addresses that the rules distinguish.
   const others = [
     ...podClasses(sides, namespace, peers, oldPeers, portNames(rules)),
     ...addressClasses(peers, oldPeers),
@@ -140,6 +142,7 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
     .flatMap(({ protocol, port, endPort }) =>
       typeof port === 'number' ? { protocol: protocol || 'TCP', first: port, last: endPort ?? port } : [],
     )
+  // The first port of each range and the ports just outside it. Below, one is kept for each set of containing ranges.
   const edges = [
     ...ranges.map(({ protocol, first }) => ({ protocol, port: first })),
     // Port 80 is a candidate for the ports that no rule lists.

@@ -53,32 +53,41 @@ export function sampleRequests(
     .filter(isWanted)
     .sort()
     .map((hostname) => {
-      // A wildcard is sampled with one label and with two, because it matches one label in an Ingress and several in a
-      // route.
-      const hosts =
-        hostname === anyHostname
-          ? ['unknown.invalid']
-          : [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
       const covering = [...new Set(coveringHostnames(hostname))].flatMap((name) => samples.get(name) ?? [])
-      const exactPaths = new Set(covering.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
-      const ownRequests = covering.flatMap(({ paths, conditions, isExact }) => {
-        const [first = '/'] = paths
-        // If an Exact match shadows the rule's own path, its conditions are also tested on a path below it.
-        const targets = exactPaths.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
-        return [
-          ...paths.map((path) => ({ path })),
-          ...targets.flatMap((path) => conditions.map(({ query = '', ...rest }) => ({ ...rest, path: path + query }))),
-        ]
-      })
-      const misses = covering.flatMap(({ paths: [path = '/'] }) => nearMisses(path)).map((path) => ({ path }))
-      const distinct = firstOfEach([...ownRequests, ...misses], (request) => request)
+      const requests = distinctRequests(covering)
       const sockets = covering.flatMap((sample) => sample.sockets)
       return {
         hostname,
         sockets: firstOfEach(sockets, (socket) => socket),
-        requests: hosts.flatMap((host) => distinct.map((request) => ({ host, ...request }))),
+        requests: exampleHosts(hostname).flatMap((host) => requests.map((request) => ({ host, ...request }))),
       }
     })
+}
+
+/** Returns the values of the Host header to send for a hostname, which may be a wildcard. */
+function exampleHosts(hostname: string): readonly string[] {
+  if (hostname === anyHostname) return ['unknown.invalid']
+  // A wildcard is sampled with one label and with two, because it matches one label in an Ingress and several in a
+  // route.
+  return [...new Set(['any', 'deep.any'].map((labels) => hostname.replace(/^\*/, labels)))]
+}
+
+/**
+ * Returns the requests for the samples of one host: each path, the first path with each condition, then similar paths.
+ */
+function distinctRequests(samples: readonly Sample[]): readonly Omit<SimulatedRequest, 'host'>[] {
+  const exactPaths = new Set(samples.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
+  const ownRequests = samples.flatMap(({ paths, conditions, isExact }) => {
+    const [first = '/'] = paths
+    // If an Exact match shadows the rule's own path, its conditions are also tested on a path below it.
+    const targets = exactPaths.has(first) && !isExact ? [first, first.replace(/\/?$/, '/below')] : [first]
+    return [
+      ...paths.map((path) => ({ path })),
+      ...targets.flatMap((path) => conditions.map(({ query = '', ...rest }) => ({ ...rest, path: path + query }))),
+    ]
+  })
+  const misses = samples.flatMap(({ paths: [path = '/'] }) => nearMisses(path)).map((path) => ({ path }))
+  return firstOfEach([...ownRequests, ...misses], (request) => request)
 }
 
 /**
@@ -130,6 +139,10 @@ function pathsOf(path: string, isRegex: boolean): readonly string[] {
 /** A CORS origin that no rule lists. */
 export const unknownOrigin = 'https://unknown.invalid'
 
+/**
+ * Returns a request and a preflight from each origin in a CORS setting, and from an unknown one. Ingresses and routes
+ * store the setting in different forms, so the origins are read from its JSON text.
+ */
 function corsConditions(cors: unknown): readonly Conditions[] {
   if (cors === undefined) return []
   const origins = JSON.stringify(cors).match(/https?:\/\/[\w.*:-]+/g) ?? []
@@ -165,6 +178,7 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
   return [...ofServers, ...model.wwwRedirects.map(({ from }) => sampleOn(from, '/', false))]
 }
 
+/** Returns the headers and cookies that select or bypass a canary backend. */
 function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
   const { header, headerValue, headerPattern, cookie } = backend?.canary ?? {}
   const value = headerValue ?? (headerPattern && regexExample(headerPattern))

@@ -1,6 +1,7 @@
 // Chooses the connections from workloads (clients) to Service ports (callees) that a change of NetworkPolicies or
 // labels may affect. Only workloads and ports that exist on both sides of the diff are paired. Called by
-// access/connections.ts.
+// access/connections.ts. A `Workloads` value has the clients, callees and policies of one side: the old or the new
+// input.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { commonCallees } from '../../engine/connections.ts'
@@ -46,7 +47,10 @@ export function servicePairs(
   const namespaceOf = (peer: Peer | undefined): string => (peer?.kind === 'pod' ? peer.pod.namespace : '')
   const clientNamespace = (clientName: string): string => namespaceOf(clientIn(after, clientName))
   const calleeNamespace = (calleeKey: string): string => namespaceOf(after.callees.get(calleeKey)?.endpoints[0]?.peer)
-  const [clientsIn, calleesIn] = [groupBy(clientNames, clientNamespace), groupBy(calleeKeys, calleeNamespace)]
+  const [clientsByNamespace, calleesByNamespace] = [
+    groupBy(clientNames, clientNamespace),
+    groupBy(calleeKeys, calleeNamespace),
+  ]
   const samplePartners = (all: readonly string[], sameNamespace: readonly string[] = []): readonly string[] => {
     if (all.length <= limit) return all
     const candidates = new Set([...sameNamespace.slice(0, limit), ...all.slice(0, limit)])
@@ -55,13 +59,14 @@ export function servicePairs(
   const pairs = [
     ...changedCallees.flatMap((calleeKey) =>
       [
-        ...samplePartners(clientNames, clientsIn.get(calleeNamespace(calleeKey))),
+        ...samplePartners(clientNames, clientsByNamespace.get(calleeNamespace(calleeKey))),
+        // One client that is not in the input. `isExposed` means a NodePort or LoadBalancer Service.
         after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient,
       ].map((clientName): ServiceClientPair => [calleeKey, clientName]),
     ),
     ...changedClients.flatMap((clientName) =>
       // Every changed client is also paired with `commonCallees`: the cluster DNS and the internet.
-      [...samplePartners(calleeKeys, calleesIn.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
+      [...samplePartners(calleeKeys, calleesByNamespace.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
         (calleeKey): ServiceClientPair => [calleeKey, clientName],
       ),
     ),

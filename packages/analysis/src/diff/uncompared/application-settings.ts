@@ -7,7 +7,13 @@ import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { digestOf, leafDigests, parseOrText } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
-import { type ChangedValues, changedValues, type NamedDigests, titledListLines } from './changed-values.ts'
+import {
+  type ChangedValues,
+  changedValues,
+  type DigestsByPath,
+  type NamedDigests,
+  titledListLines,
+} from './changed-values.ts'
 import { accessKeys, suggestsAccess } from './may-be-harmless.ts'
 import { contentOf } from './not-modelled.ts'
 import { configMapName, configuresProxy } from './uncompared.ts'
@@ -28,6 +34,7 @@ export function applicationChanges(
     // uncompared.ts reports the ConfigMaps of proxies.
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
+  // A `NamedDigests` is an object's name, with a digest of each of its values by path.
   const { differing } = changedValues(
     [
       ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
@@ -45,6 +52,7 @@ export function applicationChanges(
       'the effect of changed ConfigMaps on their applications',
       changed.map(({ name }) => name).sort(),
     ),
+    // No value is suggested for `diff.harmlessValues`, the list of paths whose changes a team declares harmless.
     paths: [],
   }
 }
@@ -66,7 +74,7 @@ function settingsOfWorkloadsInBoth({ objects }: Input, other: Input): readonly N
  * Returns digests of the variables and flags whose names suggest access control, keyed by paths such as
  * `env.BASIC_AUTH` and `args.--anonymous-auth`. Values of several containers with the same path are combined.
  */
-function containerSettings(definitions: readonly KubeObject[]): NamedDigests[1] {
+function containerSettings(definitions: readonly KubeObject[]): DigestsByPath {
   const digests: Record<string, string> = {}
   const add = (path: string, value: unknown): void => {
     if (suggestsAccess(path)) digests[path] = digestOf([digests[path], value])
@@ -89,7 +97,7 @@ function containerSettings(definitions: readonly KubeObject[]): NamedDigests[1] 
  * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's keys are
  * skipped, because their effect is simulated.
  */
-function accessSettings({ data }: ConfigMap): NamedDigests[1] {
+function accessSettings({ data }: ConfigMap): DigestsByPath {
   return Object.fromEntries(
     Object.entries(data ?? {})
       .filter(([key]) => !accessKeys.has(key))

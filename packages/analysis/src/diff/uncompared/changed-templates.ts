@@ -1,5 +1,6 @@
 // Detects changes to templates and manifests that produce no rendered output, so that `diff` can list them as not
-// compared. They may not parse, so they are classified by matching their text.
+// compared. They may not parse, so they are classified by matching their text. A template's `id` is its path. An input
+// lists a template once for each rendering of its chart, and `hasOutput` says whether that rendering produced anything.
 import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
@@ -45,6 +46,7 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
     const [oldText, newText] = [textOf(oldById.get(id)?.[0]), textOf(newById.get(id)?.[0])]
     if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
     const bothTexts = `${oldText}\n---\n${newText}`
+    // A YAML file that is named after a proxy and is not a manifest, such as its configuration or chart values.
     const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
     const isChanged = significantText(id, oldText) !== significantText(id, newText)
     const mayMatter = (isProxyFile || networkingKindsIn(bothTexts).length > 0) && isChanged

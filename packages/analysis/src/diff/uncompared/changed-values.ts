@@ -4,11 +4,11 @@ import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { mayBeHarmless } from './may-be-harmless.ts'
 
-/**
- * The name of an object or file, and a digest of each of its values by path. If `decidesAccess` is true, none of its
- * values is suggested as harmless.
- */
-export type NamedDigests = readonly [name: string, values: { readonly [path: string]: string }, decidesAccess?: boolean]
+/** A digest of each value of an object or file, by a path such as `image.tag`. The empty path is the whole content. */
+export type DigestsByPath = { readonly [path: string]: string }
+
+/** An object or file, with its values. If `decidesAccess` is true, none of them is suggested as harmless. */
+export type NamedDigests = readonly [name: string, values: DigestsByPath, decidesAccess?: boolean]
 
 /** The result of a comparison by values. Entries look like `name (changed) [path, path]`. */
 export interface ChangedValues {
@@ -79,7 +79,7 @@ function printPaths(paths: readonly string[]): string {
  */
 function changedPaths(before: readonly NamedDigests[], after: readonly NamedDigests[]): readonly string[] {
   const newDefinitions = after.map(([, values]) => values)
-  const oldDefinitions: NamedDigests[1][] = []
+  const oldDefinitions: DigestsByPath[] = []
   for (const [, values] of before) {
     const identicalIndex = newDefinitions.findIndex((other) => deepEqual(values, other))
     if (identicalIndex >= 0) newDefinitions.splice(identicalIndex, 1)
@@ -95,18 +95,19 @@ function changedPaths(before: readonly NamedDigests[], after: readonly NamedDige
  * Returns the paths whose digests differ. If an empty mapping such as `resources: {}` gains a key, only that key's path
  * is returned.
  */
-export function differingPaths(before: NamedDigests[1], after: NamedDigests[1]): readonly string[] {
+export function differingPaths(before: DigestsByPath, after: DigestsByPath): readonly string[] {
   const paths = Object.keys({ ...before, ...after }).filter((path) => before[path] !== after[path])
-  const isFilled = (path: string): boolean =>
+  const isFilledMapping = (path: string): boolean =>
     [before[path], after[path]].includes(emptyMapping) &&
     paths.some((other) => other.startsWith(`${path}.`) || other.startsWith(`${path}["`))
-  return paths.filter((path) => !isFilled(path))
+  return paths.filter((path) => !isFilledMapping(path))
 }
 
 const emptyMapping = digestOf({})
 
 /** Reports whether `path` ends with a pattern of `diff.harmlessValues`, in which `*` matches any text. */
 export function endsLike(path: string, pattern: string): boolean {
+  // The leading dots make the pattern start at a path segment: `tag` matches `image.tag`, but not `etag`.
   const pieces = `.${pattern}`.split('*')
   const last = pieces.pop() ?? ''
   let rest = `.${path}`

@@ -1,14 +1,14 @@
 // Compares, as written, object fields and annotations that can affect access but whose effect is not simulated. Used by
 // uncompared.ts and unsimulated.ts.
 
-import { groupBy, type KubeObject } from '@kubewire/kube-model'
+import type { KubeObject } from '@kubewire/kube-model'
 import { nginxPrefix } from '../../engine/ingress-rules.ts'
 import { isReadKind } from '../../input/api-versions.ts'
 import { digestOf } from '../../input/digest.ts'
 import { nameOfObject } from '../../input/environments.ts'
 import type { Input } from '../../input/input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
-import { type ChangedValues, changedValues, type NamedDigests } from './changed-values.ts'
+import { type ChangedValues, changedValues, type DigestsByPath, type NamedDigests } from './changed-values.ts'
 
 /**
  * An object and the values to compare. Each key is a field path or annotation name, which a user can list under
@@ -28,17 +28,7 @@ export function changedObjectValues(
   after: readonly ObjectValues[],
   harmless: readonly string[] | undefined,
 ): ChangedValues {
-  const [oldByName, newByName] = [before, after].map((all) => groupBy(all, ({ object }) => nameOfObject(object)))
-  // A removed and an added object count as one renamed object if their kind, namespace, hosts, selector and values are
-  // equal.
-  const identityOf = ({ object, values }: ObjectValues): string => {
-    const { rules, hostnames, selector } = (object as { spec?: Record<string, unknown> }).spec ?? {}
-    const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
-    return digestOf([object.kind, object.metadata?.namespace, hosts, selector, values])
-  }
-  const onlyOnOneSide = (all: readonly ObjectValues[], others: typeof oldByName): readonly ObjectValues[] =>
-    all.filter(({ object }) => !others?.has(nameOfObject(object)))
-  const [removed, added] = [onlyOnOneSide(before, newByName), onlyOnOneSide(after, oldByName)]
+  const [removed, added] = [missingFrom(after, before), missingFrom(before, after)]
   const [removedIds, addedIds] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
   const renamed = new Set(
     [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
@@ -56,7 +46,23 @@ export function changedObjectValues(
   return changedValues(namedDigestsOf(before, added), namedDigestsOf(after, removed), harmless)
 }
 
-function digests(values: ObjectValues['values']): NamedDigests[1] {
+/** Returns the `candidates` whose name no object of `side` has. */
+function missingFrom(side: readonly ObjectValues[], candidates: readonly ObjectValues[]): readonly ObjectValues[] {
+  const names = new Set(side.map(({ object }) => nameOfObject(object)))
+  return candidates.filter(({ object }) => !names.has(nameOfObject(object)))
+}
+
+/**
+ * Returns a digest of an object's kind, namespace, hosts, selector and values. A removed and an added object with the
+ * same digest count as one renamed object.
+ */
+function identityOf({ object, values }: ObjectValues): string {
+  const { rules, hostnames, selector } = (object as { spec?: Record<string, unknown> }).spec ?? {}
+  const hosts = object.kind === 'Ingress' && Array.isArray(rules) ? rules.map((rule) => rule?.host) : hostnames
+  return digestOf([object.kind, object.metadata?.namespace, hosts, selector, values])
+}
+
+function digests(values: ObjectValues['values']): DigestsByPath {
   const defined = Object.entries(values).filter(([, value]) => value !== undefined)
   return Object.fromEntries(defined.map(([path, value]) => [path, digestOf(value)]))
 }

@@ -1,6 +1,7 @@
 // Finds differences between two inputs that may affect networking but that Kubewire has no model for, such as custom
 // resources and unrendered charts. `diff` lists them as not compared, so that it never reports "no difference" when it
-// cannot know.
+// cannot know. In the result, `differing` has the changes that may affect access, `harmless` those that cannot, and
+// `paths` the values that a team could declare harmless.
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../../input/api-versions.ts'
@@ -24,10 +25,12 @@ import { pairedName } from './remote-bases.ts'
 const parts: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
 } = {
+  // The third element of a `NamedDigests` keeps the object's values from being suggested as harmless.
   'objects of other APIs': ({ objects }) =>
     objects
       .filter(hasUnsimulatedEffect)
       .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
+  // Content that cannot be split into values is stored under the empty path.
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap((one): readonly NamedDigests[] =>
       one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
@@ -57,15 +60,6 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
   const unlistedNames = unlisted
     ? Object.values(parts).flatMap((digestsIn) => digestsIn(unlisted, allObjects).map(([name]) => name))
     : []
-  // The compared values of an unrendered release already include its source, so a changed source is skipped here to
-  // avoid reporting it twice.
-  const isComparedByValues = (id: string): boolean =>
-    [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
-  // `origins` says how each directory, file and release is deployed.
-  const changedOrigins = [...(before.origins ?? [])].filter(([id, oldOrigin]) => {
-    const newOrigin = after.origins?.get(id)
-    return newOrigin !== undefined && newOrigin !== oldOrigin && !isComparedByValues(id)
-  })
   const changes = [
     ...Object.entries(parts).map(([title, digestsIn]) => ({
       title,
@@ -81,10 +75,7 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
     differing: [
       ...changes.flatMap(({ title, differing }) => titledListLines(`${title} that differ`, differing)),
       ...templates.differing,
-      ...titledListLines(
-        'what is deployed in another way',
-        changedOrigins.map(([id, origin]) => `${id} (was ${origin}, is ${after.origins?.get(id)})`),
-      ),
+      ...titledListLines('what is deployed in another way', changedOrigins(before, after)),
       ...titledListLines(
         'what may differ from the cluster, which was not asked for it',
         [...new Set(unlistedNames)].sort(),
@@ -99,6 +90,18 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
     ],
     paths: changes.flatMap(({ paths }) => paths),
   }
+}
+
+/** Describes the directories, files and releases whose origin, which says how they are deployed, has changed. */
+function changedOrigins(before: Input, after: Input): readonly string[] {
+  // The compared values of an unrendered release already include its source, so it is not reported here again.
+  const isComparedByValues = (id: string): boolean =>
+    [before, after].every(({ skipped }) => skipped?.some((one) => one.id === id && one.values !== undefined))
+  return [...(before.origins ?? [])].flatMap(([id, oldOrigin]) => {
+    const newOrigin = after.origins?.get(id)
+    const isChanged = newOrigin !== undefined && newOrigin !== oldOrigin && !isComparedByValues(id)
+    return isChanged ? `${id} (was ${oldOrigin}, is ${newOrigin})` : []
+  })
 }
 
 /** Returns the report lines for changed templates and manifests that produce no rendered output. */
@@ -163,6 +166,7 @@ const meshLabel = /istio|linkerd|kuma\.io|cilium/
  * mesh's annotations. For Namespaces, it also returns the labels that NetworkPolicies mention.
  */
 function selectedLabels(objects: readonly KubeObject[], allObjects: readonly KubeObject[]): readonly NamedContent[] {
+  // The formats of vendor policies are unknown, so every word in a policy counts as a possible label key.
   const keysIn = (policies: readonly KubeObject[]): ReadonlySet<string> =>
     new Set(policies.flatMap((one) => JSON.stringify(contentOf(one)).split(/[^\w./-]+/)))
   const vendorPolicyKeys = keysIn(allObjects.filter(isVendorNetworking))

@@ -45,7 +45,7 @@ interface Coverage {
 /**
  * Returns the report lines for changed settings whose effect on access was not simulated.
  *
- * @param reachedRules - the `source` of every rule that matched a request
+ * @param reachedRules - the names of the rules that matched a sample request
  */
 export function unsimulatedChanges(
   sides: readonly [DiffSide, DiffSide],
@@ -78,7 +78,7 @@ export function unsimulatedChanges(
   const valuesOf = (side: DiffSide): readonly ObjectValues[] => [
     ...[...side.input.snapshot.ingresses].map((ingress) => ingressValues(side, ingress, coverage)),
     ...settingsValues(side, usedConfigMaps),
-    ...gatewayValues(side.input, coverage),
+    ...gatewayApiValues(side.input, coverage),
   ]
   const { differing, harmless } = changedObjectValues(valuesOf(sides[0]), valuesOf(sides[1]), inputs[0].harmlessValues)
   return {
@@ -110,6 +110,7 @@ function unreachedObjects(
       ({ pathType, ingress }) =>
         pathType !== 'default' && ingress.metadata?.annotations?.[`${nginxPrefix}canary`] !== 'true',
     )
+    // The entries of `reached` are like `Ingress shop/web /path` and `HTTPRoute shop/web spec.rules[0]`.
     .filter(({ ingress, path }) => !reached.has(`${nameOf(ingress)} ${path || '/'}`))
   const ofRoutes = routesOf(snapshot)
     .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
@@ -132,6 +133,7 @@ function unsimulatedValues(
   const isUnsimulated = (key: string): boolean =>
     accessOf(key) === 'simulated' ? isUntested : accessOf(key) !== 'harmless'
   const withReferencedData = (value: unknown): unknown => {
+    // Any value may be a reference, as `name` or `namespace/name`.
     const [name = '', namespace = metadata?.namespace] = String(value).split('/').reverse()
     const secret = snapshot.secrets.get(name, namespace)?.data
     return [value, snapshot.configMaps.get(name, namespace)?.data, secret?.['ca.crt'], secret?.['ca.crl']]
@@ -190,60 +192,72 @@ function settingsValues(
 /** The filter types whose effect on access the sample requests show. */
 const simulatedFilters = ['RequestRedirect', 'CORS']
 
-function gatewayValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
+function gatewayApiValues(input: Input, coverage: Coverage): readonly ObjectValues[] {
   const snapshot: GatewaySnapshot = input.snapshot
-  const referencedValues = (
-    owner: KubeObject,
-    reference: { readonly kind?: string; readonly name: string } | undefined,
-  ): ObjectValues['values'] => {
-    const configMap =
-      reference?.kind === 'ConfigMap' ? snapshot.configMaps.get(reference.name, owner.metadata?.namespace) : undefined
-    const accessOf = (key: string): string | undefined =>
-      annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
-    return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isUntested(owner))
-  }
-  const valuesOfGateway = (object: Gateway): ObjectValues => {
-    const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
-    const { default: common, perPort = [] } = tls?.frontend ?? {}
-    const authorities = [common, ...perPort.map((one) => one.tls)]
-      .flatMap((one) => one?.validation?.caCertificateRefs ?? [])
-      .map(({ name, namespace = object.metadata?.namespace }) => snapshot.configMaps.get(name, namespace)?.data)
-    const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
-    const values = {
-      ...referencedValues(object, infrastructure?.parametersRef),
-      'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
-      'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
-      'spec.addresses': addresses,
-      'spec.tls': tls && [tls, authorities],
-      'spec.infrastructure.annotations': infrastructure?.annotations,
-      'spec.infrastructure.parametersRef':
-        infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
-      'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
-    }
-    return { object, values }
-  }
-  const valuesOfRoute = (object: GatewayRoute): ObjectValues => {
-    const { rules = [] } = object.spec ?? {}
-    const values: Record<string, unknown[]> = {}
-    const add = (path: string, value: unknown): void => {
-      values[path] = [...(values[path] ?? []), value]
-    }
-    for (const { matches, filters = [], backendRefs = [] } of rules)
-      for (const filter of [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]) {
-        // A rewrite of only the path is simulated too.
-        const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
-        if (filter.extensionRef?.kind === 'ConfigMap')
-          for (const [key, value] of Object.entries(referencedValues(object, filter.extensionRef)))
-            add(key, [matches, value])
-        else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
-      }
-    if (coverage.hasUnreachedRule(object)) add('spec.rules', rules)
-    return { object, values }
-  }
   const policies = input.objects.filter(({ kind }) => kind === 'BackendTLSPolicy')
   return [
-    ...[...(snapshot.gateways ?? [])].map(valuesOfGateway),
-    ...routesOf(snapshot).map(valuesOfRoute),
+    ...[...(snapshot.gateways ?? [])].map((gateway) => gatewayValues(input, gateway, coverage)),
+    ...routesOf(snapshot).map((route) => routeValues(input, route, coverage)),
     ...policies.map((object) => ({ object, values: { spec: (object as { readonly spec?: unknown }).spec } })),
   ]
+}
+
+/**
+ * Returns the unsimulated values of the ConfigMap that a Gateway or route (`owner`) refers to. Its keys are the names
+ * of ingress-nginx annotations and settings.
+ */
+function referencedValues(
+  input: Input,
+  owner: KubeObject,
+  reference: { readonly kind?: string; readonly name: string } | undefined,
+  coverage: Coverage,
+): ObjectValues['values'] {
+  const configMap =
+    reference?.kind === 'ConfigMap'
+      ? input.snapshot.configMaps.get(reference.name, owner.metadata?.namespace)
+      : undefined
+  const accessOf = (key: string): string | undefined =>
+    annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
+  return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isUntested(owner))
+}
+
+function gatewayValues(input: Input, object: Gateway, coverage: Coverage): ObjectValues {
+  const { gatewayClassName, tls, addresses, infrastructure, listeners = [] } = object.spec ?? {}
+  const { default: common, perPort = [] } = tls?.frontend ?? {}
+  const caBundles = [common, ...perPort.map((one) => one.tls)]
+    .flatMap((one) => one?.validation?.caCertificateRefs ?? [])
+    .map(({ name, namespace = object.metadata?.namespace }) => input.snapshot.configMaps.get(name, namespace)?.data)
+  const options = listeners.flatMap((listener) => listener.tls?.options ?? [])
+  const values = {
+    ...referencedValues(input, object, infrastructure?.parametersRef, coverage),
+    'spec.gatewayClassName': coverage.isOnBothSides(object) ? gatewayClassName : undefined,
+    'spec.listeners': coverage.hasRoutesElsewhere(object) ? listeners : undefined,
+    'spec.addresses': addresses,
+    'spec.tls': tls && [tls, caBundles],
+    'spec.infrastructure.annotations': infrastructure?.annotations,
+    'spec.infrastructure.parametersRef':
+      infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
+    'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,
+  }
+  return { object, values }
+}
+
+/** Each filter is compared together with its rule's `matches`, so that moving it to another rule is a change. */
+function routeValues(input: Input, object: GatewayRoute, coverage: Coverage): ObjectValues {
+  const { rules = [] } = object.spec ?? {}
+  const values: Record<string, unknown[]> = {}
+  const add = (path: string, value: unknown): void => {
+    values[path] = [...(values[path] ?? []), value]
+  }
+  for (const { matches, filters = [], backendRefs = [] } of rules)
+    for (const filter of [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]) {
+      // A rewrite of only the path is simulated too.
+      const isSimulated = simulatedFilters.includes(filter.type) || (filter.urlRewrite && !filter.urlRewrite.hostname)
+      if (filter.extensionRef?.kind === 'ConfigMap')
+        for (const [key, value] of Object.entries(referencedValues(input, object, filter.extensionRef, coverage)))
+          add(key, [matches, value])
+      else if (!isSimulated) add(`filters.${filter.type}`, [matches, filter])
+    }
+  if (coverage.hasUnreachedRule(object)) add('spec.rules', rules)
+  return { object, values }
 }
