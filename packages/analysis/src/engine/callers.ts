@@ -38,7 +38,10 @@ export interface ServiceCallers {
   readonly called: readonly CalledPorts[]
 }
 
-/** Represents every Pod that is not in the input: it has no labels, and no NetworkPolicy names its namespace. */
+/**
+ * Represents every Pod that is not in the input: it has no labels, and no NetworkPolicy names its namespace.
+ * `typicalDnsPod` only supplies defaults for the remaining fields.
+ */
 const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels: {} }
 
 /**
@@ -112,6 +115,7 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
   const example = (nearby ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
+  // Otherwise list only the clients that are not denied: a whole namespace if its workloads agree, or each workload.
   const groups = [...groupBy(accessByPod, ({ pod }) => pod.namespace)].flatMap(
     ([namespace, members]): readonly Callers[] => {
       const [first] = members

@@ -1,5 +1,7 @@
 // Checks a client's address and credentials against nginx's access controls, and reports the result as hops (steps of
-// the connection) for `explain`. Ingresses and HTTPRoutes share this code.
+// the connection) for `explain`. Ingresses and HTTPRoutes share this code. `fails` and `unknown` build a hop that does
+// not pass, from its layer (`route`), a description (`what`) and advice (`fix`). A request's `clientIp` and
+// `credentials` are undefined if the user did not give them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
@@ -48,11 +50,11 @@ export function clientHops(
   const { allowed, denied } = access.protections
   const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
   const ranges = hasAllowList ? allowed : denied
-  const origin = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
+  const rangesField = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }
   const auth = authHops(access, request, fieldOf)
   if (ranges.length > 0 && clientIp === undefined) {
     const what = `access depends on the client's address (${ranges.join(',')}), which is not known`
-    const unknownHop = unknown('route', { ...origin, what, fix: 'pass it with --from ADDRESS' })
+    const unknownHop = unknown('route', { ...rangesField, what, fix: 'pass it with --from ADDRESS' })
     const unmet = credentials && unmetRequirement(access, credentials)
     // With `satisfy any`, an allowed address replaces a password or session, so missing credentials are not a certain
     // failure. It never replaces a client certificate.
@@ -62,7 +64,7 @@ export function clientHops(
   }
   if (decision.kind !== 'denied' || decision.by !== 'address') return auth
   const what = `the controller answers 403 to ${clientIp?.text ?? 'this client'}`
-  return [fails('route', { ...origin, what, fix: "allow the client's range" }), ...auth]
+  return [fails('route', { ...rangesField, what, fix: "allow the client's range" }), ...auth]
 }
 
 /** Returns a failing hop if the client is known to lack a required credential. */

@@ -28,7 +28,10 @@ export interface Callee {
  */
 export type PolicyAccess = 'allowed' | 'denied' | 'partly allowed' | 'not known'
 
-/** The cluster DNS and the internet, which are checked for every client in addition to the Services. */
+/**
+ * The cluster DNS and the internet, which are checked for every client in addition to the Services. `typicalDnsPod` is
+ * an assumed CoreDNS Pod, and a peer of the kind `address` without an IP is any host outside the cluster.
+ */
 export const commonCallees: ReadonlyMap<string, Callee> = new Map([
   [
     'dns',
@@ -80,8 +83,8 @@ export function policyAccessOf(
     const directions = isAssumedDnsPod ? (['egress'] as const) : (['egress', 'ingress'] as const)
     return allMatch(directions.map((direction) => policies.decide({ from, to, port, protocol }, direction).isAllowed))
   })
-  if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
   // A decision is true, false, or a string that says why it could not be made.
+  if (endpointDecisions.includes(true) && endpointDecisions.includes(false)) return 'partly allowed'
   if (endpointDecisions.some((match) => typeof match === 'string')) return 'not known'
   return endpointDecisions[0] ? 'allowed' : 'denied'
 }

@@ -5,11 +5,11 @@
 // An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
 // the host, and `throughBest` continues through those with the lowest rank.
 
-import { contains, joinHostPort, keyOf, parseCidr, type Service } from '@kubewire/kube-model'
+import { contains, type Ip, joinHostPort, keyOf, type ObjectRef, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
-import type { Peer } from '../policy/network-policy.ts'
+import type { Flow, Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { isIngressOrRouteHost } from './dns-hop.ts'
 import {
@@ -138,14 +138,19 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
   // `named` is the Service whose DNS name resolved to this address. No Service has the address, so that one is
   // headless.
   const headless = named && context.snapshot.services.get(named.name, named.namespace)
-  if (headless === undefined) return toEndpoint(flow)
+  return named && headless ? throughHeadless(flow, headless, named, ip) : toEndpoint(flow)
+}
+
+/** Continues to an endpoint of a headless Service, at `ip`. Such a Service does not map its `port` to `targetPort`. */
+function throughHeadless(flow: Flow, headless: Service, object: ObjectRef, ip: Ip): Plan {
+  const { from, to, port, protocol } = flow
   const plan = toEndpoint(flow, { from, service: headless, port, protocol, via: 'endpoints' })
   const headlessPort = portOf(headless, port, protocol)
   const { targetPort = port } = headlessPort ?? {}
   if (headlessPort === undefined || targetPort === port) return plan
   const unmapped = fails('backend', {
     what: `a headless Service does not map ports, so the connection goes to ${joinHostPort(to.kind === 'pod' ? to.pod.name : ip.text, port)}, not to ${targetPort}`,
-    object: named,
+    object,
     field: `spec.ports[${headless.spec?.ports?.indexOf(headlessPort)}]`,
     fix: `connect to the Pod's port (${targetPort})`,
   })
@@ -170,6 +175,7 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
   const plan = nodePortCall
     ? toService(context, target, { from, ...nodePortCall })
     : [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
+  // The alternatives are that the port leads to the cluster, and that it does not (the empty plan).
   return [unknownHop, oneOf([plan, []], 'the port may be mapped elsewhere', unknownHop.fix ?? '')]
 }
 
@@ -243,10 +249,10 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
       withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
     // Without an exact match, an operator or an unrendered chart that names the host may create one, which would win.
-    const closerClaim = entryPoints.some(({ rank }) => rank === exactHostRank)
+    const possibleExactMatch = entryPoints.some(({ rank }) => rank === exactHostRank)
       ? undefined
       : possibleExactHostHop(context, request.host)
-    return closerClaim ? [closerClaim] : plan
+    return possibleExactMatch ? [possibleExactMatch] : plan
   }
   if (publishingService !== undefined)
     return toService(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
@@ -262,6 +268,7 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
         })
   return [
     next('policy', { flow: { from, to: { kind: 'address' }, port, protocol }, directions: ['egress'] }),
+    // `after` makes the hop conditional: it is omitted if the egress policy denies the connection.
     after([], () => [lastHop]),
   ]
 }

@@ -105,9 +105,10 @@ export function diagnosisOf(
   })
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops)
+  // Files that are not manifests, or that no kustomization lists, would not be deployed, so they do not count.
   const unrendered = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted')
   const { cause, fix } = deciding ?? {}
-  const mesh = input.objects
+  const meshObjects = input.objects
     .filter(isVendorNetworking)
     .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
     .map((object) => printRef(refOf(withDefaultNamespace(object))))
@@ -121,7 +122,9 @@ export function diagnosisOf(
     ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, subject]) => ({ note, ...subject })) }),
     notes: [
       ...notes,
-      ...(mesh.length > 0 ? [`not evaluated: ${mesh.length} service mesh objects, such as ${mesh[0]}`] : []),
+      ...(meshObjects.length > 0
+        ? [`not evaluated: ${meshObjects.length} service mesh objects, such as ${meshObjects[0]}`]
+        : []),
       ...(unrendered.length > 0
         ? [`parts of the input that were not rendered or read, and are not considered: ${unrendered.length}`]
         : []),

@@ -70,6 +70,7 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
     return intended
       ? [withoutClusterDns(pod)]
       : [passes('dns', `${name} is left to resolvers outside the cluster`), toPublicName]
+  // `after` defers the lookup's result, so that it is omitted if the query cannot reach the DNS Pods.
   return [...pathToDns(context, pod), after([], () => interpretLookup(context, step, intended))]
 }
 
@@ -93,6 +94,7 @@ function interpretLookup(
   ]
   if (addresses.length > 0) {
     const service = serviceOf(resolvedName)
+    // Manifest files have no real addresses, so name the Service instead.
     const isAssumed = !context.input.isCluster && service !== undefined
     const result = isAssumed
       ? printRef(service)
@@ -108,7 +110,7 @@ function interpretLookup(
       ),
     )
   }
-  const alias = openAlias === undefined ? undefined : serviceOf(openAlias)
+  const aliasTarget = openAlias === undefined ? undefined : serviceOf(openAlias)
   const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
   if (intended && service?.spec?.type === 'ExternalName') {
     const { externalName = '' } = service.spec
@@ -121,8 +123,9 @@ function interpretLookup(
           fix: 'use a Service without a selector and an EndpointSlice',
         }),
       )
+    // The Service that the external name refers to, if it is a name inside the cluster.
     const aliasedRef =
-      alias ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
+      aliasTarget ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
     if (aliasedRef === undefined)
       return withSteps(
         passes('dns', `${name} is an alias of ${externalName}`, [intended]),
@@ -235,23 +238,7 @@ function whyNoRecord(
     // If the name is the Service's own, or no Pod is ready, the cause is the lack of endpoints. Otherwise the name is
     // that of one Pod.
     if (names.includes(fullName) || ready.length === 0) return whyNoBackend(context, service)
-    const [hostname] = name.split('.')
-    const named = ready.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? ready[0]
-    const problem = {
-      what: `no Pod of the headless ${printRef(intended)} has the hostname ${hostname}`,
-      object: named?.ref,
-    }
-    if (named === undefined || isOfStatefulSet(named))
-      return fails('dns', {
-        ...problem,
-        field: named?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
-        fix: `check the replica number, and that serviceName or subdomain is ${intended.name}`,
-      })
-    return fails('dns', {
-      ...problem,
-      field: `${podSpecField(named)}.${named.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
-      fix: `set hostname: ${hostname} and subdomain: ${intended.name}`,
-    })
+    return unknownHostnameHop(name, intended, ready)
   }
   if (!names.includes(fullName))
     return fails('dns', {
@@ -265,6 +252,24 @@ function whyNoRecord(
     object: corednsConfigMap,
     field: 'data.Corefile',
     fix: 'check the kubernetes plugin and what comes before it',
+  })
+}
+
+/** Explains why `HOSTNAME.SERVICE…` does not resolve, although the headless Service has ready Pods. */
+function unknownHostnameHop(name: string, service: ObjectRef, readyPods: readonly KnownPod[]): Hop {
+  const [hostname] = name.split('.')
+  const pod = readyPods.find((one) => one.name === hostname || one.spec.hostname === hostname) ?? readyPods[0]
+  const problem = { what: `no Pod of the headless ${printRef(service)} has the hostname ${hostname}`, object: pod?.ref }
+  if (pod === undefined || isOfStatefulSet(pod))
+    return fails('dns', {
+      ...problem,
+      field: pod?.ref.kind === 'Pod' ? 'spec.subdomain' : 'spec.serviceName',
+      fix: `check the replica number, and that serviceName or subdomain is ${service.name}`,
+    })
+  return fails('dns', {
+    ...problem,
+    field: `${podSpecField(pod)}.${pod.spec.hostname === hostname ? 'subdomain' : 'hostname'}`,
+    fix: `set hostname: ${hostname} and subdomain: ${service.name}`,
   })
 }
 
@@ -333,6 +338,7 @@ export function withoutClusterDns(pod: KnownPod): Hop {
     object: pod.ref,
     field,
     fix,
+    // `explain` applies each of `edits` in memory, to verify the fix before it suggests it.
     edits: [{ text: fix, object: withField(pod.object, field, wanted) }],
   }
   // A name server with a private address may be the cluster DNS, at an address that the input does not show.
@@ -376,12 +382,12 @@ function queryHops(
   areDnsPodsKnown: boolean,
 ): readonly Hop[] {
   if (hop === undefined) return []
-  const lookup = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
-  const unknownHop = (fix: string): UntriedHop => ({ ...lookup, verdict: 'unknown', fix, edits: [] })
-  if (hop.verdict !== 'fails') return [lookup]
+  const dnsHop = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
+  const unknownHop = (fix: string): UntriedHop => ({ ...dnsHop, verdict: 'unknown', fix, edits: [] })
+  if (hop.verdict !== 'fails') return [dnsHop]
   if (context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0)
     return [unknownHop('NodeLocal DNSCache may answer it instead; try the lookup')]
-  if (areDnsPodsKnown) return [lookup]
+  if (areDnsPodsKnown) return [dnsHop]
   // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
   // this cluster's real DNS Pods.
   const allowsOtherDnsPeers = context.policies
@@ -393,5 +399,5 @@ function queryHops(
         peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
     )
   const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
-  return [allowsOtherDnsPeers ? unknownHop(fix) : lookup]
+  return [allowsOtherDnsPeers ? unknownHop(fix) : dnsHop]
 }

@@ -22,6 +22,7 @@ export function endpointHop(context: ExplainContext, { flow, call }: StepInputs[
   const pod = to.kind === 'pod' ? to.pod : undefined
   // A peer of kind `unseen` is a Pod that is not in the input.
   const unknownHops = to.kind === 'unseen' && call ? unseenHops(context, flow, call) : []
+  // The further steps if the endpoint is a controller, or an empty plan for a DNS Pod. Undefined for a final backend.
   const onward = beyondEndpoint(context, pod, call?.purpose)
   if (onward !== undefined) return [...unknownHops, ...onward]
   if (pod === undefined && call === undefined)
@@ -84,10 +85,10 @@ function podHop(
       object: pod.ref,
       fix: 'to call another Pod, use the name of its Service',
     })
-  const binding = isSelf ? undefined : loopbackArgument(pod, port)
-  if (binding !== undefined)
+  const loopbackFlag = isSelf ? undefined : loopbackArgument(pod, port)
+  if (loopbackFlag !== undefined)
     return unknown('backend', {
-      what: `${name} is started with ${binding}, so it may listen on loopback only`,
+      what: `${name} is started with ${loopbackFlag}, so it may listen on loopback only`,
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
@@ -115,6 +116,7 @@ function podHop(
         }
       : { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
+    // A selector that is too wide is the likelier cause, so it overrides the field and the fix.
     ...selectorProblem,
   })
 }
@@ -137,7 +139,7 @@ function wideSelectorProblem(
   // to listen like the others.
   if (!lacksPort(podWithoutPort, port) && podsWithPort.some((pod) => runsSameProgram(podWithoutPort, pod, port)))
     return undefined
-  const narrower: readonly Labels[] = Object.entries(first.labels)
+  const narrowerSelectors: readonly Labels[] = Object.entries(first.labels)
     .filter(
       ([key, value]) =>
         podWithoutPort.labels[key] !== value && podsWithPort.every(({ labels }) => labels[key] === value),
@@ -149,7 +151,7 @@ function wideSelectorProblem(
     field: 'spec.selector',
     message: `it selects ${printRef(podWithoutPort.ref)} as well as ${printRef(first.ref)}, which has port ${port}`,
     fix: `unless both listen on ${port}, select only ${printRef(first.ref)}`,
-    edits: narrower.map((labels) => ({
+    edits: narrowerSelectors.map((labels) => ({
       text: `unless both listen on ${port}, select ${printLabels(labels)}`,
       object: withField(service, 'spec.selector', labels),
     })),

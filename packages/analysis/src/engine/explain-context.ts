@@ -1,5 +1,6 @@
 // Defines `ExplainContext`, the context that every step of `explain` receives, and helpers that look up addresses, Pods
-// and Services in it.
+// and Services in it. `explain` follows one connection through a cluster's objects, which come from manifest files or
+// from a live cluster (`input.isCluster`). With `--probe`, it also makes the real connection.
 
 import {
   type ClusterSnapshot,
@@ -102,6 +103,9 @@ export function noteAssumption(
 /**
  * Returns the hop (the result of one step) for an object that is not in the input. Its verdict is `fails` if the object
  * is known not to exist, and `unknown` otherwise.
+ *
+ * @param problem - the fix, and optionally the referring object and field. Used only if the verdict is `fails`.
+ * @param hint - text to append to the description, such as a similar name
  */
 export function missingObjectHop(
   context: ExplainContext,

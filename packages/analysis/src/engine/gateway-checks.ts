@@ -150,7 +150,7 @@ export function sourceRangeHops(
   const simulatedAccess = model && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
   const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
-  const lists = [
+  const lists: readonly RangeList[] = [
     {
       object: gateway.ref,
       field: 'spec.infrastructure',
@@ -177,27 +177,41 @@ export function sourceRangeHops(
       return { ...list, isDeny, isCertain: !mayBeExempt }
     }),
   ]
-  return lists.flatMap(({ ranges, isDeny, isCertain, ...origin }) => {
-    if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return []
-    const rule = isDeny ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
-    if (clientIp === undefined)
-      return unknown('route', {
-        ...origin,
-        ranges,
-        what: `${rule}, and the client's address is not known`,
-        fix: 'pass it with --from ADDRESS',
-      })
-    const isInRanges = isListed(ranges, clientIp.text)
-    const isAllowed = isDeny ? !isInRanges : isInRanges
-    if (isAllowed) return []
-    const problem = {
+  return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
+}
+
+/** An allowlist or denylist of source ranges, with the object and field that configure it. */
+interface RangeList extends Pick<HopProblem, 'object' | 'field'> {
+  readonly ranges: readonly string[]
+  readonly isDeny: boolean
+  /** False if a client that the list denies may still be admitted. */
+  readonly isCertain: boolean
+}
+
+/** Returns a hop if the list denies the client or might, and undefined if it admits the client. */
+function rangeListHop(
+  { ranges, isDeny, isCertain, ...origin }: RangeList,
+  clientIp: WebRequest['clientIp'],
+): Hop | undefined {
+  if (ranges.length === 0 || (!isDeny && admitsAll(ranges, clientIp))) return undefined
+  const rule = isDeny ? `${ranges.join(', ')} may not connect` : `only ${ranges.join(', ')} may connect`
+  if (clientIp === undefined)
+    return unknown('route', {
       ...origin,
       ranges,
-      what: `${rule}, and the client is ${clientIp.text}`,
-      fix: "allow the client's range",
-    }
-    return isCertain ? fails('route', problem) : unknown('route', problem)
-  })
+      what: `${rule}, and the client's address is not known`,
+      fix: 'pass it with --from ADDRESS',
+    })
+  const isInRanges = isListed(ranges, clientIp.text)
+  const isAllowed = isDeny ? !isInRanges : isInRanges
+  if (isAllowed) return undefined
+  const problem = {
+    ...origin,
+    ranges,
+    what: `${rule}, and the client is ${clientIp.text}`,
+    fix: "allow the client's range",
+  }
+  return isCertain ? fails('route', problem) : unknown('route', problem)
 }
 
 /**
@@ -244,6 +258,7 @@ export function noListener(
       fix: 'try the connection',
     })
   const listenerList = listeners.map((one) => `${one.object.protocol} ${one.object.port} ${one.hostname}`).join(', ')
+  // For a TCP or UDP connection, `wanted` equals `protocol`, and the host plays no part.
   const what = `${printRef(object)} has no ${wanted} listener on port ${port}${wanted === protocol ? '' : ` for ${host}`}`
   // If a route for this connection is not accepted, that is the more useful cause.
   return (
@@ -285,6 +300,7 @@ export function notAttached(
       what: `whether the route attaches depends on the labels of Namespace ${route.ref.namespace}`,
       fix: completenessAdvice(context.input, 'Namespace'),
     })
+  // For a controller that is not simulated, only a reason that the specification mandates is certain.
   const isCertain = model !== undefined || isSpecReason(failure.reason)
   return isCertain ? fails('route', problem) : unknown('route', problem)
 }

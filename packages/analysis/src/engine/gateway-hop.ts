@@ -6,6 +6,7 @@ import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
   anyHostname,
   coveringHostnames,
+  type Gateway,
   type GatewayResolution,
   type GatewaySnapshot,
   parentKey,
@@ -96,10 +97,6 @@ function entryPointOf(
     if (!isTraefik || gateway.listeners.some(({ object }) => object.port === sent.port)) return sent
     return { ...sent, port: traefikPorts[sent.port] ?? sent.port, publicPort: sent.port }
   }
-  const { status } = (gatewayObject ?? {}) as {
-    readonly status?: { readonly addresses?: readonly { value?: string }[] }
-  }
-  const streamRoutes = parent.routes.filter(({ ref }) => isStreamKind(ref.kind))
   // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
   // the Gateway's name.
   const sharedPodLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
@@ -114,17 +111,7 @@ function entryPointOf(
     sharesAddress: model !== undefined && !hasOwnAddress && port.trafficKind === 'requests',
     rank: rankOf(parent, port, request),
     pods: pods.length === 0 && model !== undefined ? context.pods.select(undefined, underUpstreamChart) : pods,
-    addresses: [
-      ...[...(status?.addresses ?? []), ...(gatewayObject?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
-      ...[
-        gatewayObject?.metadata,
-        gatewayObject?.spec?.infrastructure,
-        ...streamRoutes.map(({ object }) => object.metadata),
-      ].flatMap((part) => publishedNames(part?.annotations)),
-      ...Object.entries(gatewayObject?.spec?.infrastructure?.annotations ?? {})
-        .filter(([key]) => addressAnnotation.test(key))
-        .flatMap(([, value]) => String(value).split(/[\s,]+/)),
-    ],
+    addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
     privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
     trafficKind: port.trafficKind,
@@ -143,6 +130,24 @@ function entryPointOf(
       return { ...result, hops: andThen(access, () => result.hops) }
     },
   }
+}
+
+/**
+ * Returns a Gateway's IP addresses and host names: those in its status and spec, those that external-dns publishes for
+ * it or its TLS, TCP and UDP routes, and those that it requests from a load balancer.
+ */
+function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRoute[]): readonly string[] {
+  const { status } = (gateway ?? {}) as { readonly status?: { readonly addresses?: readonly { value?: string }[] } }
+  const infrastructure = gateway?.spec?.infrastructure
+  const streamRoutes = routes.filter(({ ref }) => isStreamKind(ref.kind))
+  const annotated = [gateway?.metadata, infrastructure, ...streamRoutes.map(({ object }) => object.metadata)]
+  return [
+    ...[...(status?.addresses ?? []), ...(gateway?.spec?.addresses ?? [])].flatMap(({ value }) => value ?? []),
+    ...annotated.flatMap((part) => publishedNames(part?.annotations)),
+    ...Object.entries(infrastructure?.annotations ?? {})
+      .filter(([key]) => addressAnnotation.test(key))
+      .flatMap(([, value]) => String(value).split(/[\s,]+/)),
+  ]
 }
 
 function throughListener(context: ExplainContext, parent: ParentGateway, from: Peer, request: WebRequest): RouteResult {
@@ -233,6 +238,7 @@ function rankOf(parent: ParentGateway, { trafficKind, listener }: PortUse, reque
     if (hostname === host) return exactHostRank
     return hostname === anyHostname ? anyHostRank : wildcardRank
   }
+  // The best rank among the routes of these kinds, or `Infinity` if none matches the host.
   const rankBy = (...kinds: string[]): number => {
     const named = routesForHost(parent, host, kinds).flatMap(({ hostnames }) =>
       hostnames.filter((one) => names.includes(one)),

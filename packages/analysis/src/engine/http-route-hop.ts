@@ -1,5 +1,7 @@
 // Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `explain`. Called from
-// gateway-hop.ts.
+// gateway-hop.ts. The result is a list of hops: the reported steps of the connection, each built by `passes`, `fails`
+// or `unknown`. `parent.model` is the nginx model if ingress-ts serves the Gateway, and undefined for any other
+// controller.
 
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -55,6 +57,7 @@ export function throughHttpRoutes(
   if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
   const chosen = chooseRule(listeners, request, model, object)
   if (chosen === undefined) return { hops: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
+  // `isRegex` means that the choice depends on a regular expression. `declaredRule` is the rule as in the manifest.
   const { route, rule, isRegex } = chosen
   const field = `spec.rules[${rule.index}]`
   const declaredRoute = writtenRoute(context.snapshot, route.ref)
@@ -65,7 +68,7 @@ export function throughHttpRoutes(
     : admissionHops(context, parent, request, { object: route.ref, field }, declaredRule)
   const unknownHops = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...(admission ? [] : vendorFilters(declaredRule)),
+    ...(admission ? [] : unevaluatedFilters(declaredRule)),
   ].map((what) =>
     unknown('route', {
       what: `not evaluated: ${what}`,
@@ -151,7 +154,7 @@ function admissionHops(
   if (model === undefined) {
     const requirements = (declaredRule.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
     const hops = authHops({ requirements }, request, () => origin)
-    const hasOnlyAuthFilters = vendorFilters(declaredRule).length === requirements.length
+    const hasOnlyAuthFilters = unevaluatedFilters(declaredRule).length === requirements.length
     const isDecided = hops.length > 0 || hasOnlyAuthFilters
     return request.credentials && isDecided ? hops : undefined
   }
@@ -179,7 +182,7 @@ function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebR
 }
 
 /** Describes the rule's filters whose effect is not evaluated. */
-function vendorFilters({ filters = [], backendRefs = [] }: RouteRule): readonly string[] {
+function unevaluatedFilters({ filters = [], backendRefs = [] }: RouteRule): readonly string[] {
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
     .filter(({ type }) => type === 'ExtensionRef' || type === 'ExternalAuth')
     .map(({ type, extensionRef }) =>

@@ -41,6 +41,7 @@ export function throughNginx(
   const [simulatedModel, { port: _, ...simulatedRequest }] = simulationOf(model, request)
   const branch = simulateIngresses(simulatedModel, simulatedRequest, problems)
   const { trace, decision } = branch
+  // `targets` are the backends that the matched location leads to, each with its probability.
   const { targets, location } = decision
   const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
   const owner = location?.route.ingress
@@ -64,6 +65,7 @@ export function throughNginx(
     return { hops: [{ ...hop, steps }] }
   }
   const access = accessHops(context, model, ingress, branch, request)
+  // The request goes no further. The simulation's steps are attached to the first hop.
   if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
     const fix = 'see the steps of this hop with -v'
     const [hop = unknown('route', { what: 'the location has no backend', object, fix }), ...more] = access
@@ -96,6 +98,7 @@ export function throughNginx(
         'backends',
       ),
     ],
+    // The request that the backend receives, and the limits on its response.
     sends: () => sentByNginx(ingress, outcome, request),
     limits: isPassthrough ? undefined : limitsOf(model, trace),
   }
@@ -204,6 +207,7 @@ const withoutOwnership = oncePer(
 function hostOwnershipHop(controller: InferredController, request: SimulatedRequest): Hop | undefined {
   const ownershipProblems = controller.translation.problems.filter(({ code }) => code === 'NGX_HOST_OWNED')
   if (!controller.options.hostOwnership || ownershipProblems.length === 0) return undefined
+  // nginx's `$ingress_name` and `$namespace` identify the Ingress that would serve the request without the flag.
   const { variables } = simulateIngresses(withoutOwnership(controller), request).trace
   const problem = ownershipProblems.find(
     ({ object }) => object.name === variables['ingress_name'] && object.namespace === variables['namespace'],

@@ -1,5 +1,6 @@
 // Routes a request to an Ingress whose controller is not simulated, using only what the Ingress specification
-// guarantees. Used by `explain` and `diff`.
+// guarantees. Used by `explain` and `diff`. `rulesIn` lists an Ingress's paths, and its default backend with the
+// `pathType` `default`. `hostRank` is 0 for an exact host, higher for a weaker match, and undefined for none.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { isProtectionKey, vendorAnnotations } from '../input/vendor-objects.ts'

@@ -32,21 +32,23 @@ export function ingressEntryPoints(
   host: string,
 ): readonly EntryPoint[] {
   const index = ingressesByName(context.snapshot.ingresses)
-  const candidates = [host, undefined].flatMap((name) => index.get(name) ?? []).sort((a, b) => a.order - b.order)
+  // The key `undefined` has the Ingresses whose hosts are patterns.
+  const candidates = [host, undefined].flatMap((key) => index.get(key) ?? []).sort((a, b) => a.order - b.order)
   const matching = [...new Set(candidates.map(({ ingress }) => ingress))].filter(
     (one) => rankOf(one, host) !== undefined,
   )
-  return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([name, ingresses]) => {
-    const controller = nginxController(context, main, name, ingresses)
-    const pods = controllerPods(context, name, controller !== undefined)
+  // Throughout this file, the class name `''` stands for Ingresses without a class.
+  return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
+    const controller = nginxController(context, main, className, ingresses)
+    const pods = controllerPods(context, className, controller !== undefined)
     const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
     const closestIngress = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
     const mostPublic =
       ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? closestIngress
     return {
-      name: name === '' ? 'the Ingress controller' : `the controller of class ${name}`,
-      hasOtherController: name !== '' && controller !== main,
+      name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
+      hasOtherController: className !== '' && controller !== main,
       // The class is served on the main controller's own address.
       sharesAddress: controller === main,
       rank,
@@ -59,8 +61,8 @@ export function ingressEntryPoints(
       route: (from, request) => {
         // Report at most one reason why no controller may serve the Ingress.
         const unserved = [
-          ...classHop(context, name, closestIngress, main),
-          ...statusHop(context, name, closestIngress, pods),
+          ...classHop(context, className, closestIngress, main),
+          ...statusHop(context, className, closestIngress, pods),
         ].slice(0, 1)
         if (unserved[0]?.verdict === 'fails') return { hops: unserved }
         const result = controller
@@ -81,7 +83,7 @@ export function ingressEntryPoints(
 
 /**
  * Indexes Ingresses by exact host name. Wildcards, regular expressions and rules without a host are under the key
- * `undefined`.
+ * `undefined`. `claimsOf` lists the host names that an Ingress uses, each with how it is matched.
  */
 const ingressesByName = oncePer((ingresses: ExplainContext['snapshot']['ingresses']) =>
   groupBy(
@@ -109,36 +111,42 @@ function rankOf(ingress: Ingress, host: string): number | undefined {
 function nginxController(
   context: ExplainContext,
   main: InferredController,
-  name: string,
+  className: string,
   ingresses: readonly Ingress[],
 ): InferredController | undefined {
   const ignored = new Set(main.ignoredIngresses.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return main
-  if (nginxClasses(main).includes(name))
-    return findController(context.input, { ...context.options.ingress, ingressClass: name })
+  if (nginxClasses(main).includes(className))
+    return findController(context.input, { ...context.options.ingress, ingressClass: className })
   // An Ingress without a class but with ingress-nginx annotations is assumed to be served by ingress-nginx.
   const isAnnotated = ingresses.some((one) => vendorAnnotations(one).some((key) => key.startsWith(nginxPrefix)))
-  return name === '' && isAnnotated
+  return className === '' && isAnnotated
     ? findController(context.input, { ...context.options.ingress, watchWithoutClass: true })
     : undefined
 }
 
 /** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
-function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods: readonly KnownPod[]): readonly Hop[] {
+function statusHop(
+  context: ExplainContext,
+  className: string,
+  ingress: Ingress,
+  pods: readonly KnownPod[],
+): readonly Hop[] {
   const hasController = pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length
   if (hasController || !context.input.isCluster) return []
-  const mentionsClass = (pod: KnownPod): boolean => [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(name))
+  const mentionsClass = (pod: KnownPod): boolean =>
+    [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(className))
   const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
   // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
   const mayHaveController = (): boolean =>
-    context.snapshot.ingressClasses.get(name) !== undefined ||
-    name.startsWith('gce') ||
+    context.snapshot.ingressClasses.get(className) !== undefined ||
+    className.startsWith('gce') ||
     context.pods.all.some(mentionsClass)
   const isCertain = isInputComplete && !mayHaveController()
   const object = refOf(ingress)
   return [
     (isCertain ? fails : unknown)('route', {
-      what: `${printRef(object)} has no address in its status, and no controller for ${name ? `class ${name}` : 'it'} was found`,
+      what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
       object,
       field: 'status.loadBalancer',
       fix: "check the class and the controller's logs, or install a controller",
@@ -150,20 +158,25 @@ function statusHop(context: ExplainContext, name: string, ingress: Ingress, pods
  * Returns a hop if the Ingress has no class or names a missing IngressClass, and nothing shows that a controller serves
  * it. If the input may lack IngressClasses, only adds a note.
  */
-function classHop(context: ExplainContext, name: string, ingress: Ingress, main: InferredController): readonly Hop[] {
+function classHop(
+  context: ExplainContext,
+  className: string,
+  ingress: Ingress,
+  main: InferredController,
+): readonly Hop[] {
   const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
   // An address in the status shows that some controller serves the Ingress.
   const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.ignoredIngresses.includes(ingress)
   const hasLegacyClass = ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
-  if (hasController || hasLegacyClass || classes.includes(name)) return []
+  if (hasController || hasLegacyClass || classes.includes(className)) return []
   const filesHaveNoClass = classes.length === 0 && !context.input.isCluster
   if (filesHaveNoClass || !context.hasAll('IngressClass')) {
     context.notes.add(
-      name === ''
+      className === ''
         ? `${printRef(refOf(ingress))} has no class; a default controller is assumed`
-        : `a controller for class ${name} is assumed`,
+        : `a controller for class ${className} is assumed`,
     )
     return []
   }
@@ -176,9 +189,12 @@ function classHop(context: ExplainContext, name: string, ingress: Ingress, main:
       object: withField(ingress, 'spec.ingressClassName', one),
     })),
   }
-  if (name !== '')
+  if (className !== '')
     return [
-      fails('route', { ...problem, what: `IngressClass ${name} does not exist, so no controller serves the Ingress` }),
+      fails('route', {
+        ...problem,
+        what: `IngressClass ${className} does not exist, so no controller serves the Ingress`,
+      }),
     ]
   const isOnlyNginx = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',

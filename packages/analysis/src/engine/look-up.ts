@@ -1,6 +1,6 @@
 // Simulates a client's DNS lookup for `explain`: expands the name with the Pod's search list, and runs the queries
 // against the Corefile. This is the only asynchronous part, so it runs before the other steps.
-import { explainQuery, type Listener, printRecord, queryOf, typeNumber } from '@kubewire/dns-core'
+import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import {
   type ClusterSnapshot,
   type Explanation,
@@ -39,6 +39,7 @@ export async function lookUp(
   defaultNamespace: string,
 ): Promise<SimulatedLookup> {
   const corefile = context.options.corefile ?? corefileOf(context.snapshot)
+  // The cluster domain is the first zone of a `kubernetes` plugin, preferably `cluster.local`.
   const domains = [...corefile.text.matchAll(/^\s*kubernetes\s+([a-z][\w.-]*)/gm)].map(([, zone = '']) =>
     zone.replace(/\.?$/, '.'),
   )
@@ -84,8 +85,10 @@ async function querySearchList(
     const steps: Explanation[] = []
     let isForwarded = false
     for (const name of names) {
-      for (const type of ['A', 'AAAA']) {
+      for (const type of ['A', 'AAAA'] as const) {
         const { explanation, addresses } = await sendQuery(plainListener(dns.server), name, type, from)
+        // `step` is the part of the explanation that is reported. An AAAA query is reported only if it finds an
+        // address.
         const { outcome, openAlias, zone: _, ...step } = explanation
         if (type === 'A' || addresses.length > 0) steps.push(step)
         isForwarded ||= outcome === 'forwarded'
@@ -104,15 +107,16 @@ async function querySearchList(
 async function sendQuery(
   listener: Listener,
   name: string,
-  type: string,
+  type: 'A' | 'AAAA',
   { ip }: Peer,
 ): Promise<{ readonly explanation: Awaited<ReturnType<typeof explainQuery>>; readonly addresses: readonly Ip[] }> {
   const query = queryOf(
     name,
-    typeNumber(type) ?? 1,
+    rrType[type],
     // The client's port is arbitrary.
     ip === undefined ? {} : { client: { address: ip.text, port: 53_000 } },
   )
+  // The explanation does not contain the records, so the query is run again to get them.
   const explanation = await explainQuery(listener, query)
   const answer = explanation.outcome === 'records' ? await listener.answer(query) : undefined
   const records = answer?.kind === 'reply' ? answer.reply.answer : []

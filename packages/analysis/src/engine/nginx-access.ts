@@ -12,7 +12,10 @@ import { decidingHop, fails, type Hop, unknown } from './hop.ts'
 import { nginxPrefix } from './ingress-rules.ts'
 import { controllerSettingRef, type WebRequest } from './web-request.ts'
 
-/** Returns the hops at which nginx denies the request or might. Empty if the request continues or is redirected. */
+/**
+ * Returns the hops at which nginx denies the request or might. Empty if the request continues or is redirected.
+ * `branch` is the result of simulating the request: its `decision` has what nginx does (`kind`) and why (`by`).
+ */
 export function accessHops(
   context: ExplainContext,
   model: Model,
@@ -38,6 +41,7 @@ export function accessHops(
   const hops = isUncertain ? [] : clientHops(access, decision, request, fieldOf)
   const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
+  // A hop for a problem with the auth service or sign-in page itself. `url` and `signIn` are the fields to report.
   const authHop = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
   // nginx checks the client's address before it sends the auth subrequest.
   if (authHop) return [...hops.filter(({ ranges }) => ranges !== undefined), authHop]
@@ -68,6 +72,7 @@ function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | 
         needsLogin: true,
       })
     case 'unknown':
+      // `content` means that the location has a content handler other than a proxy.
       if (decision.by === 'content')
         return fails('route', { what: 'the controller does not proxy the request', object, fix })
       return unknown('route', {

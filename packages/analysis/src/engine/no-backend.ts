@@ -18,7 +18,7 @@ export function whyNoBackend(context: ExplainContext, service: Service, port?: S
   const object = refOf(service, 'Service')
   const { namespace = 'default' } = object
   const { selector = {}, ports = [] } = service.spec ?? {}
-  const subject: UnservedPort = {
+  const unserved: UnservedPort = {
     context,
     service,
     port,
@@ -27,13 +27,14 @@ export function whyNoBackend(context: ExplainContext, service: Service, port?: S
     what: `${printRef(object)} has no ready endpoint`,
     portField: `spec.ports[${port === undefined ? 0 : ports.indexOf(port)}]`,
   }
-  if (Object.keys(selector).length === 0) return explainWithoutSelector(subject)
-  if (areSlicesUnreadable(subject) && !context.hasAll('Pod', namespace))
-    return unknownEndpointsHop(subject, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
+  if (Object.keys(selector).length === 0) return explainWithoutSelector(unserved)
+  if (areSlicesUnreadable(unserved) && !context.hasAll('Pod', namespace))
+    return unknownEndpointsHop(unserved, 'EndpointSlice', 'neither its EndpointSlices nor its Pods can be read')
+  // A `KnownPod` is a real Pod or the Pod template of a workload. Its `ref.kind` says which.
   const selected = context.pods.select(namespace, { matchLabels: selector })
   const readyPod = selected.find(({ isReady }) => isReady)
-  if (readyPod !== undefined) return explainReadyPod(subject, readyPod)
-  return explainUnreadyPods(subject, selected) ?? explainSelector(subject, selected.length > 0)
+  if (readyPod !== undefined) return explainReadyPod(unserved, readyPod)
+  return explainUnreadyPods(unserved, selected) ?? explainSelector(unserved, selected.length > 0)
 }
 
 /** The Service port to explain, with the values that the hops of all causes share. */
@@ -65,12 +66,12 @@ function areSlicesUnreadable({ context, namespace }: UnservedPort): boolean {
 }
 
 /** Explains a Service without a selector, for which Kubernetes creates no EndpointSlices. */
-function explainWithoutSelector(subject: UnservedPort): Hop {
-  const { context, service, port, object, namespace, what, portField } = subject
+function explainWithoutSelector(unserved: UnservedPort): Hop {
+  const { context, service, port, object, namespace, what, portField } = unserved
   const slices = slicesOf(context.snapshot, service)
   if (slices.length === 0 && !context.hasAll('EndpointSlice', namespace))
     return unknownEndpointsHop(
-      subject,
+      unserved,
       'EndpointSlice',
       'it has no selector, and its EndpointSlices are not in the input',
     )
@@ -92,8 +93,8 @@ function explainWithoutSelector(subject: UnservedPort): Hop {
 }
 
 /** Explains why a selected, ready Pod is not an endpoint: usually it lacks the named target port. */
-function explainReadyPod(subject: UnservedPort, readyPod: KnownPod): Hop {
-  const { service, port, object, what, portField } = subject
+function explainReadyPod(unserved: UnservedPort, readyPod: KnownPod): Hop {
+  const { service, port, object, what, portField } = unserved
   const portsOfProtocol = declaredPorts(readyPod).filter(({ protocol }) => protocol === (port?.protocol ?? 'TCP'))
   const names = portsOfProtocol.flatMap(({ name }) => name ?? [])
   if (typeof port?.targetPort === 'string' && !names.includes(port.targetPort)) {
@@ -108,14 +109,15 @@ function explainReadyPod(subject: UnservedPort, readyPod: KnownPod): Hop {
       field: `${portField}.targetPort`,
       message: `${printRef(readyPod.ref)} ${whyNoNamedPort(readyPod, targetPort, protocol)}`,
       fix,
+      // `explain` applies each of `edits` in memory, to verify the fix before it suggests it.
       edits: (names.length === 1 ? names : []).map((name) => ({
         text: `use its port name ${name}, or a number`,
         object: withField(service, `${portField}.targetPort`, name),
       })),
     })
   }
-  if (areSlicesUnreadable(subject))
-    return unknownEndpointsHop(subject, 'EndpointSlice', 'its EndpointSlices cannot be read')
+  if (areSlicesUnreadable(unserved))
+    return unknownEndpointsHop(unserved, 'EndpointSlice', 'its EndpointSlices cannot be read')
   // The EndpointSlices do not agree with the Pod or workload, for example because they are out of date.
   const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
   if (readyPod.ref.kind === 'Pod')
@@ -174,8 +176,8 @@ function explainUnreadyPods(
  *
  * @param selectsWorkload - whether the selector matches the Pod template of a workload, although it matches no Pod
  */
-function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
-  const { context, service, object, namespace, what } = subject
+function explainSelector(unserved: UnservedPort, selectsWorkload: boolean): Hop {
+  const { context, service, object, namespace, what } = unserved
   const { selector = {} } = service.spec ?? {}
   // The workload that comes closest to matching the selector, with a corrected selector if there is one.
   const nearMatch = selectorMiss(context.pods, service)
@@ -205,6 +207,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       message: `${message}, but such labels are often set at run time`,
       fix: 'ask a cluster',
     })
+  // The failure is certain if the input has all Pods, or if the near match is clearly the intended workload.
   if (context.hasAll('Pod', namespace) || (nearMatch?.isCertain && !selectsWorkload)) {
     let fix = 'correct the selector, or deploy the Pods'
     if (isUnlabelled) fix = `label ${printRef(nearMatch.pod.ref)} with ${printLabels(selector)}`
@@ -218,7 +221,7 @@ function explainSelector(subject: UnservedPort, selectsWorkload: boolean): Hop {
       field: 'spec.selector',
       fix: `to see why, ${completenessAdvice(context.input, 'Pod', namespace)}`,
     })
-  return unknownEndpointsHop(subject, 'Pod', `${message}; an operator or another repository may create its Pods`)
+  return unknownEndpointsHop(unserved, 'Pod', `${message}; an operator or another repository may create its Pods`)
 }
 
 /** Returns the kubectl arguments that name a Pod or workload, such as `deployment tea -n shop`. */

@@ -31,8 +31,9 @@ export function allowOnly(
     return {
       fix: `give ${unlabelled[0]?.namespace}/${unlabelled[0]?.name} a label, and allow ${protocol} ${port} by that label; an empty selector matches every Pod`,
     }
+  // The labels by which the fix selects one end: the Service's selector for the destination, if there is one.
   const labelsOf = (end: Peer, pod: KnownPod): Labels =>
-    end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : labelsFor(context, pod)
+    end === to && Object.keys(serviceSelector).length > 0 ? serviceSelector : distinguishingLabels(context, pod)
   const { namespace } = selectedEnd.pod
   const peer = peerFor(peerEnd, namespace, (pod) => labelsOf(peerEnd, pod))
   // DNS clients retry over TCP after a truncated response.
@@ -53,19 +54,23 @@ export function allowOnly(
     [direction]: [rule],
   }
   // `(new)` is not a valid object name, so it cannot collide with that of a real policy.
-  const added = {
+  const newPolicy = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
     metadata: { namespace, name: '(new)' },
     spec,
   }
+  // An edit has the advice as `text`, and the changed or added `object`, with which `explain` verifies the fix.
   const edit =
     policy !== undefined && selectsOnlyWorkload
       ? {
           text: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
           object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
         }
-      : { text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`, object: added }
+      : {
+          text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`,
+          object: newPolicy,
+        }
   // A fix that contains a placeholder, such as ITS-NAMESPACE, cannot be simulated.
   const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
   if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
@@ -97,7 +102,7 @@ function stableLabels({ labels }: KnownPod): readonly (readonly [string, string]
 }
 
 /** Picks the stable labels that are needed to distinguish the Pod from the others in its namespace. */
-function labelsFor({ pods }: ExplainContext, pod: KnownPod): Labels {
+function distinguishingLabels({ pods }: ExplainContext, pod: KnownPod): Labels {
   let chosen: Labels = {}
   let fewestMatches = Number.POSITIVE_INFINITY
   for (const [key, value] of stableLabels(pod)) {

@@ -11,6 +11,7 @@ import {
   matchPeers,
   matchPorts,
   type NetworkPolicy,
+  type Peer,
   type PolicyMatch,
   rulesOf,
 } from '../policy/network-policy.ts'
@@ -60,8 +61,11 @@ function checkDirection(
       }),
     ]
   }
-  if (!isAllowed)
-    return [fails(direction, { ...denial(context, flow, direction, decision, ownEnd.pod, traffic, call), steps })]
+  if (!isAllowed) {
+    const denial = { context, flow, direction, decision, pod: ownEnd.pod, peerEnd, traffic, call }
+    const what = `NetworkPolicy denies ${traffic} for ${printRef(ownEnd.pod.ref)}`
+    return [fails(direction, { what, ...causeOf(denial), steps })]
+  }
   if (isolating.length === 0) return [passes(direction, `no NetworkPolicy restricts ${direction} of ${nameOf(ownEnd)}`)]
   const allowing = rules.find(({ peers, ports }) => peers === true && ports === true)
   // An isolated Pod that no rule opens can still be reached from its own node.
@@ -70,57 +74,34 @@ function checkDirection(
   return [passes(direction, `${printRef(ref)} ${allowing.rule.path} allows ${traffic}`, [ref], steps)]
 }
 
+/** A connection that the policies of `pod` deny in one direction. */
+interface Denial {
+  readonly context: ExplainContext
+  readonly flow: Flow
+  readonly direction: Direction
+  /** The policies that isolate `pod`, and for each of their rules whether its `peers` and its `ports` match. */
+  readonly decision: PolicyDecision
+  readonly pod: KnownPod
+  /** The other end of the connection. */
+  readonly peerEnd: Peer
+  /** Describes the connection, such as `TCP 80 from Pod shop/web`. */
+  readonly traffic: string
+  readonly call: ServiceCall | undefined
+}
+
+/** The policy and field that cause a denial, and how to fix them. */
+type DenialCause = Omit<HopProblem, 'what'>
+type RuleResult = PolicyDecision['rules'][number]
+
 /**
  * Finds the most likely cause of a denial. In order: a typo in a `podSelector`, a rule with the wrong port, a rule with
  * the wrong peer, or no rule at all.
  */
-function denial(
-  context: ExplainContext,
-  flow: Flow,
-  direction: Direction,
-  { isolating, rules }: PolicyDecision,
-  pod: KnownPod,
-  traffic: string,
-  call: ServiceCall | undefined,
-): HopProblem {
-  // The port before DNAT. Policies often list it by mistake instead of the Pod's port.
-  const servicePort = call?.port
-  // Corrections to an existing policy come before a new rule, because they are probably what the author intended.
-  const fixes = (
-    policy: NetworkPolicy | undefined,
-    ...corrections: readonly Edit[]
-  ): Pick<HopProblem, 'fix' | 'edits'> => {
-    const { fix, edits = [] } = allowOnly(context, flow, direction, policy, call?.service.spec?.selector)
-    return { fix, edits: [...corrections, ...edits] }
-  }
-  const what = `NetworkPolicy denies ${traffic} for ${printRef(pod.ref)}`
-  const peerEnd = direction === 'egress' ? flow.to : flow.from
-  for (const policy of context.policies.all) {
-    if (policy.metadata?.namespace !== pod.namespace) continue
-    // The Pod's label, as `key=value`, that the selector seems to misspell.
-    const label = misspeltLabel(policy.spec?.podSelector?.matchLabels ?? {}, pod.labels)
-    if (label === undefined) continue
-    const wouldAllow = (rulesOf(policy, direction) ?? []).some(
-      (rule) =>
-        allMatch([matchPeers(rule, peerEnd, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
-        true,
-    )
-    const [key = '', value] = label.split('=')
-    const matching = Object.entries(policy.spec?.podSelector?.matchLabels ?? {}).filter(
-      ([name, text]) => pod.labels[name] === text,
-    )
-    if (wouldAllow)
-      return {
-        what,
-        object: refOf(policy),
-        field: 'spec.podSelector',
-        message: `it would allow this, but does not select the Pod, which has ${label}`,
-        ...fixes(undefined, {
-          text: `select ${label}`,
-          object: withField(policy, 'spec.podSelector.matchLabels', { ...Object.fromEntries(matching), [key]: value }),
-        }),
-      }
-  }
+function causeOf(denial: Denial): DenialCause {
+  const typo = selectorTypoCause(denial)
+  if (typo !== undefined) return typo
+  const { decision, direction, pod, traffic, call } = denial
+  const { isolating, rules } = decision
   // A rule whose peers match. Skip a rule that only allows DNS to everyone, since it is not meant for this connection.
   const wrongPort = rules.find(({ peers, rule }) => {
     const isDnsRule = rule.peers.length === 0 && rule.ports.every(({ port }) => port === 53)
@@ -130,54 +111,107 @@ function denial(
   const wrongPeer =
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
-  const namesServicePort = wrongPort?.rule.ports.some(({ port }) => port === servicePort)
-  // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection.
-  const restrictsPeers = wrongPort?.rule.peers.some(
-    ({ ipBlock, podSelector, namespaceSelector }) => ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
-  )
-  const isPortLikelier = namesServicePort || restrictsPeers || wrongPeer === undefined
-  if (wrongPort !== undefined && isPortLikelier) {
-    const listed = wrongPort.rule.ports.map(
-      ({ protocol = 'TCP', port = 'all', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
+  if (wrongPort !== undefined) {
+    // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection.
+    const restrictsPeers = wrongPort.rule.peers.some(
+      ({ ipBlock, podSelector, namespaceSelector }) =>
+        ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
     )
-    const { policy, rule } = wrongPort
-    const ports = rule.ports.map((one) => (one.port === servicePort ? { ...one, port: flow.port } : one))
-    const replace = {
-      text: `replace port ${servicePort} with ${flow.port}`,
-      object: withField(policy, `${rule.path}.ports`, ports),
-    }
-    const hint = namesServicePort ? `; ${servicePort} is the Service's port, but policies see the Pod's` : ''
-    return {
-      what,
-      object: refOf(wrongPort.policy),
-      field: `${wrongPort.rule.path}.ports`,
-      message: `it allows only ${listed.join(', ')}, not ${flow.protocol} ${flow.port}${hint}`,
-      ...fixes(policy, ...(namesServicePort ? [replace] : [])),
-    }
+    if (listsServicePort(wrongPort, call) || restrictsPeers || wrongPeer === undefined)
+      return wrongPortCause(denial, wrongPort)
   }
-  if (wrongPeer !== undefined) {
-    const { rule, policy } = wrongPeer
-    const label =
-      peerEnd.kind === 'pod'
-        ? rule.peers.map((one) => misspeltLabel(one.podSelector?.matchLabels ?? {}, peerEnd.pod.labels)).find(Boolean)
-        : undefined
-    const message = `no peer matches ${nameOf(peerEnd)}${label === undefined ? '' : `, which has ${label}`}`
-    return {
-      what,
-      object: refOf(policy),
-      field: `${rule.path}.${rule.peersField}`,
-      message,
-      ...fixes(policy),
-    }
-  }
+  if (wrongPeer !== undefined) return wrongPeerCause(denial, wrongPeer)
   const policy = isolating.find((one) => rulesOf(one, direction)?.length === 0) ?? isolating[0]
   return {
-    what,
     object: policy && refOf(policy),
     field: `spec.${direction}`,
     message: `it isolates ${printRef(pod.ref)}, and no rule allows ${traffic}`,
-    ...fixes(policy),
+    ...fixesFor(denial, policy),
   }
+}
+
+/** Finds a policy that would allow the connection if its `podSelector` did not misspell one of the Pod's labels. */
+function selectorTypoCause(denial: Denial): DenialCause | undefined {
+  const { context, flow, direction, pod, peerEnd } = denial
+  for (const policy of context.policies.all) {
+    if (policy.metadata?.namespace !== pod.namespace) continue
+    const matchLabels = policy.spec?.podSelector?.matchLabels ?? {}
+    // The Pod's label, as `key=value`, that the selector seems to misspell.
+    const label = misspeltLabel(matchLabels, pod.labels)
+    if (label === undefined) continue
+    const wouldAllow = (rulesOf(policy, direction) ?? []).some(
+      (rule) =>
+        allMatch([matchPeers(rule, peerEnd, pod.namespace, context.policies.environment), matchPorts(rule, flow)]) ===
+        true,
+    )
+    if (!wouldAllow) continue
+    const [key = '', value] = label.split('=')
+    const matching = Object.entries(matchLabels).filter(([name, text]) => pod.labels[name] === text)
+    return {
+      object: refOf(policy),
+      field: 'spec.podSelector',
+      message: `it would allow this, but does not select the Pod, which has ${label}`,
+      ...fixesFor(denial, undefined, {
+        text: `select ${label}`,
+        object: withField(policy, 'spec.podSelector.matchLabels', { ...Object.fromEntries(matching), [key]: value }),
+      }),
+    }
+  }
+  return undefined
+}
+
+/** Reports whether a rule lists the port before DNAT. Policies often list it by mistake instead of the Pod's port. */
+function listsServicePort({ rule }: RuleResult, call: ServiceCall | undefined): boolean {
+  return rule.ports.some(({ port }) => port === call?.port)
+}
+
+function wrongPortCause(denial: Denial, result: RuleResult): DenialCause {
+  const { flow, call } = denial
+  const { policy, rule } = result
+  const servicePort = call?.port
+  const namesServicePort = listsServicePort(result, call)
+  const listed = rule.ports.map(
+    ({ protocol = 'TCP', port = 'all', endPort }) => `${protocol} ${port}${endPort ? `-${endPort}` : ''}`,
+  )
+  const ports = rule.ports.map((one) => (one.port === servicePort ? { ...one, port: flow.port } : one))
+  const replace = {
+    text: `replace port ${servicePort} with ${flow.port}`,
+    object: withField(policy, `${rule.path}.ports`, ports),
+  }
+  const hint = namesServicePort ? `; ${servicePort} is the Service's port, but policies see the Pod's` : ''
+  return {
+    object: refOf(policy),
+    field: `${rule.path}.ports`,
+    message: `it allows only ${listed.join(', ')}, not ${flow.protocol} ${flow.port}${hint}`,
+    ...fixesFor(denial, policy, ...(namesServicePort ? [replace] : [])),
+  }
+}
+
+function wrongPeerCause(denial: Denial, { rule, policy }: RuleResult): DenialCause {
+  const { peerEnd } = denial
+  const label =
+    peerEnd.kind === 'pod'
+      ? rule.peers.map((one) => misspeltLabel(one.podSelector?.matchLabels ?? {}, peerEnd.pod.labels)).find(Boolean)
+      : undefined
+  return {
+    object: refOf(policy),
+    field: `${rule.path}.${rule.peersField}`,
+    message: `no peer matches ${nameOf(peerEnd)}${label === undefined ? '' : `, which has ${label}`}`,
+    ...fixesFor(denial, policy),
+  }
+}
+
+/**
+ * Returns the candidate fixes (`edits`): first the `corrections` to an existing policy, because they are probably what
+ * its author intended, and then a new rule for only this connection, in `policy` or in a new one.
+ */
+function fixesFor(
+  { context, flow, direction, call }: Denial,
+  policy: NetworkPolicy | undefined,
+  ...corrections: readonly Edit[]
+): Pick<HopProblem, 'fix' | 'edits'> {
+  const { fix, edits = [] } = allowOnly(context, flow, direction, policy, call?.service.spec?.selector)
+  return { fix, edits: [...corrections, ...edits] }
 }
 
 function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {

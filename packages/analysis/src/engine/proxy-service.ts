@@ -44,6 +44,7 @@ export function toService(context: ExplainContext, target: ConnectionTarget, cal
   // Through a cluster IP, the controller sees the Pod's own address.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
+  // A `svc/NAME` destination has no host name, unless a Host header gives one.
   const hasHost = !target.isService || target.hostHeader !== undefined
   const entryPoint =
     gatewayOfService(service) &&
@@ -112,9 +113,12 @@ function throughController(
         toRoutes(entryPoint, pod, request),
       ),
     ]
+  // Nothing serves the host at this address. If a Gateway serves it at its own, report that.
   const gatewayForHost = viaOwnService.find(({ rank }) => rank < anyHostRank)
   const { ref, services: [service] = [] } = gatewayForHost?.gateway ?? {}
-  if (ref === undefined) return [unclaimedHost(context, request.host, true)]
+  // The request has reached a controller, so it is certainly meant for this cluster.
+  const expectsClusterHost = true
+  if (ref === undefined) return [unclaimedHost(context, request.host, expectsClusterHost)]
   return [
     fails('route', {
       what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
@@ -158,6 +162,7 @@ function throughConfigMap(context: ExplainContext, pod: KnownPod, request: WebRe
   ]
 }
 
+/** Recognizes the Pod of an ingress controller or Gateway by its labels or arguments. */
 function isController(pod: KnownPod): boolean {
   const { labels } = pod
   return (

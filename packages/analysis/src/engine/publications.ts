@@ -59,6 +59,8 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
   const pathContext: ExplainContext = { ...context, arrivals: [] }
+  // The oldest of conflicting Ingresses wins. Manifests have no creation times, so the verdict is checked in each
+  // order.
   const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (orderContext) =>
     follow(orderContext, [next('publicName', { from, target, name: target.host })]),
   )
@@ -127,6 +129,7 @@ function routePublications({ snapshot }: Input): readonly Publication[] {
       port: servicePort,
       question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
     })),
+    // `servedRules` takes a controller's model, of which it reads only the listeners.
     ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) =>
       // `weighted` keeps the backendRefs that have a positive weight.
       weighted(writtenRoute(snapshot, rule.route)?.spec?.rules?.[rule.index]?.backendRefs).map(

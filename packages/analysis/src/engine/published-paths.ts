@@ -90,6 +90,7 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
   const models = controllersOf(input, options.ingress).map(({ translation }) => translation.value)
+  // The formats of other routing APIs are unknown, so look for the Service's name or DNS name among all words.
   const namesService = (object: object): boolean =>
     JSON.stringify(object)
       .split(/[^\w.-]+/)
@@ -104,6 +105,7 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
     }),
   )
   const isStream = models.some(({ stream }) => stream.some(isService))
+  // A backend of the controller that no rule refers to must be used by one of its settings.
   const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
   return [
     ...annotated.map((one) =>

@@ -39,6 +39,7 @@ export interface Question {
 
 /** The parsed destination of a connection. */
 export interface ConnectionTarget {
+  /** The host name or IP address to connect to. For a `svc/…` destination, `[NAMESPACE/]NAME`. */
   readonly host: string
   readonly ip: Ip | undefined
   /** A port number. For a `svc/…` destination it may also be a port name, or empty. */
@@ -87,6 +88,7 @@ export function readTarget({
   }
   if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
+  // Split off `/udp` and the like, and then try `svc/[NAMESPACE/]NAME[:PORT]` and `HOST:PORT`.
   const [, destination = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(String(to)) ?? []
   const [, service, servicePort = ''] =
     /^(?:svc|services?)\/((?:[\w.-]+\/)?[\w.-]+)(?::([\w-]+))?$/.exec(destination) ?? []
@@ -137,7 +139,8 @@ const fullKinds = [...Object.values(kindsByShortName), 'Job', 'Rollout', 'Deploy
 
 /**
  * Resolves `from` to clients. For a workload, returns one Pod for each combination of node and labels, at most
- * `maxClients`. Returns an `unknown` hop instead if the Pods may exist outside the input.
+ * `maxClients`. Without `from`, the client is an unspecified address outside the cluster. If the Pods may exist outside
+ * the input, it returns a hop (a reported step of the connection) with the verdict `unknown` instead.
  *
  * @throws ArgumentError if the name is malformed, ambiguous or not in the input
  */
@@ -147,6 +150,7 @@ export function readClients(
   maxClients = 20,
 ): readonly Peer[] | Hop {
   if (from === '') return [{ kind: 'address' }]
+  // `KIND/[NAMESPACE/]NAME`, where the kind may be written as in kubectl.
   const [, prefix = '', explicitNamespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
   const kind = Object.hasOwn(kindsByShortName, prefix)
     ? kindsByShortName[prefix]

@@ -1,5 +1,7 @@
 // The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
-// to each endpoint. A hop is the result of one step, which passes, fails or is `unknown`.
+// to each endpoint. A hop is the result of one step, which passes, fails or is `unknown`. A `Plan` lists hops and the
+// steps still to run: `split` divides the connections among branches, and `oneOf` follows alternatives of which the
+// input does not show which applies.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { neverReady } from '../input/never-ready.ts'
@@ -33,6 +35,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
     ]
   const port = portOf(service, call.port, call.protocol)
   if (port === undefined) return [noSuchPort(context, service, call)]
+  // With `call.node`, the packet is taken to be on that node already, wherever it came from.
   if (via === 'clusterIP' && call.node === undefined && isExternalClient(context, from))
     return [
       fails('service', {
@@ -63,6 +66,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
         fix: 'name a port of that container, or give its number',
       }),
     ]
+  // `seenAs` is the source that the endpoint's policies see after SNAT.
   const toEachEndpoint = (reached: readonly ServiceEndpoint[], seenAs?: Peer): Plan => [
     split(
       reached.map((backend) =>

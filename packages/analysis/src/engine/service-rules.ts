@@ -5,6 +5,7 @@ import { buildRuleset, explainPacket, simulatePacket, type Trace } from '@kubewi
 import {
   contains,
   type EndpointSlice,
+  type Explanation,
   familyBits,
   type Ip,
   keyOf,
@@ -28,7 +29,7 @@ const maxNodes = 20
 
 /**
  * Simulates the packet on the first node that it reaches, using the rules of this Service only. If it reaches no
- * endpoint, `reached` lists all of them and `hop` says why.
+ * endpoint, `reached` lists all of them, and `hop` (the step that `explain` reports) says why.
  */
 export function simulateServiceRules(
   context: ExplainContext,
@@ -67,76 +68,82 @@ export function simulateServiceRules(
   const reached = backends.filter(({ ip }) => accepted.some(({ destination }) => destination.text === ip.text))
   const keepsClientIp = via === 'clusterIP' || (spec.externalTrafficPolicy === 'Local' && from.kind !== 'pod')
   const isSnat = !keepsClientIp && accepted.some((packet) => packet.isSnat)
-  const result = (hop: Hop): ReturnType<typeof simulateServiceRules> => ({
-    hop,
-    reached: reached.length > 0 ? reached : backends,
-    isSnat,
-  })
-  // `loadBalancerSourceRanges` does not apply to external IPs.
+  const simulation = { call, backends, reached, steps }
+  const hop =
+    sourceRangeHop(simulation) ??
+    (spec[policyField] === 'Local' ? localPolicyHop(simulation, policyField, { node, isNodeKnown }) : undefined) ??
+    (reached.length === 0
+      ? fails('service', {
+          what: `the packet ${explainPacket(trace).what}`,
+          message: 'no endpoint has the address family of the connection',
+          object,
+          field: 'spec.ipFamilies',
+          fix: 'use the other address family',
+          steps,
+        })
+      : passes(
+          'service',
+          `${printRef(object)} port ${port.port} forwards to ${printServiceEndpoints(reached)}`,
+          [object],
+          steps,
+        ))
+  return { hop, reached: reached.length > 0 ? reached : backends, isSnat }
+}
+
+/** A simulated connection: the Service's endpoints, those that the packet reached, and the rules that it passed. */
+interface Simulation {
+  readonly call: ServiceCall
+  readonly backends: readonly ServiceEndpoint[]
+  readonly reached: readonly ServiceEndpoint[]
+  readonly steps: readonly Explanation[]
+}
+
+/** Returns a hop if `loadBalancerSourceRanges` drops the packet or might. */
+function sourceRangeHop({ call, reached, steps }: Simulation): Hop | undefined {
+  const { service, from, via } = call
+  const { spec = {} } = service
+  // The ranges do not apply to external IPs.
   const isToLoadBalancerIp = via === 'loadBalancer' && !spec.externalIPs?.includes(call.ip?.text ?? '')
   const ranges = isToLoadBalancerIp ? (spec.loadBalancerSourceRanges ?? []) : []
+  if (ranges.length === 0 || ranges.some((text) => text.trim().endsWith('/0'))) return undefined
   const source = from.kind === 'pod' && from.pod.isAddressAssumed ? undefined : from.ip
-  if (ranges.length > 0 && !ranges.some((text) => text.trim().endsWith('/0'))) {
-    const problem = { object, field: 'spec.loadBalancerSourceRanges', ranges, steps }
-    if (source === undefined)
-      return result(
-        unknown('service', {
-          ...problem,
-          what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
-          fix: 'pass it with --from ADDRESS',
-        }),
-      )
-    const isInRanges = ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
-    if (reached.length === 0 && !isInRanges)
-      return result(
-        fails('service', {
-          ...problem,
-          what: `${source.text} is in none of the source ranges ${ranges.join(', ')}`,
-          fix: "add the client's range",
-        }),
-      )
-  }
-  if (spec[policyField] === 'Local') {
-    const fix = 'set it to Cluster, or run a Pod on every node'
-    const edits = [{ text: fix, object: withField(service, `spec.${policyField}`, 'Cluster') }]
-    const problem = { object, field: `spec.${policyField}`, steps, fix, edits }
-    if (reached.length === 0 && isNodeKnown)
-      return result(
-        fails('service', {
-          ...problem,
-          what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
-        }),
-      )
-    // A DaemonSet is assumed to have an endpoint on every node.
-    const isDaemonSet = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
-    const nodeHasEndpoint = isDaemonSet || via === 'loadBalancer'
-    if (!isNodeKnown && !nodeHasEndpoint)
-      return result(
-        unknown('service', {
-          ...problem,
-          what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
-        }),
-      )
-  }
-  if (reached.length === 0)
-    return result(
-      fails('service', {
-        what: `the packet ${explainPacket(trace).what}`,
-        message: 'no endpoint has the address family of the connection',
-        object,
-        field: 'spec.ipFamilies',
-        fix: 'use the other address family',
-        steps,
-      }),
-    )
-  return result(
-    passes(
-      'service',
-      `${printRef(object)} port ${port.port} forwards to ${printServiceEndpoints(reached)}`,
-      [object],
-      steps,
-    ),
-  )
+  const problem = { object: refOf(service, 'Service'), field: 'spec.loadBalancerSourceRanges', ranges, steps }
+  if (source === undefined)
+    return unknown('service', {
+      ...problem,
+      what: `only ${ranges.join(', ')} may connect, and the client's address is not known`,
+      fix: 'pass it with --from ADDRESS',
+    })
+  const isInRanges = ranges.flatMap((text) => parseCidr(text.trim()) ?? []).some((range) => contains(range, source))
+  if (reached.length > 0 || isInRanges) return undefined
+  return fails('service', {
+    ...problem,
+    what: `${source.text} is in none of the source ranges ${ranges.join(', ')}`,
+    fix: "add the client's range",
+  })
+}
+
+/** For a traffic policy that is Local, returns a hop if the packet's node has no endpoint or may have none. */
+function localPolicyHop(
+  { call: { service, via }, backends, reached, steps }: Simulation,
+  policyField: string,
+  { node, isNodeKnown }: { readonly node: string | undefined; readonly isNodeKnown: boolean },
+): Hop | undefined {
+  const fix = 'set it to Cluster, or run a Pod on every node'
+  const edits = [{ text: fix, object: withField(service, `spec.${policyField}`, 'Cluster') }]
+  const problem = { object: refOf(service, 'Service'), field: `spec.${policyField}`, steps, fix, edits }
+  if (reached.length === 0 && isNodeKnown)
+    return fails('service', {
+      ...problem,
+      what: `the policy is Local, and ${node ? `node ${node}` : 'the node'} has no ready endpoint`,
+    })
+  // A DaemonSet is assumed to have an endpoint on every node, and a load balancer chooses a node that has one.
+  const isDaemonSet = backends.some(({ peer }) => peer.kind === 'pod' && peer.pod.ref.kind === 'DaemonSet')
+  if (isNodeKnown || isDaemonSet || via === 'loadBalancer') return undefined
+  return unknown('service', {
+    ...problem,
+    what: "the policy is Local, and it is not known whether the connection's node has an endpoint",
+  })
 }
 
 /**

@@ -1,5 +1,6 @@
 // Follows a connection through a Gateway's TLS, TCP or UDP listener and its routes, for `explain`. Called from
-// gateway-hop.ts.
+// gateway-hop.ts. The result is a `Plan`: hops (the reported steps, built by `passes`, `fails` or `unknown`) and the
+// steps still to run. `andThen` continues unless a hop has failed, and `oneOf` follows alternatives.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedListener, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -36,18 +37,18 @@ export function throughStreamRoutes(
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
   // `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
   if (isTls && !request.lacksUrl && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
-  const names = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
+  const routeHostnames = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
   // A connection to an IP address does not show which TLS server name the client sends. The route is then unknown,
   // unless one matches and no route is limited to particular hostnames.
   const isServerNameUnknown = request.lacksUrl && parseIp(request.host) !== undefined
-  const dependsOnServerName = isTls && (routes.length === 0 || names.length > 0)
+  const dependsOnServerName = isTls && (routes.length === 0 || routeHostnames.length > 0)
   if (isServerNameUnknown && dependsOnServerName)
     return [
       unknown('route', {
         what: `${printRef(object)} chooses the route by the TLS server name, which is not known`,
         object,
         field: 'spec.listeners',
-        fix: `pass it with -H 'Host: ${names[0] ?? 'NAME'}'`,
+        fix: `pass it with -H 'Host: ${routeHostnames[0] ?? 'NAME'}'`,
       }),
     ]
   if (listener === undefined) return [noListener(context, parent, request, 'TLS')]

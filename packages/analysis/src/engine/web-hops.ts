@@ -103,19 +103,20 @@ export function entryPointHop(context: ExplainContext, { from, entryPoint, reque
   }
   const flow = { from, port: request.port, protocol: request.protocol }
   const service = entryPointService(context, entryPoint, request)
-  const running = pods.filter(({ isReady }) => isReady)
+  const readyPods = pods.filter(({ isReady }) => isReady)
   const isLoadBalancer = service?.spec?.type === 'LoadBalancer'
-  if (service !== undefined && (isLoadBalancer || running.length === 0)) {
+  // Without a ready controller Pod, the Service step finds the endpoints, or explains why there are none.
+  if (service !== undefined && (isLoadBalancer || readyPods.length === 0)) {
     const via = isLoadBalancer ? 'loadBalancer' : 'endpoints'
     return [next('service', { ...flow, service, via, purpose: { kind: 'entryPoint', entryPoint, request } })]
   }
   // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
   const destinations: readonly Peer[] = [
     { kind: 'address' },
-    running[0] ? peerOf(running[0]) : { kind: 'unseen', name },
+    readyPods[0] ? peerOf(readyPods[0]) : { kind: 'unseen', name },
   ]
   // Follow at most five controller Pods. `undefined` represents a controller that is not in the input.
-  const controllers = running.length === 0 ? [undefined] : running.slice(0, 5)
+  const controllers = readyPods.length === 0 ? [undefined] : readyPods.slice(0, 5)
   return [
     oneOf(
       destinations.map((to) => [next('policy', { flow: { ...flow, to }, directions: ['egress'] })]),
@@ -161,9 +162,9 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
     port: Number(port ?? (isSecure ? 443 : 80)),
     path,
   }
-  const urlOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
-  const seen = [...visited, urlOf(request)]
-  if (seen.length < maxRedirects && !seen.includes(urlOf(redirected)))
+  const requestKeyOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
+  const seen = [...visited, requestKeyOf(request)]
+  if (seen.length < maxRedirects && !seen.includes(requestKeyOf(redirected)))
     return [...hops, next('route', { ...step, request: redirected, visited: seen })]
   const fix = 'exclude the target from the redirect'
   return [
@@ -241,6 +242,7 @@ export function unclaimedHost(context: ExplainContext, host: string, expectsClus
       (object.spec?.hostnames ?? []).map((name) => ({ object, field: 'spec.hostnames', name })),
     ),
   ]
+  // No entry point matched, so an object that names the host can only be a route without a Gateway.
   const orphan = hostRules.find(({ name }) => name === host)
   if (orphan !== undefined)
     return fails('route', {

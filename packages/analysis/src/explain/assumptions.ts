@@ -17,14 +17,15 @@ export function assumptionsOf(
   question: Question,
   { hops, backends = [] }: Diagnosis,
 ): readonly Assumption[] {
+  // `request` is set if the destination is a URL, and `isService` if it is `svc/NAME`.
   const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
   const clients = readClients(context, question)
   // `readClients` returns a hop, which has a `stage`, if it cannot find the client's Pods.
   const client = 'stage' in clients ? undefined : clients[0]
-  const asClient = (...args: readonly string[]): string =>
+  const commandOnClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
   const { workload, port: podPort } = backends[0] ?? {}
-  const passesController = hops.some(({ stage }) => stage === 'route')
+  const goesThroughController = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
   const resolve = question.resolve ? ['--resolve', question.resolve] : []
   const connect = request
@@ -37,22 +38,22 @@ export function assumptionsOf(
       what: `${printRef(workload)} listens on port ${podPort}, and not on loopback only`,
       check: inPod(workload, 'ss', protocol === 'UDP' ? '-lnu' : '-lnt'),
     })
-  const ready = readiness(context, clients, backends[0])
+  const ready = readinessAssumption(context, clients, backends[0])
   if (ready) assumptions.push(ready)
   if (request) {
     const directProtocol = isTls ? 'over TLS' : 'without TLS'
-    const backendProtocol = passesController ? 'in the protocol that the controller uses' : directProtocol
+    const backendProtocol = goesThroughController ? 'in the protocol that the controller uses' : directProtocol
     const certificate = isTls ? ', and the client accepts the certificate' : ''
     assumptions.push({
       what: `it answers ${request.path ?? '/'} ${backendProtocol}${certificate}`,
-      check: asClient(...connect),
+      check: commandOnClient(...connect),
     })
   }
   if (isService) return assumptions
-  if (passesController && ip === undefined)
-    assumptions.push({ what: `${host} resolves to the controller`, check: asClient('nslookup', host) })
+  if (goesThroughController && ip === undefined)
+    assumptions.push({ what: `${host} resolves to the controller`, check: commandOnClient('nslookup', host) })
   if (!request)
-    assumptions.push({ what: 'no firewall or network fault drops the packets', check: asClient(...connect) })
+    assumptions.push({ what: 'no firewall or network fault drops the packets', check: commandOnClient(...connect) })
   return assumptions
 }
 
@@ -61,7 +62,7 @@ export function assumptionsOf(
  * If the client is a Pod of the backend's own workload, it adds a warning: Pods that must reach each other to become
  * ready never start.
  */
-function readiness(
+function readinessAssumption(
   { input, snapshot, pods }: ExplainContext,
   clients: ReturnType<typeof readClients>,
   { service: ref, workload }: Partial<Arrival> = {},

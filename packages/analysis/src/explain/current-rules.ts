@@ -15,7 +15,9 @@ import { explainAuth } from './explain-auth.ts'
 
 /** The assertions for a scenario file, and the URLs that they do not cover. */
 export interface CurrentRules {
+  /** Each asserts that a request from one client reaches a backend, or fails. */
   readonly connections: object[]
+  /** Each asserts that a request needs authentication. */
   readonly requireLogin: object[]
   /**
    * One message for each URL that has no `requireLogin` assertion, and that either reaches no backend or may or may not
@@ -30,6 +32,7 @@ interface ClientResult {
   readonly diagnosis: Diagnosis
 }
 
+/** Runs `explain` for one URL from each client address. By default, the clients have all credentials. */
 type ExplainFrom = (
   clients: readonly string[],
   credentials?: ClientResult['credentials'],
@@ -64,7 +67,7 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
           diagnosis: await explainVerdict(input, { ...question, from, credentials: [credentials] }, options),
         })),
       )
-    const { answers, lists } = await answersByClient(explainFrom)
+    const { answers, rangeLists } = await answersByClient(explainFrom)
     const addAssertion = ({ from, credentials }: ClientResult, expect: object): unknown =>
       rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
@@ -76,15 +79,16 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         addAssertion(answer, { verdict: 'fails' })
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
     // first of these URLs.
-    const key = JSON.stringify([printRef(owner), lists])
+    const key = JSON.stringify([printRef(owner), rangeLists])
     if (admitted && !boundaryTestedKeys.has(key)) {
       boundaryTestedKeys.add(key)
-      for (const answer of await answersAtBoundaries(explainFrom, lists)) {
+      for (const answer of await answersAtBoundaries(explainFrom, rangeLists)) {
         const [backend] = routedServices(answer.diagnosis)
         if (isDenied(answer)) addAssertion(answer, { verdict: 'fails' })
         else if (backend !== undefined) addAssertion(answer, { backend })
       }
     }
+    // Check whether authentication is required, starting with a client that gets past the source ranges.
     const authResults = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
       from,
       ...explainAuth(input, { ...question, from }, options),
@@ -104,26 +108,29 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
  */
 async function answersByClient(
   explainFrom: ExplainFrom,
-): Promise<{ readonly answers: readonly ClientResult[]; readonly lists: RangeLists }> {
+): Promise<{ readonly answers: readonly ClientResult[]; readonly rangeLists: RangeLists }> {
   // The client `''` is an unspecified one outside the cluster.
   const outside = await explainFrom([''])
   const first =
     outside[0]?.diagnosis.verdict === 'fails' ? [...outside, ...(await explainFrom(privateAddresses))] : outside
-  const lists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
-  if (lists.length === 0) return { answers: first, lists }
+  const rangeLists = first.flatMap(({ diagnosis }) => diagnosis.hops.flatMap(({ ranges }) => (ranges ? [ranges] : [])))
+  if (rangeLists.length === 0) return { answers: first, rangeLists }
   // If a request from the internet never reaches the routing stage, the load balancer is taken to be internal. Then
   // only a private address can show that a source range denies a client.
   const [fromInternet] = await explainFrom([outsideAddress])
   const isInternal = fromInternet?.diagnosis.hops.every(({ stage }) => stage !== 'route')
-  return { answers: await explainFrom(addressesAround(isInternal ? [...lists, privateAddresses] : lists)), lists }
+  return {
+    answers: await explainFrom(addressesAround(isInternal ? [...rangeLists, privateAddresses] : rangeLists)),
+    rangeLists,
+  }
 }
 
 /**
  * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
  * every address, so if none is denied the requests are repeated without credentials.
  */
-async function answersAtBoundaries(explainFrom: ExplainFrom, lists: RangeLists): Promise<readonly ClientResult[]> {
-  const addresses = boundaryAddresses(lists.flat())
+async function answersAtBoundaries(explainFrom: ExplainFrom, rangeLists: RangeLists): Promise<readonly ClientResult[]> {
+  const addresses = boundaryAddresses(rangeLists.flat())
   const answers = await explainFrom(addresses)
   return answers.some(isDenied) ? answers : explainFrom(addresses, 'none')
 }

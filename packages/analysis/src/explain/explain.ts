@@ -51,8 +51,8 @@ function conclude(context: ExplainContext, { from, to }: Question, hops: readonl
 }
 
 /**
- * Follows the connection in each environment that defines its objects, and combines the hops. `decidingContext` is the
- * context of the environment that the returned hops come from.
+ * Follows the connection in each environment that defines its objects, and combines the hops. `context` covers the
+ * whole input, and `decidingContext` only the environment that the returned hops come from.
  */
 async function followInEachEnvironment(
   source: Source,
@@ -119,6 +119,7 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
   )
   const definingDirectories = directoriesWith(input, relevantRepeatedNames)
   if (definingDirectories.length < 2) return []
+  // One directory for each target cluster, where the input names one.
   const distinct = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
   // Prefers the environments whose Ingresses or routes name the host.
   const serving = definingDirectories.filter(({ objects }) => objects.some(namesHost))

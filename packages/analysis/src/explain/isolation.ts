@@ -123,8 +123,9 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
   // An `unseen` peer is a Pod that is not in the input.
   if (pod === undefined && to.kind === 'unseen')
     return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
-  const isSelf = from.kind === 'pod' && from.pod === pod
-  return openPorts(context, from, to, isSelf)
+  // NetworkPolicy cannot block a Pod's connection to itself.
+  const skipsPolicies = from.kind === 'pod' && from.pod === pod
+  return portPaths(context, from, to, skipsPolicies)
 }
 
 /**
@@ -132,7 +133,7 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
  * ranges. If two ranges overlap, the start of one lies in both. So it is enough to test the start of each range, the
  * Pod's declared ports, and port 80 for rules without ports.
  */
-function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false): readonly NetworkPath[] {
+function portPaths(context: ExplainContext, from: Peer, to: Peer, skipsPolicies = false): readonly NetworkPath[] {
   const policyPorts = (peer: Peer, direction: 'egress' | 'ingress') => {
     if (peer.kind !== 'pod') return []
     const rules = context.policies.isolating(peer.pod, direction).flatMap((policy) => rulesOf(policy, direction) ?? [])
@@ -146,7 +147,7 @@ function openPorts(context: ExplainContext, from: Peer, to: Peer, isSelf = false
     [...new Set([...numbers, 80])].map((port) => ({
       name: `${protocol} port ${port}`,
       ...followPlan(context, [
-        next('policy', { flow: { from, to, port, protocol }, directions: isSelf ? [] : ['egress', 'ingress'] }),
+        next('policy', { flow: { from, to, port, protocol }, directions: skipsPolicies ? [] : ['egress', 'ingress'] }),
         passes('backend', `nothing keeps it from ${nameOf(to)}`),
       ]),
     })),
@@ -175,7 +176,7 @@ function servicePaths(context: ExplainContext, from: Peer, service: Service): re
     })),
   )
   // Any client can send a request to the host of an Ingress or route (`followPublished`). A client inside the cluster
-  // can also send it directly to the controller's Pods.
+  // can also send it directly to the controller's Pods. The port `''` selects all of the Service's ports.
   const senders = isExternalClient(context, from) ? [followPublished] : [followPublished, throughControllerPods]
   const published = senders.flatMap((send) =>
     publishedPaths(context, service, '', (question) => send(context, from, question)),
@@ -203,7 +204,7 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
     .flatMap((entryPoint) =>
       (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
         const controller: Peer = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
-        const hops = bestByVerdict(openPorts(context, from, controller))?.hops ?? []
+        const hops = bestByVerdict(portPaths(context, from, controller))?.hops ?? []
         return followPlan(context, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )

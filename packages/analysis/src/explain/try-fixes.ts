@@ -86,6 +86,7 @@ function inputWithObject(input: Input, object: KubeObject): Input {
   const objects = [...input.objects.filter((one) => !isStale(one)), object]
   // NetworkPolicies are read from `objects`, so the snapshot need not be rebuilt.
   if (object.kind === 'NetworkPolicy') return { ...input, objects }
+  // For manifests, `toInput` infers all endpoints. A cluster's are real, so only those of this Service are inferred.
   if (!input.isCluster) return { ...input, ...toInput(objects) }
   const slices = isService ? manifestSnapshot([object, ...input.snapshot.pods]).snapshot.endpointSlices : []
   return { ...input, ...clusterInput([...objects, ...slices]) }

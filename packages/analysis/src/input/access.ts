@@ -13,6 +13,7 @@ export const isInternalName = (name = ''): boolean => /internal|private|tailscal
 
 /** Reports whether a cloud provider's annotation requests a load balancer on the private network. */
 function hasInternalAnnotation(annotations: { readonly [key: string]: string } = {}): boolean {
+  // Some providers have an on/off annotation, and others one whose value names the network.
   const switchKey = /internal(?:-load-balancer)?$|load-?balancer.*private$|private-load-?balancer/
   const schemeKey = /scheme$|load-?balancer-(?:type|address-type|network)$|ip-type$/
   return Object.entries(annotations).some(([key, value]) => {
@@ -83,6 +84,7 @@ export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gat
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
   const classParametersRef = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
+  // nginx applies the allowlist of the Gateway's own parameters. It is taken out here, so that `ranges` omits it.
   const {
     'whitelist-source-range': whitelist,
     'allowlist-source-range': allowed = whitelist,

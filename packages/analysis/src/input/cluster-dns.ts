@@ -112,6 +112,7 @@ export function startClusterDns(
   if (/\r(?!\n)/.test(text)) hint.push('its lines end with CR alone, which CoreDNS does not take as a line break')
   if (errors.length > 0)
     throw new InputError(`${fileName}: ${[...errors.map(({ message }) => message), ...hint].join('; ')}`)
+  // `ports` is the server's I/O interface (not network ports), here backed by the snapshot and `files`.
   const ports = plainPorts({ snapshot, files, localAddresses: ownAddresses(snapshot) })
   const readFile = (path: string): string | undefined => {
     // Every Pod has these two files, so they are not reported as missing.

@@ -13,6 +13,7 @@ import type { Input } from './input.ts'
 interface Contender {
   readonly object: KubeObject
   readonly hosts: readonly string[]
+  /** Keys that are equal if two objects' paths conflict. Those of Ingresses never equal those of routes. */
   readonly paths: readonly string[]
 }
 
