@@ -1,8 +1,8 @@
 // How the chart runs the controller when no value is set. It needs helm.
 
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseAllDocuments } from 'yaml'
+import { imageVariable } from '../harness/image-variable.ts'
 import { mustRun } from '../harness/process.ts'
 
 /** What a release in the namespace `ingress` has. */
@@ -25,6 +25,6 @@ export async function chartDefaults(): Promise<ChartDefaults> {
     flags: flags.map((flag) => flag.replaceAll('$(POD_NAMESPACE)', 'ingress')),
     settings: { name: configMap.metadata.name, data: configMap.data ?? {} },
     services: objects.filter((one) => one?.kind === 'Service'),
-    nodeOptions: /NODE_OPTIONS="(.*)"/.exec(readFileSync(`${directory}/Dockerfile`, 'utf8'))?.[1] ?? '',
+    nodeOptions: imageVariable('ingress-ts', 'NODE_OPTIONS') ?? '',
   }
 }
