@@ -1,6 +1,7 @@
 // Checks of examples/shop that simulate packets and HTTP requests instead of sending them. `kubewire up --once` uses
 // them when it runs without root.
 
+import type { ProxySettings } from '@kubewire/analysis'
 import {
   localAddresses,
   nodeOf,
@@ -105,7 +106,7 @@ export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRow
 /** The simulated requests that replace the HTTP checks if nginx is not installed. */
 export const simulatedRequests: readonly DemoCheck<ClusterSnapshot>[] = requestRows.map(requestCheck)
 
-const proxyValues = { node: 'node-1', 'cluster-cidr': ['10.244.0.0/16', 'fd00:10:244::/48'], 'masquerade-all': false }
+const proxySettings: ProxySettings = { node: 'node-1', clusterCidrs: ['10.244.0.0/16', 'fd00:10:244::/48'] }
 
 function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSnapshot> {
   return {
@@ -115,8 +116,8 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
     perform: async (snapshot) => {
       const source = parseConnectionEnd(from, snapshot)
       const target = parseConnectionEnd(to, snapshot)
-      const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxyValues, target.ip.family))
-      const machine = { localAddresses: localAddresses(nodeOf(snapshot, proxyValues)) }
+      const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxySettings, target.ip.family))
+      const machine = { localAddresses: localAddresses(nodeOf(snapshot, proxySettings)) }
       const isLocal = machine.localAddresses.some((cidr) => contains(cidr, source.ip))
       const packet = {
         entry: isLocal ? ('local' as const) : ('arriving' as const),
