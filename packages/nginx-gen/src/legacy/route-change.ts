@@ -1,6 +1,9 @@
 // A deprecated fast path for changed Gateway API routes, kept for library users. An entry of the routing table depends
 // only on the routes of one hostname, so only those routes are rendered. The cost hardly depends on the size of the
 // cluster.
+//
+// The routing table is the data in nginx's shared memory from which Lua routes requests, so it changes without a
+// reload. A caller renders `snapshotOfHostnames`, passes the result to `planRouteChange`, and pushes what that returns.
 
 import { deepEqual, type EndpointSlice, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import {
@@ -74,7 +77,9 @@ export function planRouteChange(
   // `routed` has the hosts that are served from the routing table. If it is empty, that rendering does not use the
   // table, and the fast path does not apply.
   if (running.routed.size === 0 || partial.routed.size === 0) return undefined
+  // Nor does it apply if the main ConfigMap has changed, or a backend is an ExternalName Service.
   if (!deepEqual(running.settingTexts, partial.settingTexts) || externalNames(model).length > 0) return undefined
+  // The table has one entry for each port, listener and route hostname.
   const keys = model.gateway.ports.flatMap((port) =>
     port.listeners.flatMap(({ hostname }) =>
       [...hostnames]
@@ -97,6 +102,7 @@ export function planRouteChange(
   )
   return {
     backends: backendTexts(added),
+    // `null` removes an entry.
     routes: Object.fromEntries([...keys, ...parts, ...sharedValueKeys].map((key) => [key, data.routes[key] ?? null])),
     servers: {},
     certificates: {},

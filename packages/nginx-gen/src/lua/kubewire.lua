@@ -1,6 +1,9 @@
 -- The entry points that the generated nginx.conf calls, each from a constant one-line Lua block. A comment that starts
 -- with a phase, such as "rewrite:", says in which nginx phase the function runs. All variable input comes from nginx
 -- variables, or from the shared dictionaries to which the controller pushes routes, backends and certificates.
+--
+-- A host either has its own server block, or is an entry of the *routing table* in shared memory. In the second case a
+-- *router* (`route*` below) looks the request up and jumps to a named location that has the route's settings.
 
 local backends = require("kubewire.backends")
 local balancer = require("kubewire.balancer")
@@ -30,6 +33,7 @@ local tracing = require("kubewire.tracing")
 
 local _M = {}
 
+-- The versions of the pushed data that `forget_deleted` last saw.
 local swept_backends_version, swept_routes_version
 
 -- Frees this worker's cached backends, certificates and hosts that no longer exist.
@@ -46,7 +50,7 @@ local function forget_deleted()
 end
 
 -- init_worker: seeds the random numbers, activates this configuration's routing table, and starts the timers and
--- metrics.
+-- metrics. `max_batch_size` is how many requests a second the metrics record; 0 turns them off.
 function _M.init_worker(max_batch_size)
   -- The process ID gives workers that start together different seeds.
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
@@ -54,7 +58,7 @@ function _M.init_worker(max_batch_size)
   if ngx.worker.id() == 0 then
     route_tables.drop_old_later()
     control.note_start()
-    -- This worker may be replacing one that crashed and left its counts behind.
+    -- Drop the `limit-connections` counts of workers that have exited. This one may be replacing one that crashed.
     connection_limit.forget_ended()
     ngx.timer.every(1, connection_limit.forget_ended)
   end
@@ -64,13 +68,16 @@ function _M.init_worker(max_batch_size)
   end
 end
 
--- rewrite: answers 508 for a request loop and 503 for a path in denied_paths.lua, redirects to HTTPS, and chooses the
--- main or canary backend. Without endpoints, it uses the `default-backend` annotation's Service, or else answers 503.
+-- rewrite of a location that proxies: redirects to HTTPS, and chooses the main or canary backend. Without endpoints, it
+-- uses the `default-backend` annotation's Service (the "substitute"), or else answers 503.
 function _M.rewrite()
   if ngx.worker.exiting() then
+    -- Sends HTTP/2 GOAWAY, so that the client's next request reaches a new worker.
     late_http2.send_away()
   end
+  -- Answers 508 if the request is in a proxy loop.
   hops.count()
+  -- A path is denied if it has gained an access check that a failing reload keeps nginx from applying.
   if denied_paths.denies_location() then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
@@ -80,10 +87,12 @@ function _M.rewrite()
   if not backend then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
+  -- Shortly before a reload, adds `Connection: close` to the response.
   drain.announce()
   -- Create the table with all its fields, because adding one later reallocates it.
   local ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_tries = 0 }
   ngx.ctx = ctx
+  -- Applies the source ranges and timeouts that are stored in the routing table.
   route_data.apply(ctx)
   requests.begin(ctx.kubewire_backend)
 end
@@ -104,16 +113,19 @@ function _M.mirror()
   end
 end
 
--- Wraps a router so that it hands clients over to the new workers around a reload. The arguments are named because
--- LuaJIT cannot compile a trace through `...`.
+-- Wraps a router so that it hands clients over to the new workers around a reload. Only `route_shared` uses the two
+-- arguments, which say which of nginx's default header rules to restore for an Ingress. They are named because LuaJIT
+-- cannot compile a trace through `...`.
 local function with_draining(router)
   return function(drops_underscores, limits_size)
     -- Reading the version also refreshes the state of drain.lua.
     backends.version()
     if ngx.worker.exiting() then
       late_http2.send_away()
+      -- From now on, close the connection if the new workers' table has a different route for the request.
       routes.compare_with(route_tables.successor())
     end
+    -- Shortly before a reload, `@drain` turns off keep-alive and routes the request again.
     if drain.must_restart() then
       return ngx.exec("@drain")
     end
@@ -136,7 +148,8 @@ _M.restore_defaults = request_headers.restore_defaults
 -- The handlers of a Gateway API rule that has filters or timeouts.
 _M.gateway = gateway_action
 
--- ssl_certificate on a Gateway's own ports: chooses the listener's certificate.
+-- ssl_certificate on a Gateway's own ports: chooses the listener's certificate. `rejects_unknown` is the ConfigMap's
+-- `ssl-reject-handshake`, which fails the handshake for a name that no listener has a certificate for.
 function _M.gateway_certificate(rejects_unknown)
   if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
     return ngx.exit(ngx.ERROR)

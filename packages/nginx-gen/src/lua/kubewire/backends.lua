@@ -1,5 +1,6 @@
 -- This worker's cache of backends (Service ports with their endpoints). The controller pushes one JSON value for each
--- backend to a shared dictionary. A value is decoded on first use, and again when it changes.
+-- backend to a shared dictionary. A value is decoded on first use, and again when it changes. The built backend calls
+-- its endpoints `peers`, and has a `picker`: the load-balancing algorithm that chooses one of them.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -15,6 +16,7 @@ local endpoint_pickers = {
 
 local dict = ngx.shared.configuration_data
 local now = ngx.now
+-- By backend name: the `json` as of `version`, the `backend` built from it, and its canary's name (`alternative`).
 local cache = {}
 local cached_version, cached_at
 
@@ -31,6 +33,7 @@ function _M.version()
   local version = dict:get("version")
   if version ~= cached_version then
     cached_version = version
+    -- A push may also have announced a reload, for which drain.lua turns off keep-alive.
     drain.refresh()
   end
   return version
@@ -98,8 +101,8 @@ function _M.list()
   ngx.print("[", table.concat(texts, ","), "]")
 end
 
--- Builds a backend and its picker (the load-balancing algorithm). `old` is the previous version, whose state a picker
--- may keep.
+-- Builds a backend from its decoded JSON, or returns nil if it has no endpoints. An `ambiguous` placeholder (see
+-- `of_request`) is returned as it is. `old` is the previous version of the backend, whose state a picker may keep.
 function _M.build(data, old)
   if data.ambiguous then
     return data
@@ -118,7 +121,7 @@ function _M.build(data, old)
   -- The backend names that affinity cookies may refer to. A Gateway API route uses the names that Ingress backends for
   -- the same Service port would have (`ingressBackends`), so that it accepts their cookies.
   data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
-  -- The hashes that identify this backend in an affinity cookie.
+  -- The hashes that identify this backend in an affinity cookie, one for each name.
   local keys = {}
   for i, name in ipairs(data.cookie_names) do
     keys[i] = ngx.md5(ngx.md5(name) .. name)

@@ -1,5 +1,14 @@
 -- nginx's balancer phase, which runs once for each attempt to proxy a request. It gets an endpoint from the backend's
 -- picker (its load-balancing algorithm), and applies retry limits and timeouts.
+--
+-- The state of a request is in these fields of ngx.ctx, each with the prefix `kubewire_`:
+--
+-- - `backend`: the backend, which the rewrite phase has usually chosen
+-- - `last_peer`, `failed`, `tries`: the previous attempt's endpoint, the failed endpoints, and the number of attempts
+-- - `timeouts`: the connect, send and read timeouts in seconds, if they differ from those in nginx.conf
+-- - `action`: the filters and timeouts of the Gateway API rule, if there is one
+-- - `retries`: the retries that are left. If nil, nginx enforces proxy_next_upstream_tries itself.
+-- - `deadline`, `timed_out`: set here for gateway_action.lua, which aborts the response or answers 504
 
 local affinity = require("kubewire.affinity")
 local backends = require("kubewire.backends")
@@ -34,6 +43,8 @@ local function had_connected()
   return (ngx.var.upstream_connect_time or ""):find("%d : $") ~= nil
 end
 
+-- Returns the endpoint that the affinity cookie names, or else the picker's choice. `failed` is nil until an attempt
+-- has failed.
 local function pick(backend, failed)
   if not backend.affinity then
     return backend.picker:pick(failed)
@@ -75,7 +86,7 @@ local function apply_rule_timeouts(ctx, has_another_try)
   return true
 end
 
--- Picks an endpoint and passes its address to nginx.
+-- Records how the previous attempt ended, picks an endpoint, and passes its address and timeouts to nginx.
 local function use_next_endpoint(backend, ctx)
   local last_peer = ctx.kubewire_last_peer
   if last_peer and not had_connected() then
@@ -104,7 +115,6 @@ local function use_next_endpoint(backend, ctx)
       return ngx.exit(ngx.ERROR)
     end
   end
-  -- Unless a rule limits retries, nginx enforces proxy_next_upstream_tries itself.
   ctx.kubewire_tries = (ctx.kubewire_tries or 0) + 1
   local rule_allows_retry = not retries or retries > 0
   if ctx.kubewire_tries < max_tries and rule_allows_retry then
@@ -116,6 +126,7 @@ local function use_next_endpoint(backend, ctx)
   end
 end
 
+-- Balances a client's request, or a Gateway API mirror or auth subrequest.
 function _M.balance()
   local ctx = ngx.ctx
   local backend = ctx.kubewire_backend

@@ -1,6 +1,6 @@
 -- Chooses the TLS certificate by SNI, so that certificates change without a reload. One shared dictionary maps hosts to
 -- IDs, and another maps IDs to PEM. An ID is a content hash, so a parsed certificate never goes stale. A host without
--- an entry gets the default certificate on disk.
+-- an entry, or with the ID "default", gets the default certificate on disk.
 --
 -- The first dictionary has these keys:
 --
@@ -36,7 +36,8 @@ local function id_of(host)
   end
 end
 
--- Returns the ID of the certificate that a Gateway listener has for a host, and the key of that entry.
+-- Returns the ID of the certificate that a Gateway listener has for a host, and the key of that entry. It tries the
+-- host itself first, and then ever wider wildcards.
 function _M.of_listener(socket, host)
   for _, name in ipairs(hostnames.covering(hostnames.normalize(host or ""))) do
     local key = "L" .. socket .. " " .. name
@@ -79,6 +80,7 @@ function _M.forget_deleted()
   end
 end
 
+-- Returns the parsed certificate chain and private key with this ID, or nil if they are missing or invalid.
 local function load(id)
   local pair = parsed:get(id)
   if pair then
@@ -127,6 +129,7 @@ end
 -- response, which is not possible in the ssl_client_hello phase. `gateway_port` is set on a port that serves no
 -- Ingress.
 function _M.choose(name, staples, gateway_port)
+  -- On the address that Ingresses and Gateways share, an Ingress's certificate takes precedence.
   local id = not gateway_port and name and id_of(name)
   local listener_key
   if not id then

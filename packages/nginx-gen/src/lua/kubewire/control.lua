@@ -1,6 +1,10 @@
 -- The HTTP API on the control socket. The controller pushes backends, certificates and routes to it as JSON, in full or
 -- as changes, and this module stores them in the shared dictionaries. control_auth.lua has already authenticated each
 -- request.
+--
+-- A push maps keys to texts, such as `{"backends": {"shop-web-80": "..."}}`. With `"whole": true` it is a full push,
+-- which replaces all entries. Each push of backends or certificates raises the key "version", so that the workers
+-- refresh their caches.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -52,6 +56,7 @@ local function apply(dict, prefix, entries, is_full_push, linger_seconds)
         if not linger_seconds then
           dict:delete(key)
         elseif dict:ttl(key) == 0 then
+          -- A TTL of 0 means that the key is not expiring yet.
           dict:expire(key, linger_seconds)
         end
       end
@@ -76,6 +81,7 @@ local function store_certificates(body)
   for id, pem in pairs(body.certificates) do
     added[id] = pem ~= cjson.null and pem or nil
   end
+  -- An error is not lost here, because the last step stores these certificates again.
   apply(pems, "", added, false)
   local hosts_err = apply(hosts, "", body.servers, body.whole)
   local pems_err = apply(pems, "", body.certificates, body.whole)
@@ -95,6 +101,7 @@ function _M.load_seed()
   end
   local seed = assert(cjson.decode(file:read("*a")))
   file:close()
+  -- "generation" counts starts and reloads, so it is missing only from a new dictionary.
   if not configuration:get("generation") then
     configuration:set("generation", seed.generation)
     store_backends({ backends = seed.backends, whole = true })
@@ -102,6 +109,7 @@ function _M.load_seed()
   store_certificates(seed)
 end
 
+-- Turns off keep-alive for `body.seconds`, because a reload is about to follow.
 local function start_drain(body)
   drain.start(tonumber(body.seconds) or 0)
 end
@@ -150,6 +158,7 @@ end
 function _M.handle()
   local uri = ngx.var.uri
   if uri == "/is-dynamic-lb-initialized" then
+    -- The readiness check: 503 before the first full push of backends, and 507 if the worker is out of connections.
     if not configuration:get("initialized") then
       return respond(503)
     end

@@ -14,7 +14,7 @@ local route_data = require("kubewire.route_data")
 local _M = {}
 
 -- The actions by ID. The ID is passed in $gateway_action, because jumping to a named location clears ngx.ctx, and a
--- mirror subrequest has its own ngx.ctx.
+-- mirror subrequest has its own ngx.ctx. The values are weak, so an action is freed once nothing else refers to it.
 local actions = setmetatable({}, { __mode = "v" })
 local last_id = 0
 
@@ -49,7 +49,8 @@ local function remainder(raw, prefix)
   return ngx.escape_uri(ngx.var.uri:sub(#prefix + 1), 0)
 end
 
--- Returns the rewritten path, and the query with its question mark.
+-- Returns the rewritten path, and the query with its question mark. `change` is the path modifier of a URLRewrite or
+-- RequestRedirect filter: its `value` replaces the matched prefix (`isPrefix`) or the whole path. Nil keeps the path.
 local function rewritten_target(change)
   local path, query = ngx.var.request_uri:match("^([^?#]*)([^#]*)")
   if change then
@@ -82,6 +83,7 @@ end
 -- the nginx variable to change instead.
 local function change_header(change)
   local name, value, variable = change.name, change.value, change.variable
+  -- No filter may change the header that detects request loops.
   if hops.is_counter(name) then
     return
   end
@@ -121,6 +123,7 @@ function _M.begin()
     kubewire_retries = action.retries,
     kubewire_origin = action.cors and var.http_origin,
   }
+  -- `status` is the fixed response of a rule that cannot be served.
   if action.status then
     return ngx.exit(action.status)
   elseif action.isChallenge and not _M.is_plain_get(var) then
@@ -137,6 +140,7 @@ function _M.begin()
   elseif not backend and not action.redirect then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
+  -- Enforce the route's source ranges and `limit-connections`.
   route_data.apply(ngx.ctx)
   connection_limit.apply()
   if backend then
@@ -149,7 +153,8 @@ end
 
 local none = {}
 
--- access phase, after authentication: changes the path and the request headers.
+-- access phase, after the auth subrequest: enforces its result, and then redirects, or changes the path and the request
+-- headers.
 function _M.change_request()
   local action = ngx.ctx.kubewire_action
   if action.auth then
@@ -200,6 +205,7 @@ function _M.change_response()
     ngx.status = ngx.HTTP_GATEWAY_TIMEOUT
     ngx.header["Content-Length"] = 0
   elseif ngx.status == ngx.HTTP_GATEWAY_TIMEOUT then
+    -- Without a deadline, `watch_body` lets the body of the 504 through.
     ctx.kubewire_deadline = nil
   end
   if ctx.kubewire_cookies then

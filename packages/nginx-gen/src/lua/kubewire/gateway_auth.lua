@@ -1,6 +1,6 @@
 -- Implements Gateway API's ExternalAuth filter. auth_request can deny only with 401 or 403, so its subrequest stores
 -- the authentication service's response in a variable, and the access phase decides. generate/routing/gateway-auth.ts
--- renders the subrequest.
+-- renders the subrequest. Throughout this file, `auth` is the filter (`AuthEntry` in gateway-entry.ts).
 
 local backends = require("kubewire.backends")
 local cjson = require("cjson.safe")
@@ -31,6 +31,7 @@ function _M.ask(auth, seconds)
   end
   -- Use $host, which selected the route: an absolute request target overrides the Host header.
   var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
+  -- balancer.lua reads these fields. It sets `kubewire_timed_out` if the subrequest runs out of time.
   ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
   ngx.ctx.kubewire_action = seconds and { requestTimeout = seconds, endsOnTimeout = true }
 end
@@ -39,6 +40,7 @@ end
 -- auth_request answers 500.
 function _M.note_answer()
   local var, status = ngx.var, ngx.status
+  -- `ask` sets `kubewire_action` only if the rule has a timeout.
   local hit_rule_timeout = status == ngx.HTTP_GATEWAY_TIMEOUT and ngx.ctx.kubewire_action
   if ngx.ctx.kubewire_timed_out or hit_rule_timeout then
     status = ngx.HTTP_GATEWAY_TIMEOUT
@@ -53,6 +55,7 @@ function _M.note_answer()
     end
   end
   var.gateway_auth_answer = cjson.encode({ status = status, headers = headers })
+  -- Any 2xx makes auth_request pass the request on to `decide`.
   ngx.status = ngx.HTTP_NO_CONTENT
 end
 
@@ -69,6 +72,7 @@ local function copy(auth, name, value)
   end
 end
 
+-- Copies all headers of the service's response, except Set-Cookie, which goes to the client instead.
 local function copy_all(auth, headers)
   local dashed = {}
   for name in pairs(headers) do
@@ -87,6 +91,7 @@ local function copy_all(auth, headers)
   end
 end
 
+-- Sends the service's status and headers to the client, without a body. A status below 300 becomes 403.
 local function deny(reply)
   for name, value in pairs(reply.headers) do
     ngx.header[name] = value
@@ -106,6 +111,7 @@ function _M.decide(auth)
   elseif reply.status ~= ngx.HTTP_OK then
     return deny(reply)
   end
+  -- `copied` lists the response headers that the backend gets. Without the list, it gets all.
   if auth.copied then
     for _, name in ipairs(auth.copied) do
       copy(auth, name, reply.headers[name])

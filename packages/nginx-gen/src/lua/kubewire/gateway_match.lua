@@ -2,6 +2,14 @@
 -- routing table has for one socket and host. A *socket* is "http" or "https" on the address of the Ingresses, the port
 -- number of a Gateway with its own address, or "acme" for routes that solve ACME challenges.
 --
+-- The routing table (routes.lua) has these keys for Gateway API. `version` is always the version of that table.
+--
+-- - `L<socket> <hostname>`: a listener
+-- - `R<socket> <listener hostname> <route hostname>`: the rules of routes
+-- - `P<n> <key of rules>`: one part of rules that are too many for one entry
+-- - `X<socket> <hostname>`: marks a host of an invalid listener
+-- - `O<namespace> <hostname>`: marks a host that a namespace other than this one owns
+--
 -- generate/routing/gateway-match.ts is the simulator's copy of this logic.
 
 local affinity = require("kubewire.affinity")
@@ -12,7 +20,8 @@ local routes = require("kubewire.routes")
 
 local _M = {}
 
--- Loads the parts of a large entry into its array. Returns false if one is missing.
+-- Loads the parts of a large entry into `entry[1]`, `entry[2]` and so on, and raises `entry.longest`, the length of its
+-- longest path prefix, to cover them. Returns false if a part is missing.
 local function attach_parts(entry, key, version)
   for i = 1, entry.parts or 0 do
     local part = routes.get("P" .. i .. " " .. key, version)
@@ -40,8 +49,7 @@ local function ingress_fields(host, version)
   return { is_ingress = false, challenges = challenges }
 end
 
--- Reports whether the table has an entry for one of the hostnames. A key's first letter gives its kind: L for a
--- listener, R for rules, X for a host on an invalid listener, O for a host of another namespace.
+-- Reports whether the table has the key `<prefix> <hostname>` for one of the hostnames.
 local function has_entry(prefix, names, version)
   for _, name in ipairs(names) do
     if routes.get(prefix .. " " .. name, version) then
@@ -61,7 +69,9 @@ local function find_listener(socket, names, version)
   end
 end
 
+-- Builds a site from the routing table. `_M.site` below describes its fields.
 local function read_site(socket, host, version)
+  -- The host itself, then ever wider wildcards, and finally "*".
   local names = hostnames.covering(host)
   local site = ingress_fields(host, version)
   site.is_solver = socket == "acme"
@@ -101,7 +111,8 @@ local max_site_bytes = 8 * 1024 * 1024
 -- - `listener`, `port`, `is_passthrough`: the hostname, port and TLS mode of the listener, if there is one
 -- - `is_named`: there are rules whose listener or route has a hostname, rather than only catch-all rules
 -- - `is_closed`: the host belongs to an invalid listener, so catch-all rules must not serve it
--- - `is_shared`: the socket is on the address of the Ingresses
+-- - `host`: the host itself
+-- - `is_shared`: the socket is on the address of the Ingresses, and so is not a port number
 -- - `is_solver`: the socket is "acme"
 -- - `has_solver`: an Ingress serves the host, and a route solves its ACME challenges
 function _M.site(socket, host, version)

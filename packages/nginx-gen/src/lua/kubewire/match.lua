@@ -1,6 +1,9 @@
 -- Finds the route for a request within one host's routing table entry, for both Ingress and Gateway API: an exact path,
 -- then the first regex, then the longest prefix. A route is skipped if its method, header or query conditions fail.
 -- generate/routing/path-index.ts is the simulator's copy of this logic.
+--
+-- An entry lists its `routes`. Its tables `exact` and `prefix` map a path to the zero-based index of the first route
+-- for that path, and each route has the index of the `next` one. `patterns` lists the regex paths in order.
 
 local requests = require("kubewire.requests")
 
@@ -11,6 +14,7 @@ local slash_byte = byte("/")
 
 local _M = {}
 
+-- `flags` are those of ngx.re: "i" ignores case, "s" lets a dot match a line break, and "jo" compiles once, with JIT.
 local function matches_regex(pattern, text, flags)
   local found_at, _, err = find_pattern(text, pattern, flags)
   if err then
@@ -45,6 +49,7 @@ local function all_conditions_match(conditions, values, is_header)
   return true
 end
 
+-- Checks everything but the path. `suffix` is "/Method", for a match on a gRPC method of any service.
 local function matches_conditions(route, uri, headers, query)
   return (not route.method or route.method == ngx.req.get_method())
     and (not route.suffix or sub(uri, -#route.suffix) == route.suffix)
@@ -122,6 +127,7 @@ local function first_match(entry, at, uri)
   local chain, lists = first.chain, { first.chain.others }
   local headers, query = chain.headers and ngx.req.get_headers(0), chain.query and ngx.req.get_uri_args(0)
   if headers then
+    -- Keep the headers, so that a long-running request can be matched again when the rules change.
     requests.note_headers(headers, chain.tested)
   end
   for _, name in ipairs(chain.names) do
@@ -190,6 +196,8 @@ function _M.find(entry, uri)
     return route
   end
   local slashless_prefix, slashless_index = find_slashless_prefix(entry, uri)
+  -- As in nginx, "/a" is redirected to a location "/a/" before regexes are tried, unless "/a" is a location itself.
+  -- Only a route with `slash`, the target of the redirect, does so.
   if byte(uri, -1) ~= slash_byte and slashless_prefix ~= uri then
     local with_slash = uri .. "/"
     local index = entry.prefix[with_slash] or entry.exact[with_slash]

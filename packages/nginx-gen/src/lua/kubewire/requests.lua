@@ -1,5 +1,6 @@
 -- Tracks the requests that this worker is proxying. One that stays open for over a second becomes a *session*, which
--- session_watch.lua re-authorizes when the rules change. read/model/session.ts lists the fields of a request's `text`.
+-- session_watch.lua re-authorizes when the rules change. A tracked request is a table. Its `text` is the value of
+-- $kubewire_session: tab-separated fields, such as client address, host and path (read/model/session.ts).
 
 local ffi = require("ffi")
 local get_request = require("resty.core.base").get_request
@@ -9,7 +10,7 @@ local uintptr = ffi.typeof("uintptr_t")
 -- All three are keyed by request ID. A request moves from `new_requests` to `session_requests` when it becomes a
 -- session, but most end before that. `headers` keeps what `note_headers` recorded until `begin` takes it.
 local new_requests, session_requests, headers = {}, {}, {}
--- This worker's sessions (see sessions.lua).
+-- This worker's sessions (see sessions.lua), or nil if tracking is off. `doubt` marks one for re-authorization.
 local worker_sessions
 
 local _M = {}
@@ -19,7 +20,8 @@ local function socket_of(request)
   return request.text:match("^[^\t]*\t[^\t]*\t[^\t]*\t([^\t]*)") or ""
 end
 
--- Returns an ID for the current request. Unlike ngx.ctx, it survives an internal redirect.
+-- Returns an ID for the current request: the address of nginx's request structure, which a later request may reuse.
+-- Unlike ngx.ctx, it survives an internal redirect.
 function _M.id()
   return tonumber(ffi.cast(uintptr, get_request()))
 end
@@ -55,7 +57,6 @@ function _M.begin(backend)
     request.headers, headers[id] = headers[id], nil
   end
   -- After an internal redirect, both the original and the redirected request must stay allowed, so keep both records.
-  -- `doubt` marks the session for re-authorization.
   if tracked and ngx.req.is_internal() and socket_of(tracked) == socket_of(request) then
     tracked.redirected = request
     worker_sessions:doubt(tracked)
@@ -104,7 +105,8 @@ function _M.start(sessions)
   worker_sessions = sessions
 end
 
--- Turns the requests that were already open at the previous call into sessions.
+-- Turns the requests that were already open at the previous call into sessions. session_watch.lua calls this once a
+-- second.
 function _M.follow()
   for id, request in pairs(new_requests) do
     if request.is_seen then

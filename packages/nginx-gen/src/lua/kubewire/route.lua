@@ -1,6 +1,7 @@
 -- The router. It looks a request up in the routing table in shared memory, following nginx's rules for server names and
 -- locations. It then sets the route's variables and jumps to its *settings class*: a named location that all paths with
--- equal settings share.
+-- equal settings share. A host's *entry* in the table lists its routes; the entry "_" is that of the catch-all server.
+-- A route has the name of its `class`, and the variables to `set` as a flat list: name, value, name, value, and so on.
 --
 -- For Gateway API, a `socket` says where the request arrived, and a `site` has the listener and rules for that socket
 -- and the request's host (see gateway_match.lua). A *solver* is an HTTPRoute that answers ACME HTTP-01 challenges for a
@@ -45,8 +46,7 @@ local function fill_templates(var, route, uri)
 end
 
 -- Sets only the $route_* variables, which carry the per-path values of a settings class's directives. It is used for a
--- 413 or a trailing-slash redirect, where other variables, such as $namespace, must stay unset. `set` is a flat list:
--- name, value, name, value, and so on.
+-- 413 or a trailing-slash redirect, where other variables, such as $namespace, must stay unset.
 local function set_route_variables(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
@@ -108,10 +108,12 @@ function _M.route()
   if not route then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   elseif route.set[1] and denied_paths.denies_host(var, entry.name, uri, version) then
-    -- nginx's own paths, such as /healthz, set no variables and are never denied.
+    -- The path has gained an access check that a failing reload keeps nginx from applying. nginx's own paths, such as
+    -- /healthz, set no variables and are never denied.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not route_data.load(route, version) then
-    -- A push may have replaced the route since the version was read, so retry with the latest version.
+    -- The entry with the route's source ranges, CORS origins and timeouts is missing. A push may have replaced the
+    -- route since the version was read, so retry with the latest version.
     if routes.latest_version() ~= version then
       return _M.route()
     end
@@ -146,7 +148,9 @@ end
 -- use-forwarded-headers, it also sets the variables for the client's scheme and port. It takes those from X-Forwarded-*
 -- headers only if a trusted proxy sent them (see generate/routing/forwarded-origin.ts).
 local function apply_shared_origin(var, site)
+  -- A solver is attached to an HTTP listener, so `site.port` is wrong for its HTTPS requests.
   local port = site.is_solver and var.https == "on" and "443" or site.port
+  -- This variable exists only with use-forwarded-headers.
   local scheme = var.gateway_scheme_shared
   if not scheme then
     return port
@@ -192,6 +196,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     -- Another namespace owns the host. `rule.source[2]` is the namespace of the route.
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   end
+  -- Remove headers that a client could spoof: other spellings of those that nginx sets (`reserved`), and the
+  -- ssl-client-* headers (`identity`).
   request_headers.drop_aliases(target.reserved and routes.get(target.reserved, version))
   if target.identity then
     request_headers.set_identity(target.identity)
@@ -230,6 +236,8 @@ local function is_served_by_catch_all(uri, version)
   end
 end
 
+-- Routes a request on the shared address to an Ingress. For Gateway API routes, nginx may be configured to accept large
+-- headers and names with underscores. The arguments say which of nginx's default rules must then be restored.
 local function route_ingress(drops_underscores, limits_size)
   if drops_underscores or limits_size then
     request_headers.restore_defaults(drops_underscores, limits_size)
@@ -252,7 +260,7 @@ function _M.route_challenge()
 end
 
 -- rewrite phase on the address that Ingresses and Gateways share. An Ingress wins over a route if both name the host,
--- and also if neither names a host. The arguments are those of `request_headers.restore_defaults`.
+-- and also if neither names a host. The arguments are those of `route_ingress`.
 function _M.route_shared(...)
   local version, var = routes.version(), ngx.var
   local socket = var.scheme
@@ -264,6 +272,7 @@ function _M.route_shared(...)
   elseif site.is_ingress or (site.challenges and site.challenges[var.uri]) then
     return route_ingress(...)
   elseif site.is_passthrough then
+    -- The host belongs to a TLS passthrough listener, so its requests are misdirected here.
     return ngx.exit(421)
   elseif site.is_closed then
     -- The host belongs to an invalid listener.
@@ -272,6 +281,7 @@ function _M.route_shared(...)
     -- A listener or route has a hostname for this host, so no Ingress gets its requests.
     return route_site(var, socket, site, version, _M.route_shared, not_found, ...)
   elseif #site == 0 or is_served_by_catch_all(var.uri, version) then
+    -- No route covers the host, or an Ingress without a host has this path.
     return route_ingress(...)
   end
   return route_site(var, socket, site, version, _M.route_shared, route_ingress, ...)

@@ -2,7 +2,8 @@
 -- never reads a route whose named location it lacks.
 --
 -- Tables are numbered, and table 3 has the prefix "T3:". The key "tables" has the last number that was assigned, and
--- "current" has the number of the table that receives pushes.
+-- "current" has the number of the table that receives pushes. Until a table has been loaded from a file, that is table
+-- 0, which has no prefix.
 --
 -- Before a start or reload, the controller writes the new table to a file, one `[name, text]` on each line. While nginx
 -- loads, the controller also appends each change that it pushes, with null for a removal.
@@ -16,6 +17,7 @@ local keep_old_seconds = 60
 -- How long after a reload old workers route without comparing their table with the new one (see `successor`).
 local handover_seconds = 2
 
+-- The number of the table that belongs to this process's nginx.conf.
 local own_number
 
 local _M = {}
@@ -33,6 +35,7 @@ local function drop_tables(should_drop)
   end
 end
 
+-- Copies the file's entries into the table with this prefix. Returns true, or nil and an error if they do not fit.
 local function fill(file, prefix)
   file:seek("set")
   for line in file:lines() do
@@ -111,6 +114,7 @@ end
 -- Returns the prefix of the table that replaced this worker's. It returns nil for the first `handover_seconds`, so that
 -- requests in flight during the reload are still routed.
 function _M.successor()
+  -- `activate` gave this key a lifetime of `keep_old_seconds`, so its TTL tells how long ago the table was replaced.
   local seconds_left = dict:ttl(in_use_key(own_number)) or 0
   local is_replaced = (dict:get("current") or 0) > own_number and keep_old_seconds - seconds_left >= handover_seconds
   return is_replaced and _M.current() or nil

@@ -1,6 +1,8 @@
 -- This worker's cache of the routing table, which has one JSON entry for each host in a shared dictionary. An entry is
--- decoded on first use, and again when it changes. Pushes are atomic: new entries are staged under separate keys, and
--- take effect when the version key changes (see stage_routes.lua).
+-- decoded on first use, and again when it changes.
+--
+-- Pushes are atomic (see stage_routes.lua): new entries are first *staged* under "next:" keys, take effect when the
+-- version key changes, and are then *settled* under their permanent "host:" keys.
 
 local cjson = require("cjson.safe")
 
@@ -55,7 +57,7 @@ local function cached_entry(name)
 end
 
 -- Returns an entry's JSON and its *stamp*: the table version that wrote it, which is stored in the dictionary's flags.
--- A staged value is used once the table has reached its stamp. Otherwise the settled (permanent) value is used.
+-- A staged value is used once the table has reached its stamp. Otherwise the settled value is used.
 local function read_from(staged_key, settled_key, version)
   local text, stamp = dict:get(staged_key)
   if text and stamp <= version then
@@ -65,6 +67,7 @@ local function read_from(staged_key, settled_key, version)
   return dict:get(settled_key)
 end
 
+-- Reads an entry of this worker's table. In an old worker it may close the connection instead (see `compare_with`).
 local function read(name, version)
   local text, stamp = read_from(staged_prefix .. name, settled_prefix .. name, version)
   if new_prefix then
@@ -80,6 +83,7 @@ end
 -- If they differ, it closes the connection without a response, so that the client retries on a new worker. Call this
 -- before routing each request. A `prefix` of nil turns the comparison off.
 function _M.compare_with(prefix)
+  -- Raising the offset makes `get` read, and so compare, even the entries that it has cached.
   new_prefix, version_offset, cached_at = prefix, version_offset + 2 ^ -20, nil
 end
 
@@ -113,6 +117,7 @@ function _M.get(name, version)
   if not entry then
     error("failed to decode the routes of " .. name, 0)
   end
+  -- Only an entry that lists routes has omitted fields. Aliases and redirects, for example, have none.
   if entry.routes then
     setmetatable(entry, with_defaults)
   end

@@ -3,7 +3,8 @@
 -- (control/sessions/) to authorize new sessions and those whose rules have changed, and closes denied ones after a
 -- grace period.
 --
--- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash.
+-- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash. New TCP
+-- and UDP sessions are also reported through that file (streams.lua). Field names say "refused" for denied.
 
 local cjson = require("cjson.safe")
 local requests = require("kubewire.requests")
@@ -25,6 +26,7 @@ local address, own_file
 local exit_time, client_fd
 -- The controller's last response, and its time.
 local last_response, response_time = {}, 0
+-- Numbers the queries.
 local sequence = 0
 -- Statistics for the next query. `stuck` lists why each stuck session is denied. `ended` maps a cause of denial to the
 -- number of sessions that were ended for it.
@@ -34,6 +36,8 @@ local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
 
+-- Sends a query as one line of JSON, and returns the decoded response, or nil and an error. `ended` is reset once the
+-- query is sent, even if no response follows.
 local function exchange(query)
   local socket = ngx.socket.tcp()
   socket:settimeouts(1000, 2000, 2000)
@@ -50,7 +54,8 @@ local function exchange(query)
   return line and cjson.decode(line), err
 end
 
--- Sends one query. Returns the number of sessions that the controller decided on, or nil if it did not answer.
+-- Asks for a decision on each session in the list `submitted`, and stores the decisions. An empty list only polls for
+-- rule changes. Returns the number of sessions that the controller decided on, or nil if it did not answer.
 local function send_query(submitted)
   sequence = sequence + 1
   local query = open_sessions:question(submitted)
@@ -67,7 +72,8 @@ local function send_query(submitted)
     return nil
   end
   last_response, response_time, reported_refused_count = response, ngx.now(), query.refusedCount
-  -- If rules have changed, sessions will be submitted again. First drop the TCP and UDP sessions that have closed.
+  -- `changed` says for which hosts and ports the rules have changed, and is absent if that may be all. Their sessions
+  -- will be submitted again, so first drop the TCP and UDP sessions that have closed.
   if not response.changed or response.changed[1] then
     streams.forget_closed(open_sessions)
   end
@@ -77,13 +83,13 @@ end
 -- Asks which rules have changed, and then submits every session that has no valid decision.
 local function catch_up()
   local decided_count = send_query({})
-  local list = decided_count and open_sessions:doubted() or {}
-  local first, count = 1, max_sessions_per_query
-  while decided_count and list[first] do
-    decided_count = send_query({ unpack(list, first, math.min(#list, first + count - 1)) })
+  local undecided = decided_count and open_sessions:doubted() or {}
+  local first, batch_size = 1, max_sessions_per_query
+  while decided_count and undecided[first] do
+    decided_count = send_query({ unpack(undecided, first, math.min(#undecided, first + batch_size - 1)) })
     -- The controller decides on only as many sessions as it has time for, so adapt the batch size.
     local step = math.max(decided_count or 0, 1)
-    first, count = first + step, math.min(2 * step, max_sessions_per_query)
+    first, batch_size = first + step, math.min(2 * step, max_sessions_per_query)
   end
 end
 
@@ -95,6 +101,8 @@ local function report_counts()
   end
 end
 
+-- Shuts down the sockets of these sessions. It scans the worker's descriptors, and recognizes a session's socket by
+-- its `key`, which is made of its addresses and ports.
 local function end_sessions(list)
   local by_key = {}
   for _, session in ipairs(list) do
@@ -135,10 +143,12 @@ local function must_close_all(now)
   return last_response.stop or is_overdue
 end
 
+-- One round: collects the new sessions, gets the missing decisions, and ends the sessions whose grace period is over.
 local function check()
   local now = ngx.now()
   requests.follow()
   streams.follow(own_file, open_sessions)
+  -- With a short grace period, poll more often.
   local is_poll_due = now - response_time >= math.min(poll_seconds, open_sessions.grace_seconds / 20)
   local needs_polling = exit_time or not open_sessions:is_empty()
   if open_sessions:has_news() or (is_poll_due and needs_polling) then
@@ -159,6 +169,7 @@ local function check()
   report_counts()
 end
 
+-- Reports whether a socket belongs to a client's connection or to a tracked TCP or UDP session.
 local function serves_client(key, is_client)
   return is_client or key and streams.has(key)
 end
