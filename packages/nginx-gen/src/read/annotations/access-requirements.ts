@@ -1,5 +1,8 @@
 // Works out which clients an Ingress rule admits: its source ranges and the authentication that it requires. The
 // controller (control/sessions/) uses this to re-authorize open sessions, such as WebSockets, after a rule changes.
+//
+// An nginx worker reports the checks that a session passed as tokens, such as `allowed:<hash of the list>`. Comparing
+// them with the tokens of the current rule shows which checks have changed since.
 
 import { type Cidr, type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -30,7 +33,7 @@ export interface AccessRequirements {
   readonly satisfiesAny: boolean
 }
 
-/** Returns the access requirements of a rule, given its parsed annotations and its path. */
+/** Returns the access requirements of a rule, given its path and its parsed annotations by family (`features`). */
 export function readAccessRequirements(
   features: FeatureValues,
   path: string,
@@ -59,6 +62,7 @@ export function readAccessRequirements(
   }
 }
 
+/** Returns the argument of the first `satisfy` directive in these snippets. */
 function satisfyIn(texts: readonly (string | undefined)[]): string | undefined {
   return texts.flatMap(snippetDirectives).find(({ name }) => name === 'satisfy')?.args[0]
 }

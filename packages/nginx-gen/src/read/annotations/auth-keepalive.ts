@@ -106,9 +106,10 @@ export function readAuthKeepalive(
   }
   if (value.connections <= 0) return undefined
   const endpoint = endpointOf(url)
-  const reason = whyNoKeepalive(value, endpoint, context)
+  const reason = endpoint && whyNoKeepalive(value, context)
   if (endpoint === undefined || reason !== undefined) {
-    context.warn(connections, reason ?? 'the URL names no host', 'each auth subrequest opens a new connection')
+    const message = reason ?? 'the host of auth-url has a variable'
+    context.warn(connections, message, 'each auth subrequest opens a new connection')
     return undefined
   }
   const [scheme] = url.split(':')
@@ -123,10 +124,8 @@ export function readAuthKeepalive(
 
 function whyNoKeepalive(
   value: Pick<AuthKeepalive, 'requests' | 'timeoutSeconds'>,
-  endpoint: BackendEndpoint | undefined,
   { settings, options }: ResolveContext,
 ): string | undefined {
-  if (endpoint === undefined) return 'the host of auth-url has a variable'
   if (value.requests <= 0 || value.timeoutSeconds <= 0) return 'expected requests and a timeout above 0'
   if (settings['use-http2']) return 'needs use-http2: "false" in the ConfigMap'
   return hasLua(options) ? undefined : 'needs the Lua module'

@@ -6,7 +6,15 @@
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { argument, basic, hostWithVariables, oneOf, textOf, validatedText } from '../../language/values/values.ts'
 import { hasLua } from '../flags/form.ts'
-import { at, defineAnnotation, type Placed, perRoute, referenceOf, requestHeader } from '../model/annotation.ts'
+import {
+  at,
+  defineAnnotation,
+  type Placed,
+  perRoute,
+  type ResolveContext,
+  referenceOf,
+  requestHeader,
+} from '../model/annotation.ts'
 import { defaultBackendName } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { entriesWithCaptures } from './captures.ts'
@@ -115,34 +123,17 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const protocol = read(backendProtocol) ?? 'HTTP'
-    const configMap = read(fastcgiParamsConfigMap)
-    const base = {
+    const configMapName = read(fastcgiParamsConfigMap)
+    return {
       protocol,
       host: withKnownVariables(upstreamVhost, read(upstreamVhost), context),
       connection: withKnownVariables(connectionProxyHeader, read(connectionProxyHeader), context),
       fastcgiIndex: read(fastcgiIndex),
+      fastcgiParams: configMapName === undefined ? [] : readFastcgiParams(configMapName, protocol, context),
     }
-    if (configMap === undefined) return { ...base, fastcgiParams: [] }
-    const { namespace, name } = referenceOf(configMap, context.namespace)
-    if (namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
-      if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
-      return { ...base, fastcgiParams: [] }
-    }
-    // COMPAT: the ConfigMap is read and checked even if the protocol is not FCGI (fastcgi/main.go Parse).
-    const paramsConfigMap = context.snapshot.configMaps.get(name, namespace)
-    if (paramsConfigMap === undefined)
-      context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
-    const entries = entriesWithCaptures(paramsConfigMap?.data ?? {}, context)
-    const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
-    if (!areValid)
-      context.refuse(
-        fastcgiParamsConfigMap,
-        'the ConfigMap holds a name or value that is not a valid FastCGI parameter',
-      )
-    const isSent = areValid && protocol === 'FCGI'
-    return { ...base, fastcgiParams: isSent ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : [] }
   },
   render: (value, { location, options }) => {
+    // With Lua, all locations share one upstream, whose balancer picks the endpoint. Otherwise each backend has one.
     const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
     // `at` puts the directives in the location's `pass` section.
     const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
@@ -151,6 +142,28 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed
   },
+}
+
+/** Returns the parameters in the ConfigMap, sorted by name. Returns none after an error, or for another protocol. */
+function readFastcgiParams(
+  configMapName: string,
+  protocol: BackendProtocol,
+  context: ResolveContext,
+): UpstreamSettings['fastcgiParams'] {
+  const { namespace, name } = referenceOf(configMapName, context.namespace)
+  if (namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
+    if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
+    return []
+  }
+  // COMPAT: the ConfigMap is read and checked even if the protocol is not FCGI (fastcgi/main.go Parse).
+  const configMap = context.snapshot.configMaps.get(name, namespace)
+  if (configMap === undefined)
+    context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
+  const entries = entriesWithCaptures(configMap?.data ?? {}, context)
+  const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
+  if (!areValid)
+    context.refuse(fastcgiParamsConfigMap, 'the ConfigMap holds a name or value that is not a valid FastCGI parameter')
+  return areValid && protocol === 'FCGI' ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : []
 }
 
 /** Reports whether the location uses gRPC to reach its backend. The default backend always gets plain HTTP. */
@@ -178,7 +191,7 @@ function renderPass(value: UpstreamSettings, backend: string, target: string): C
 
 function renderFastcgi(value: UpstreamSettings, target: string): ConfigNode[] {
   return [
-    ...fastcgiParams.map(([name, text]) => directive('fastcgi_param', name, interpolated(text))),
+    ...standardFastcgiParams.map(([name, text]) => directive('fastcgi_param', name, interpolated(text))),
     directive('fastcgi_param', 'HTTPS', '$https', 'if_not_empty'),
     ...value.fastcgiParams.map(([name, text]) => directive('fastcgi_param', interpolated(name), interpolated(text))),
     ...(value.fastcgiIndex === undefined ? [] : [directive('fastcgi_index', interpolated(value.fastcgiIndex))]),
@@ -187,7 +200,7 @@ function renderFastcgi(value: UpstreamSettings, target: string): ConfigNode[] {
 }
 
 /** Parameters from the `fastcgi_params` file that ships with nginx. */
-const fastcgiParams: readonly (readonly [string, string])[] = [
+const standardFastcgiParams: readonly (readonly [string, string])[] = [
   ['QUERY_STRING', '$query_string'],
   ['REQUEST_METHOD', '$request_method'],
   ['CONTENT_TYPE', '$content_type'],

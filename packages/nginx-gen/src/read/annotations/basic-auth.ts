@@ -86,7 +86,8 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   annotations: [authType, authSecret, authSecretType, authRealm],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
-  // `isExempt` is true if `no-auth-locations` exempts the rule's path from authentication.
+  // `kubewire diff` compares these hashes between two versions of a rule. `isExempt` is true if
+  // `no-auth-locations` exempts the rule's path from authentication.
   protections: (value, { isExempt, readFile }) => {
     if (value === undefined || (isExempt && !value.isMandatory)) return {}
     const text = readFile(value.file)
@@ -104,6 +105,7 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
     const layout = read(authSecretType) ?? 'auth-file'
     const realm = escapeRealmOff(read(authRealm) ?? '')
     if (name === undefined) {
+      // If the annotation is set but invalid, `read` has already denied the paths.
       if (!context.has(authSecret)) context.deny(authSecret, 'auth-type needs auth-secret')
       return undefined
     }
@@ -169,14 +171,14 @@ function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context:
     if (text === undefined) context.deny(authSecret, `Secret ${name} has no key "auth"`)
     return text
   }
-  const lines = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
+  const users = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
   // A line break in a value would add further users to the file.
-  const areValid = lines.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
+  const areValid = users.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
   if (!areValid) {
     context.deny(authSecret, `Secret ${name} holds a user or password that spans lines`)
     return undefined
   }
-  return lines
+  return users
     .map(([user, hash]) => `${user}:${hash}\n`)
     .sort()
     .join('')

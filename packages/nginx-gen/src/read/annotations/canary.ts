@@ -143,9 +143,9 @@ export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
     if (headerPattern !== undefined && !compiles(headerPattern)) {
       context.warn(canaryByHeaderPattern, 'the regex does not compile', 'the header never selects the canary')
     }
-    // COMPAT: a total below 100 counts as 100 (lua balancer.lua, get_total_weight).
     return {
       weight,
+      // COMPAT: a total below 100 counts as 100 (lua balancer.lua, get_total_weight).
       weightTotal: Math.max(read(canaryWeightTotal) ?? 100, 100),
       header,
       headerValue,

@@ -148,13 +148,14 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
       passCertificate: read(authTlsPassCertificate) ?? false,
       matchCn: read(authTlsMatchCn),
     } as const
-    const authority = readAuthority(name, context)
-    if ('message' in authority) {
-      context.deny(authTlsSecret, authority, 'the hosts of the Ingress answer 403')
-      return { kind: 'denied', reason: authority.message }
+    const secret = readCaSecret(name, context)
+    // Only an error has a `message`.
+    if ('message' in secret) {
+      context.deny(authTlsSecret, secret, 'the hosts of the Ingress answer 403')
+      return { kind: 'denied', reason: secret.message }
     }
-    const crlFile = authority.crl === undefined ? undefined : context.addFile('crl', authority.crl)
-    return { kind: 'verify', caFile: context.addFile('ca', authority.ca), crlFile, ...verification }
+    const crlFile = secret.crl === undefined ? undefined : context.addFile('crl', secret.crl)
+    return { kind: 'verify', caFile: context.addFile('ca', secret.ca), crlFile, ...verification }
   },
   render: (_, { server }) => {
     const auth = server.clientAuth
@@ -171,7 +172,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
 /**
  * Returns the CA bundle and the optional revocation list from a Secret, or the reason why the Secret cannot be used.
  */
-function readAuthority(
+function readCaSecret(
   name: string,
   context: ResolveContext,
 ): { ca: string; crl: string | undefined } | AnnotationFault {

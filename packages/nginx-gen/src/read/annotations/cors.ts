@@ -1,5 +1,8 @@
 // Parses and renders the annotations `enable-cors` and `cors-*`. nginx answers preflight requests itself, before any
 // access check. registry.ts lists this family (group of related annotations).
+//
+// With dynamic routing (`hasRouteData`), many routes share one location. The values that differ between them are stored
+// in a routing table that Lua reads, so changing them needs no reload. `routeData` and `perRoute` put them there.
 // Source: ingress-nginx 1.15 annotations/cors and template CORS.
 
 import { quoteFound } from '@kubewire/kube-model'
@@ -211,6 +214,7 @@ export function renderCors(
   // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
   const preflightVariable = allowedVariable.replace('cors', 'cors_preflight')
   const headers = renderHeaders(value, context)
+  // With `hasRouteData`, the `map` only declares the variable, which Lua sets.
   const entries = context.hasRouteData ? [] : [directive(`~*${originsPattern(value.origins)}`, '1')]
   return {
     location: [renderPreflight([preflightVariable], headers), block('if', [allowedVariable], headers)],
@@ -246,10 +250,7 @@ function renderPreflight(condition: readonly (Argument | string)[], headers: rea
   ])
 }
 
-/**
- * The variables for header values that differ between applications. With `hasRouteData`, these values are stored in the
- * routing table, so changing them needs no reload.
- */
+/** The nginx variables through which the routing table supplies these header values. */
 const routeVariables: Readonly<Record<string, `route_${string}`>> = {
   'Access-Control-Allow-Methods': 'route_cors_methods',
   'Access-Control-Allow-Headers': 'route_cors_headers',
@@ -265,6 +266,7 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
   const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
   return headers.flatMap(({ name, value }) => {
     if (value === '') return []
+    // `{ echoes: 'origin' }` stands for the value of that request header.
     if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
     // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
     const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
@@ -276,6 +278,7 @@ function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly 
   })
 }
 
+/** Returns the valid origins, or `*` for all. `items` is `undefined` if the annotation is absent or malformed. */
 function originsOf(items: readonly string[] | undefined, isSetExplicitly: boolean): readonly string[] | '*' {
   if (!isSetExplicitly) return '*'
   const valid = (items ?? []).filter((item) => validOrigin.test(item))

@@ -25,6 +25,7 @@ export interface ErrorHandling {
   readonly isStandby?: boolean
   /** The status codes that get a custom page. If `undefined`, those of the ConfigMap apply. */
   readonly codes: readonly number[] | undefined
+  /** Whether the backend's own error responses pass through, so that only errors of nginx get a custom page. */
   readonly keepsUpstreamErrors: boolean
 }
 
@@ -112,6 +113,8 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
     const placed: Placed[] = []
     const backend = value.backend ?? defaultBackendName
     if (value.isStandby) {
+      // Tells Lua the substitute, and the backend that it may replace. With dynamic routing, `perRoute` stores the name
+      // in the routing table instead of nginx.conf.
       placed.push(
         at(
           'variables',
@@ -120,6 +123,7 @@ export const errorHandling: BuiltInFamily<ErrorHandling> = {
         ),
       )
     } else if (location.route.backend.startsWith(substitutePrefix)) {
+      // Translation has already replaced a backend without endpoints by its substitute.
       placed.push(...substituteHeaders.map(([name, text]) => requestHeader(name, word(text))))
     }
     const codes = value.codes ?? []

@@ -3,7 +3,8 @@
 // subrequest, because a page with status 200 would turn a denial into an approval (CVE-2026-24513).
 //
 // In the "destination check", the controller resolves the host of the auth URL at request time and rejects local
-// addresses.
+// addresses. With dynamic routing (`hasRouteData`), many routes share one location, and the values that differ between
+// them are stored in a routing table that Lua reads.
 // Source: ingress-nginx 1.15 template (auth location).
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -61,12 +62,13 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const { location, settings } = context
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
-  const pass = renderSubrequest(subrequestOf(value, context), context)
-  const body = [...renderAuthLocation(value, context, pass.isDirect), ...pass.location]
+  const subrequest = renderSubrequest(subrequestOf(value, context), context)
+  const body = [...renderAuthLocation(value, context, subrequest.isDirect), ...subrequest.location]
+  // The path is a hash of the directives, so locations with equal settings share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
-    inHttp(pass.http),
+    inHttp(subrequest.http),
     at('auth', ...renderAuthRequest(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
     ...(value.signin === undefined ? [] : renderSignin(value, context)),
@@ -80,7 +82,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
  * Reports whether the auth URL is stored in the Lua routing table instead of nginx.conf. Only the text before the first
  * variable can be stored, and it must contain the whole host and port, which have been checked as a destination.
  */
-function isUrlInRouteData(
+function isUrlInRoutingTable(
   { url, keepalive, snippet }: ExternalAuth,
   { hasRouteData = false, settings }: RenderContext,
 ): boolean {
@@ -94,7 +96,7 @@ function isUrlInRouteData(
  * first variable is stored there too, under the name `route_auth_<name>`.
  */
 function argumentOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
-  return isUrlInRouteData(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
+  return isUrlInRoutingTable(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
 }
 
 function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
@@ -148,7 +150,8 @@ function cachePath(tempDir: string): ConfigNode {
 function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
   const { settings, location, server } = context
   const proxySettings = featureOf(location.features, proxy)
-  const buffers = { ...proxySettings, ...(value.cacheKey === undefined ? {} : { buffering: 'on' as const }) }
+  // nginx caches only buffered responses.
+  const buffers = value.cacheKey === undefined ? proxySettings : { ...proxySettings, buffering: 'on' as const }
   const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
   // URLs that skip the destination check are kept in a different variable from those that need it. A backend can enter
   // any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a location that skips the
@@ -160,7 +163,7 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
     ...withoutModsecurity(settings, context.options),
-    // Overrides the inherited error pages. nginx never generates status 306.
+    // A location with an `error_page` inherits none. This one never applies, because nginx never generates status 306.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
     ...renderCache(value, context),
@@ -227,7 +230,7 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   // The cache key contains `$uri`, the path of this location, which has a hash of the subrequest's settings. A URL in
   // the routing table is not part of that hash, so it is hashed separately. Otherwise two auth services would share
   // cached responses.
-  const urlHash = isUrlInRouteData(value, context) ? hashText(value.url) : ''
+  const urlHash = isUrlInRoutingTable(value, context) ? hashText(value.url) : ''
   return [
     directive('proxy_cache', cacheZone),
     directive(
@@ -240,12 +243,13 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
 function renderSignin(value: ExternalAuth, context: RenderContext): readonly Placed[] {
-  const crossOrigin = featureOf(context.location.features, cors)
+  // `featureOf` returns the location's parsed annotations of another family.
+  const corsSettings = featureOf(context.location.features, cors)
   const children = [
     directive('internal'),
     ...withoutModsecurity(context.settings, context.options),
     directive('add_header', 'Set-Cookie', '$auth_cookie'),
-    ...(crossOrigin === undefined ? [] : renderCors(crossOrigin, context).location),
+    ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
     escapedRequestUri(context),
     directive(
       'return',

@@ -220,8 +220,8 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
   resolve: (read, context): ExternalAuth | undefined => {
     const target = read(authUrl)
     // COMPAT: global authentication does not apply to the built-in `/` location of the catch-all server.
-    const isGlobal = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
-    if (target === undefined) return isGlobal ? globalAuth(context.settings) : undefined
+    const mayUseGlobalAuth = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
+    if (target === undefined) return mayUseGlobalAuth ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
     // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL even if its address would
@@ -247,6 +247,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       withKnownVariables(annotation, text, context)
     return {
       url: target,
+      // Without a host, the paths were denied above.
       host: host ?? '',
       method: read(authMethod),
       signin,
@@ -287,6 +288,7 @@ function globalAuth(settings: Settings): ExternalAuth | undefined {
   }
 }
 
+/** Parses the arguments of `proxy_cache_valid` directives, such as `200 202 10m, 401 5m`. */
 function parseDurations(text: string): readonly string[] | undefined {
   const items = text
     .split(',')

@@ -51,6 +51,7 @@ export function luaHttpDirectives(
     // 20m is enough to count the connections of about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
     masterCode.push(loadSessionWatch)
+    // The argument is the path from nginx's prefix to the controller's run directory, which here are the same.
     workerCode.push('session_watch.start("")')
   }
   const dicts = Object.entries(sizes).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -124,7 +125,8 @@ export function luaCertificate(isStapled: boolean): ConfigNode {
 
 /**
  * Renders the hook for every location that proxies for a rule. It redirects to HTTPS, returns 503 if there are no
- * endpoints, and chooses between the main backend and the canary.
+ * endpoints, and chooses between the main backend and the canary. With `countsConnections`, it also enforces
+ * `limit-connections`.
  */
 export function luaRewrite(countsConnections = false): ConfigNode {
   const limitCall = countsConnections ? '\nkubewire.limit_connections()' : ''

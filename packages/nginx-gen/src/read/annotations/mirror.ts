@@ -91,10 +91,12 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
   render: (value, context) => {
     if (value === undefined) return []
     const { target: url, host } = value
+    // The `proxy_pass` for the mirror's location, and a `map` for the `http` block that validates `$mirror_target`.
     const subrequest = renderSubrequest(
       { use: 'mirror', url, host: hostOf(url), headers: [host], isTrusted: false },
       context,
     )
+    // Locations with equal settings share one internal location.
     const path = `/_mirror-${hashText(JSON.stringify(value))}`
     return [
       at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),

@@ -19,7 +19,7 @@ import { flag, snippet, variables } from '../../language/values/values.ts'
 import type { Settings } from '../config-map/registry.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import { missingModuleMessages } from '../flags/optional-modules.ts'
-import { at, defineAnnotation } from '../model/annotation.ts'
+import { at, defineAnnotation, type ResolveContext } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { withKnownVariables } from './variables.ts'
 
@@ -100,40 +100,30 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const snippetText = read(modsecuritySnippet)
     const usesCoreRules = read(enableOwaspCoreRules) ?? false
     // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
-    const files = options.modules.modsecurity
+    const installed = options.modules.modsecurity
     // Without `SecRuleEngine On` ModSecurity only logs.
     const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(snippetText ?? '')
-    if (usesCoreRules && files !== undefined && files.coreRules === undefined) {
+    if (usesCoreRules && installed !== undefined && installed.coreRules === undefined) {
       if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
       else context.warn(enableOwaspCoreRules, missingCoreRules, 'its rules are not applied')
     }
     // `isBuiltIn` is true for the `/` location of the catch-all server, which belongs to no Ingress.
-    if (files === undefined && !context.isBuiltIn) {
+    if (installed === undefined && !context.isBuiltIn) {
       if (wouldBlock) context.deny(modsecuritySnippet, missingModuleMessages.modsecurity)
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
-    if (snippetText !== undefined && !settings['allow-snippet-annotations']) {
-      context.warn(
-        modsecuritySnippet,
-        'snippets are disabled (allow-snippet-annotations in the ConfigMap)',
-        'the snippet is ignored',
-      )
-    }
-    // `readAsSingleQuoted` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
-    const rules =
-      snippetText === undefined || !settings['allow-snippet-annotations'] ? undefined : readAsSingleQuoted(snippetText)
-    if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
+    const rules = snippetText === undefined ? undefined : rulesOfSnippet(snippetText, context)
     // Warn if the snippet sets variables that the installed major version of the OWASP core rule set does not read.
-    const versionMismatch = whyVariablesIgnored(rules ?? '', files?.coreRulesVersion)
+    const versionMismatch = whyVariablesIgnored(rules ?? '', installed?.coreRulesVersion)
     if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, ignoredVariablesFallback)
-    const outdated = whyOutdated(files?.coreRulesVersion)
+    const outdated = whyOutdated(installed?.coreRulesVersion)
     if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules ?? '')))
       context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
     return {
       isOn,
       usesCoreRules,
       transactionId: withKnownVariables(transactionId, read(transactionId), context),
-      rules: rules ?? undefined,
+      rules,
     }
   },
   render: (value, { settings, options }) => {
@@ -142,30 +132,46 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
   },
 }
 
+/** Returns the rules in `modsecurity-snippet`, or reports why they cannot be used and returns `undefined`. */
+function rulesOfSnippet(text: string, context: ResolveContext): string | undefined {
+  if (!context.settings['allow-snippet-annotations']) {
+    const reason = 'snippets are disabled (allow-snippet-annotations in the ConfigMap)'
+    context.warn(modsecuritySnippet, reason, 'the snippet is ignored')
+    return undefined
+  }
+  // `readAsSingleQuoted` decodes nginx's escapes, and returns null if the text has an unescaped single quote.
+  const rules = readAsSingleQuoted(text)
+  if (rules === null) context.refuse(modsecuritySnippet, 'expected rules in which each single quote is escaped')
+  return rules ?? undefined
+}
+
+/** Renders what a location needs on top of the ConfigMap's settings, which it inherits from the `http` block. */
 function renderLocation(value: Modsecurity, settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
-  const files = modules.modsecurity
+  const installed = modules.modsecurity
   const isOnForAll = settings['enable-modsecurity']
-  if (files === undefined) return []
+  if (installed === undefined) return []
   if (!(value.isOn ?? isOnForAll)) return isOnForAll ? [modsecurityOff()] : []
   const { rules, transactionId, usesCoreRules } = value
   const nodes: ConfigNode[] = []
   if (!isOnForAll) nodes.push(directive('modsecurity', 'on'))
   if (rules !== undefined) nodes.push(directive('modsecurity_rules', literal(rules)))
   if (transactionId !== undefined) nodes.push(directive('modsecurity_transaction_id', interpolated(transactionId)))
-  if (!isOnForAll && rules === undefined) nodes.push(directive('modsecurity_rules_file', literal(files.rules)))
-  if (usesCoreRules && !settings['enable-owasp-modsecurity-crs']) nodes.push(...renderCoreRules(files.coreRules))
+  if (!isOnForAll && rules === undefined) nodes.push(directive('modsecurity_rules_file', literal(installed.rules)))
+  if (usesCoreRules && !settings['enable-owasp-modsecurity-crs']) nodes.push(...renderCoreRules(installed.coreRules))
   return nodes
 }
 
 /** Renders the ConfigMap's ModSecurity settings for the `http` block, from which all locations inherit them. */
 export function renderModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
-  const files = modules.modsecurity
-  if (files === undefined || !settings['enable-modsecurity']) return []
+  const installed = modules.modsecurity
+  if (installed === undefined || !settings['enable-modsecurity']) return []
   const rules = readAsSingleQuoted(settings['modsecurity-snippet'])
   return [
     directive('modsecurity', 'on'),
-    rules ? directive('modsecurity_rules', literal(rules)) : directive('modsecurity_rules_file', literal(files.rules)),
-    ...(settings['enable-owasp-modsecurity-crs'] ? renderCoreRules(files.coreRules) : []),
+    rules
+      ? directive('modsecurity_rules', literal(rules))
+      : directive('modsecurity_rules_file', literal(installed.rules)),
+    ...(settings['enable-owasp-modsecurity-crs'] ? renderCoreRules(installed.coreRules) : []),
   ]
 }
 

@@ -124,6 +124,7 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
       return undefined
     }
     const files = readFiles(name, context)
+    // Only an error has a `message`.
     if ('message' in files) {
       context.deny(proxySslSecret, files)
       return undefined
@@ -141,8 +142,12 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
       serverName: read(proxySslServerName) === 'on',
     }
   },
-  render: (value, { filePath, setHeader }) =>
-    value === undefined ? [] : [at('pass', ...renderProxyTls(value, filePath, setHeader === 'grpc_set_header'))],
+  render: (value, { filePath, setHeader }) => {
+    const isGrpc = setHeader === 'grpc_set_header'
+    return value === undefined
+      ? []
+      : [at('pass', ...renderProxyTls(value, filePath, isGrpc ? 'grpc_ssl' : 'proxy_ssl'))]
+  },
 }
 
 /**
@@ -150,13 +155,16 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
  * template, `proxy_ssl_server_name` is omitted unless `proxy-ssl-name` is set.
  */
 export function renderServerProxyTls(value: ProxyTls, filePath: (name: string) => string): ConfigNode[] {
-  const nodes = renderProxyTls(value, filePath, false)
+  const nodes = renderProxyTls(value, filePath, 'proxy_ssl')
   return value.name === undefined ? nodes.filter(({ name }) => name !== 'proxy_ssl_server_name') : nodes
 }
 
-/** Renders the backend TLS directives for a location: `grpc_ssl_*` for gRPC, otherwise `proxy_ssl_*`. */
-function renderProxyTls(value: ProxyTls, filePath: (name: string) => string, isGrpc: boolean): Directive[] {
-  const prefix = isGrpc ? 'grpc_ssl' : 'proxy_ssl'
+/** Renders the backend TLS directives, whose names start with `prefix`. */
+function renderProxyTls(
+  value: ProxyTls,
+  filePath: (name: string) => string,
+  prefix: 'grpc_ssl' | 'proxy_ssl',
+): Directive[] {
   const nodes: Directive[] = []
   if (value.caFile !== undefined) {
     nodes.push(
@@ -177,8 +185,8 @@ function renderProxyTls(value: ProxyTls, filePath: (name: string) => string, isG
 }
 
 /**
- * Returns the CA bundle and the client certificate with its key from a Secret, or the reason why the Secret cannot be
- * used.
+ * Returns the CA bundle (`ca`) and the client certificate followed by its key (`pair`) from a Secret, or the reason why
+ * the Secret cannot be used.
  */
 function readFiles(
   name: string,

@@ -258,11 +258,12 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
     return value
   },
   routeData: timeoutsAsData,
-  render: (given, context) => {
+  render: (resolved, context) => {
     const { setHeader, location, options, settings } = context
     // If Lua applies the timeouts, the directives keep the defaults. Routes with equal directives share one named
     // location, so different timeouts then need no separate one.
-    const value = timeoutsAsData(given, context) === undefined ? given : { ...given, ...defaultTimeouts(settings) }
+    const value =
+      timeoutsAsData(resolved, context) === undefined ? resolved : { ...resolved, ...defaultTimeouts(settings) }
     return [
       at('body', ...renderBody(value)),
       at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
@@ -320,6 +321,7 @@ function contradictionOf({
 }: ProxyAnnotations): string | undefined {
   const bufferBytes = bytesOf(bufferSize)
   if (bufferBytes === 0) return 'expected a proxy-buffer-size of at least one byte'
+  // nginx's default for busy buffers is two buffers.
   const busyBytes = busyBuffersSize === '' ? 2 * bufferBytes : bytesOf(busyBuffersSize)
   if (busyBytes < bufferBytes) return `expected a proxy-busy-buffers-size of at least proxy-buffer-size, ${bufferSize}`
   if (busyBytes > (buffersNumber - 1) * bufferBytes) {
@@ -392,6 +394,7 @@ function renderRedirect(
   if (isDefault && !hasConstantPass) {
     return [directive('proxy_redirect', interpolated('$scheme://$proxy_upstream_name/'), '/')]
   }
+  // Only HTTP and HTTPS have a `proxy_pass` without a variable: AUTO_HTTP uses `$scheme`, and the others have none.
   if (isDefault) return [directive('proxy_redirect', /^HTTPS?$/.test(protocol) ? 'default' : 'off')]
   if (from === 'off') return [directive('proxy_redirect', 'off')]
   return [directive('proxy_redirect', interpolated(from), interpolated(to))]
@@ -401,8 +404,10 @@ function notNegative(value: number | undefined, fallback: number): number {
   return value !== undefined && value >= 0 ? value : Math.max(fallback, 0)
 }
 
-function withNonIdempotent(list: string, isEnabledByConfigMap: boolean): string {
-  const tokens = list.split(' ').filter((token) => token !== '' && token !== 'non_idempotent')
-  const retries = isEnabledByConfigMap || list.split(' ').includes('non_idempotent')
-  return [...tokens, ...(retries ? ['non_idempotent'] : [])].join(' ')
+/** Returns the retry conditions with `non_idempotent` last, if they or the ConfigMap enable it. */
+function withNonIdempotent(conditions: string, isEnabledByConfigMap: boolean): string {
+  const tokens = conditions.split(' ')
+  const others = tokens.filter((token) => token !== '' && token !== 'non_idempotent')
+  const isEnabled = isEnabledByConfigMap || tokens.includes('non_idempotent')
+  return (isEnabled ? [...others, 'non_idempotent'] : others).join(' ')
 }

@@ -149,6 +149,7 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const limitsId = hashText(JSON.stringify([hashInput, key])).slice(0, 16)
     const isCountedByLua = luaCountsConnections(context)
     const luaLimitNodes = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
+    // The limits that remain for nginx to enforce, with `limitsId` in place of the Ingress's id.
     const nginxLimits = { ...value, id: limitsId, connections: isCountedByLua ? 0 : value.connections }
     const zones = renderZones(nginxLimits, key, hasRouteData)
     if (zones.length === 0) return [...luaLimitNodes, at('limits', ...renderLimits(nginxLimits))]
@@ -175,8 +176,9 @@ export function luaCountsConnections(context: RenderContext): boolean {
 }
 
 /**
- * Sets the variable that lua/kubewire/connection_limit.lua reads. It comes first in the location, because a `break` in
- * a snippet would skip it.
+ * Sets the variable that lua/kubewire/connection_limit.lua reads: the limit, the status code, whether the client is
+ * exempt, the Ingress's id and the client's address. It comes first in the location, because a `break` in a snippet
+ * would skip it.
  */
 function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: Settings): readonly Placed[] {
   const owner = perRoute('route_limit', literal(value.id))
@@ -219,14 +221,19 @@ function renderLimits(value: RateLimit): ConfigNode[] {
   ]
 }
 
+/**
+ * Renders the zones for the `http` block, and the variables from which their key is built:
+ *
+ * 1. `$unlimited_ID` is 1 for an exempt client.
+ * 2. `$limit_ID` is the value of `keyVariable`, or empty for an exempt client. nginx does not count an empty key.
+ * 3. In a shared zone, `$owned_limit_ID` puts the Ingress's id (`$limit_owner`) before a key that is not empty.
+ */
 function renderZones(value: RateLimit, keyVariable: string, isZoneShared: boolean): ConfigNode[] {
   const { id, connections, perSecond, perMinute, unlimited } = value
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
   const zoneKey = isZoneShared ? `$owned_limit_${id}` : key
   const size = isZoneShared ? '20m' : '5m'
-  // Exempt clients have an empty key, which nginx does not count. So the Ingress's prefix is added only to non-empty
-  // keys.
   const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
   const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
     directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)

@@ -107,6 +107,7 @@ export const rewrite: BuiltInFamily<Rewrite> = {
       appRoot: withKnownVariables(appRoot, read(appRoot), context),
       forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
+    // `read` covers only this family's annotations, so those for affinity are taken from the Ingress.
     const annotationText = (name: string): string | undefined =>
       context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
     if (value.usesRegex && annotationText('affinity') === 'cookie' && !annotationText('session-cookie-path'))
@@ -130,7 +131,8 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     }
     const path = location.route.match === 'regex' ? location.route.path : location.route.rulePath
     if (value.target === undefined || value.target === path) return placed
-    // COMPAT: the pattern is not anchored (template buildProxyPass).
+    // COMPAT: the pattern is not anchored (template buildProxyPass). Named capture groups get generated names, so that
+    // they cannot shadow other nginx variables.
     const pattern = `(?i)${withGeneratedGroupNames(path)}`
     const target = interpolated(value.target)
     // `perRoute` lets Lua supply a value from its routing table, so that it changes without a reload. That is

@@ -105,7 +105,7 @@ function checkRegexAliases(aliases: readonly string[], context: ResolveContext):
     context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
     return []
   }
-  // Estimates the backtracking steps for a host name of 64 characters.
+  // Estimates the backtracking steps for a host name of 64 characters. nginx matches server names ignoring case.
   const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
   if (slow === undefined) return aliases
   context.refuse(
@@ -140,5 +140,6 @@ export const http2Push: BuiltInFamily<boolean> = {
   protections: () => ({}),
   resolve: (read) => read(http2PushPreload) ?? false,
   render: (on, { options }) =>
+    // The release that added the `http2` directive also removed server push.
     on && !hasHttp2Directive(options) ? [at('response', directive('http2_push_preload', 'on'))] : [],
 }

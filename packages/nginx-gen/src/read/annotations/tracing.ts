@@ -80,7 +80,9 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings, options } = context
-    const [isEnabled, trustsIncoming, name] = [read(enable), read(trustIncomingSpan), read(operationName)]
+    const isEnabled = read(enable)
+    const trustsIncoming = read(trustIncomingSpan)
+    const name = read(operationName)
     if (isEnabled && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
     if (!hasLua(options) || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
@@ -95,14 +97,15 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   },
   render: (value, { settings }) => {
     if (value === undefined) return []
-    const sampler = [ratioOf(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(String)
+    // `set_by_lua` passes these on as `ngx.arg[1]` to `ngx.arg[3]`. The code returns the span's traceparent header.
+    const samplerArguments = [ratioOf(settings), settings['otel-sampler-parent-based'], value.trustsParent].map(String)
     const startSpanCode = literal('return kubewire.trace(ngx.arg[1], ngx.arg[2], ngx.arg[3])')
     return [
       inServer(declareTraceVariables()),
       at(
         'variables',
         directive('set', '$opentelemetry_span_name', interpolated(value.name)),
-        directive('set_by_lua', '$opentelemetry_context_traceparent', startSpanCode, ...sampler.map(literal)),
+        directive('set_by_lua', '$opentelemetry_context_traceparent', startSpanCode, ...samplerArguments.map(literal)),
       ),
     ]
   },

@@ -97,6 +97,7 @@ export function isUserVariable(name: string, context: ResolveContext): boolean {
   return isDefinedVariable(name, context, context.ingress === undefined ? [] : [context.ingress])
 }
 
+/** Returns the variables that the ConfigMap defines, in its snippets or through `compute-full-forwarded-for`. */
 const globalVariables = oncePerObject(
   (settings: Settings) =>
     new Set([
@@ -113,6 +114,7 @@ const globalVariables = oncePerObject(
 /** Reports whether the Ingress defines a variable through a wildcard host (`$subdomain`) or a named capture group. */
 function isRuleVariable(name: string, ingress: Ingress, prefix: string): boolean {
   if (name === 'subdomain') return ingress.spec?.rules?.some(({ host }) => host?.startsWith('*')) ?? false
+  // References to a named group have already been rewritten to its generated name, `capture_<hash>` (captures.ts).
   return name.startsWith('capture_') && Array.from(captureNames(ingress, prefix), captureVariable).includes(name)
 }
 
