@@ -129,18 +129,18 @@ export function createExtension(defaultExport: unknown): Extension {
   }
   if (!Array.isArray(addedFamilies)) throw new Error('expected a list of families')
   if (transform !== undefined && typeof transform !== 'function') throw new Error('expected a function as transform')
-  const taken = new Set(families.flatMap((family) => [family.name, ...annotationNames(family)]))
+  const taken = new Set(families.flatMap(namesOf))
   for (const family of addedFamilies as readonly Family<unknown>[]) {
     if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')
       throw new Error('expected families with name, annotations and resolve')
-    for (const name of [family.name, ...annotationNames(family)]) {
-      if (taken.has(name)) throw new Error(`the family or annotation ${name} exists already`)
-    }
-    for (const name of [family.name, ...annotationNames(family)]) taken.add(name)
+    const names = namesOf(family)
+    for (const name of names) if (taken.has(name)) throw new Error(`the family or annotation ${name} exists already`)
+    for (const name of names) taken.add(name)
   }
   return extension as Extension
 }
 
-function annotationNames(family: Family<unknown>): readonly string[] {
-  return family.annotations.flatMap(({ names }) => names.filter((name) => name !== family.name))
+/** Returns the names that a family occupies: its own, and those of its annotations. */
+function namesOf(family: Family<unknown>): readonly string[] {
+  return [family.name, ...family.annotations.flatMap(({ names }) => names.filter((name) => name !== family.name))]
 }

@@ -1,6 +1,8 @@
 // Lists the host names that an Ingress claims, that is, wants to use: in rules, aliases, redirects and `spec.tls`.
 // ownership.ts decides between claims of different namespaces. The controller, the webhook and the offline tools all
 // use this file. It reads the object without validating it, so an invalid Ingress has claims too.
+//
+// `prefix` is always the controller's annotation prefix, such as `nginx.ingress.kubernetes.io`.
 
 import { creationTimeMs, type Ingress, type KubeObject, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { flag, splitList } from '../../language/values/values.ts'
@@ -40,27 +42,27 @@ export function claimsOf(
   { metadata, spec }: Ingress,
   prefix: string = defaultControllerOptions.annotationsPrefix,
 ): readonly NameClaim[] {
-  const textOf = (name: string): string => metadata?.annotations?.[`${prefix}/${name}`]?.trim() ?? ''
-  const pathOf = (name: string): string => `metadata.annotations["${prefix}/${name}"]`
-  const isCanary = flag.parse(textOf('canary')) === true
+  const annotationText = (name: string): string => metadata?.annotations?.[`${prefix}/${name}`]?.trim() ?? ''
+  const annotationField = (name: string): string => `metadata.annotations["${prefix}/${name}"]`
+  const isCanary = flag.parse(annotationText('canary')) === true
   const source = isCanary ? 'canary' : 'rule'
   const claims = (spec?.rules ?? []).map(
     ({ host }, index): NameClaim => ({ ...ingressHostPattern(host), source, path: `spec.rules[${index}].host` }),
   )
-  const redirectsWww = !isCanary && flag.parse(textOf('from-to-www-redirect'))
+  const redirectsWww = !isCanary && flag.parse(annotationText('from-to-www-redirect'))
   if (redirectsWww)
     for (const { name } of claims.filter(({ match }) => match === 'exact'))
       claims.push({
         ...ingressHostPattern(otherWwwForm(name)),
         source: 'redirect',
-        path: pathOf('from-to-www-redirect'),
+        path: annotationField('from-to-www-redirect'),
       })
   // A default backend claims the catch-all host if the Ingress has no rules, or is a canary.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
     claims.push({ ...ingressHostPattern(undefined), source, path: 'spec.defaultBackend' })
-  const aliases = isCanary ? [] : splitList(textOf('server-alias'))
+  const aliases = isCanary ? [] : splitList(annotationText('server-alias'))
   for (const pattern of aliases.flatMap(aliasPatterns))
-    claims.push({ ...pattern, source: 'alias', path: pathOf('server-alias') })
+    claims.push({ ...pattern, source: 'alias', path: annotationField('server-alias') })
   for (const [index, { hosts }] of (spec?.tls ?? []).entries())
     for (const host of hosts ?? [])
       if (host) claims.push({ ...ingressHostPattern(host), source: 'tls', path: `spec.tls[${index}].hosts` })
@@ -79,6 +81,7 @@ export function otherWwwForm(host: string): string {
 export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): Claimant {
   const claims = [...new Set([latest, served])].flatMap((version) => {
     const all = claimsOf(version, prefix)
+    // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
     if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
     // A wildcard in `spec.tls` claims nothing: it only selects the certificate for the Ingress's own hosts.
     return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')

@@ -1,6 +1,8 @@
 // Lists the host names that Gateway API routes and listeners claim (want to use) when they share an address with
 // Ingresses. It is the counterpart of claims.ts, and is used when Gateways are translated. ownership.ts decides between
 // the claims.
+//
+// A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does (`servesOthers`).
 
 import { groupBy } from '@kubewire/kube-model'
 import {
@@ -17,14 +19,11 @@ import { gatewayHostnamePattern } from './name-pattern.ts'
 
 /** A listener that a route is attached to. */
 export interface ClaimedListener extends Pick<ParentListener, 'ref' | 'gateway' | 'hostname'> {
-  /** Whether the listener's Gateway accepts routes from other namespaces; see `servesOthers`. */
+  /** Whether the listener's Gateway is multi-tenant. */
   readonly servesOthers: boolean
 }
 
-/**
- * Reports whether a Gateway accepts routes or ListenerSets from other namespaces, as a platform team's shared Gateway
- * does.
- */
+/** Reports whether a Gateway is multi-tenant: it accepts routes or ListenerSets from other namespaces. */
 export function servesOthers({ spec }: Gateway): boolean {
   const rules = [spec?.allowedListeners, ...(spec?.listeners ?? []).map(({ allowedRoutes }) => allowedRoutes)]
   return rules.some((rule) => ['All', 'Selector'].includes(rule?.namespaces?.from ?? ''))
@@ -38,9 +37,8 @@ export function isSolverRoute({ rules }: Pick<ResolvedRoute, 'rules'>): boolean 
 }
 
 /**
- * Returns a route with the host names that it claims. A "shared" Gateway is one that accepts routes from other
- * namespaces. A route that only redirects to HTTPS claims nothing on a shared Gateway in its own namespace, so that the
- * platform team's redirect does not take the tenants' hosts.
+ * Returns a route with the host names that it claims. A route that only redirects to HTTPS claims nothing on a
+ * multi-tenant Gateway in its own namespace, so that the platform team's redirect does not take the tenants' hosts.
  */
 export function routeClaimant(
   { ref, object, hostnames, rules }: ResolvedRoute,
@@ -48,9 +46,11 @@ export function routeClaimant(
 ): Claimant {
   const isRedirect = rules.length > 0 && rules.every(redirectsToHttps)
   const isSolver = isSolverRoute({ rules })
-  const isOnOwnSharedGateway = (listener: ClaimedListener): boolean =>
+  const isOnOwnMultiTenantGateway = (listener: ClaimedListener): boolean =>
     listener.servesOthers && listener.gateway.namespace === ref.namespace
-  const claimingListeners = isRedirect ? listeners.filter((listener) => !isOnOwnSharedGateway(listener)) : listeners
+  const claimingListeners = isRedirect
+    ? listeners.filter((listener) => !isOnOwnMultiTenantGateway(listener))
+    : listeners
   const names = claimingListeners.flatMap(({ hostname }) => servedHostnames(hostnames, hostname))
   const claims = [...new Set(names)].map(
     (name): NameClaim => ({
@@ -68,17 +68,18 @@ export function routeClaimant(
 
 /**
  * Returns a Gateway and its ListenerSets, each with the hostnames of its listeners as claims. That includes
- * ListenerSets that are waiting for the Gateway to be accepted. On a shared Gateway (see `servesOthers`), listeners
- * from the Gateway's own namespace claim nothing, because they are provided for other namespaces.
+ * ListenerSets that are waiting for the Gateway to be accepted. On a multi-tenant Gateway, listeners from the
+ * Gateway's own namespace claim nothing, because they are provided for other namespaces.
  */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
+  // A listener's `ref` is the Gateway or ListenerSet that defines it.
   const listenersByOwner = groupBy(
     withWaitingListeners(gateway).filter(({ hostname }) => hostname !== anyHostname),
     ({ ref }) => ref,
   )
-  const isShared = servesOthers(gateway.object)
+  const isMultiTenant = servesOthers(gateway.object)
   const isProvidedForOthers = (namespace: string | undefined): boolean =>
-    isShared && namespace === gateway.ref.namespace
+    isMultiTenant && namespace === gateway.ref.namespace
   return [gateway, ...gateway.listenerSets]
     .filter(({ ref }) => listenersByOwner.has(ref) && !isProvidedForOthers(ref.namespace))
     .map(({ ref, object }) => {

@@ -1,5 +1,14 @@
 // Represents the hosts of Ingress rules, aliases and Gateway API hostnames as one type, `NamePattern`, and tests
 // whether two patterns can match the same request. Used for host ownership and for ordering server blocks.
+//
+// A pattern's `match` is one of:
+// - `exact`: `shop.example`
+// - `one-label`: `*.shop.example`, where `*` is exactly one label
+// - `subdomains`: `*.shop.example`, where `*` is one or more labels
+// - `prefix`: `shop.*`
+// - `regex`: `~^shop\d+\.example$`
+// - `unclaimed`: the catch-all, for requests that match no other name
+//
 // Source: nginx server_name; the Ingress and Gateway API rules for wildcards.
 
 import { groupBy } from '@kubewire/kube-model'
@@ -78,6 +87,7 @@ export function patternRegex({ match, name }: NamePattern): string {
   return `~^${name.replaceAll(/[^\w*-]/g, '\\$&').replaceAll('*', wildcard)}$`
 }
 
+/** Reports whether a pattern could match a host. For a regex, only its literal suffix is compared. */
 function mayMatch(pattern: NamePattern, host: string): boolean {
   const { match, name } = pattern
   if (match === 'exact') return name === host
@@ -91,6 +101,7 @@ function mayContain(outer: NamePattern, inner: NamePattern): boolean {
   const innerSuffix = literalSuffix(inner)
   if (!innerSuffix.endsWith(outerSuffix)) return false
   if (outer.match !== 'one-label') return true
+  // `*.example` stands for one label, so it cannot match a host of `*.shop.example`.
   const partUnderWildcard = innerSuffix.slice(0, -outerSuffix.length)
   return !partUnderWildcard.includes('.')
 }

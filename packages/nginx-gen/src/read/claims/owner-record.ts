@@ -86,16 +86,17 @@ function printOwners(owners: readonly RecordedOwner[]): string {
     .map(({ name, kind, namespace, guests }) => {
       const fields = [name, kind, namespace, guests.filter(hasNoWhitespace).join(',')]
       const text = `${fields.join(' ').trim()}\n`
-      return { namespace, text, bytes: byteLength(text), bytesOfNamespace: 0 }
+      return { namespace, text, bytes: byteLength(text), runningTotal: 0 }
     })
   // Gives each line the running total of its namespace's bytes. Lines with lower totals are kept first, so every
   // namespace keeps its first lines before any keeps many.
   for (const linesOfNamespace of groupBy(lines, ({ namespace }) => namespace).values())
     for (const [index, line] of linesOfNamespace.entries())
-      line.bytesOfNamespace = (linesOfNamespace[index - 1]?.bytesOfNamespace ?? 0) + line.bytes
+      line.runningTotal = (linesOfNamespace[index - 1]?.runningTotal ?? 0) + line.bytes
   let remainingBytes = maxBytes
-  for (const line of lines.toSorted((a, b) => a.bytesOfNamespace - b.bytesOfNamespace)) {
+  for (const line of lines.toSorted((a, b) => a.runningTotal - b.runningTotal)) {
     remainingBytes -= line.bytes
+    // Blanking the line drops it, and keeps the others in their original order.
     if (remainingBytes < 0) line.text = ''
   }
   return lines.map(({ text }) => text).join('')

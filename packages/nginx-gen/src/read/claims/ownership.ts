@@ -4,6 +4,9 @@
 // With `--host-ownership`, a name belongs to the namespace that claimed it first, which can share it with other
 // namespaces ("guests"). Without the flag, only aliases are rejected: they lose to older aliases and routes of other
 // namespaces.
+//
+// The "record" is a ConfigMap that lists the owners from the previous decision (owner-record.ts). An "ACME solver"
+// (`isChallenge`) is an Ingress or route that only answers HTTP-01 challenges, as those of cert-manager do.
 
 import { compareText, groupBy, printRef } from '@kubewire/kube-model'
 import { type Claimant, type NameClaim, shareAnnotation } from './claims.ts'
@@ -20,10 +23,7 @@ export interface RejectedClaim extends NameClaim {
 export interface Ownership {
   /** The rejected claims of each object, keyed by `printRef` of the object. */
   readonly rejected: ReadonlyMap<string, readonly RejectedClaim[]>
-  /**
-   * The owners to store in a ConfigMap (the "record", see owner-record.ts), so that the next decision agrees with this
-   * one.
-   */
+  /** The owners to store in the record, so that the next decision agrees with this one. */
   readonly owners: readonly RecordedOwner[]
   /**
    * For each namespace that has a route without hostnames: the hostnames of other namespaces' routes, whose requests
@@ -39,8 +39,8 @@ interface Entry {
   readonly namespace: string
   /** The namespace and the claimed name, separated by a space. */
   readonly key: string
-  /** Whether the entry represents a recorded owner that currently has no object with this name. */
-  readonly isAbsent?: boolean
+  /** Whether the entry was made from a line of the record, rather than from an object. */
+  readonly isFromRecord?: boolean
 }
 
 /**
@@ -65,14 +65,14 @@ export function decideOwnership(claimants: readonly Claimant[], record: readonly
  */
 export function whyNotAdmitted(
   claimant: Claimant,
-  present: readonly Claimant[],
+  existing: readonly Claimant[],
   record: readonly RecordedOwner[] = [],
 ): string | undefined {
   const key = printRef(claimant.ref)
-  const others = present.filter(({ ref }) => printRef(ref) !== key)
+  const others = existing.filter(({ ref }) => printRef(ref) !== key)
   // The existing owners are fixed first and the object counts as the newest, so an edit to an old object cannot take
   // over a name.
-  const { owners } = decideOwnership(present, record)
+  const { owners } = decideOwnership(existing, record)
   const { rejected } = decideOwnership([...others, { ...claimant, createdMs: Number.MAX_VALUE }], owners)
   const first = rejected.get(key)?.[0]
   return first && `${first.path}: ${first.message}`
@@ -91,6 +91,7 @@ export function decideAliases(claimants: readonly Claimant[]): Ownership {
   )
 }
 
+/** Lists all claims, oldest object first. Objects of equal age are in descending order of name, as Ingresses are. */
 function entriesByAge(claimants: readonly Claimant[]): Entry[] {
   return claimants
     .toSorted((a, b) => a.createdMs - b.createdMs || compareText(printRef(b.ref), printRef(a.ref)))
@@ -101,15 +102,19 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
 }
 
 /**
- * Sorts entries by precedence: first those that can own a name (in the order of the record, then by age), then the
- * others. A recorded owner without objects keeps its position as long as a guest uses its name.
+ * Sorts entries by precedence, and adds the recorded owners that shared a name but have no object with it any more:
+ *
+ * 1. the entries that can own a name, in the order of the record and then by age. An absent owner keeps its position
+ *    here as long as a guest uses its name.
+ * 2. the entries that cannot own a name;
+ * 3. the absent owners whose name no guest uses, so that they stay in the record.
  */
 function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
   const owning = entries.filter(mayOwn)
-  const present = new Set(owning.map(precedenceKey))
-  const recorded = record.map(absentOwner)
+  const existing = new Set(owning.map(precedenceKey))
+  const recorded = record.map(recordedEntry)
   // Recorded owners that have no object with the name any more, but that shared it with guests.
-  const absent = recorded.filter((entry) => !present.has(precedenceKey(entry)) && entry.claimant.sharesWith.length > 0)
+  const absent = recorded.filter((entry) => !existing.has(precedenceKey(entry)) && entry.claimant.sharesWith.length > 0)
   const index = new NameIndex<Entry>()
   for (const entry of absent) index.add(entry)
   // The absent owners whose name a guest still uses.
@@ -118,7 +123,7 @@ function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOw
       index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
     ),
   )
-  const isActive = (owner: Entry): boolean => present.has(precedenceKey(owner)) || usedByGuests.has(owner)
+  const isActive = (owner: Entry): boolean => existing.has(precedenceKey(owner)) || usedByGuests.has(owner)
   const rankOf = createRanking(recorded, isActive)
   const ranked = [...owning, ...usedByGuests]
     .map((entry) => ({ entry, rank: rankOf(entry) }))
@@ -146,18 +151,18 @@ function createRanking(recorded: readonly Entry[], isActive: (owner: Entry) => b
 }
 
 /** Converts a line of the record to an entry, so that it can be compared with the claims of real objects. */
-function absentOwner({ name, kind, namespace, guests }: RecordedOwner): Entry {
+function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): Entry {
   const claim: NameClaim =
     kind === 'listener'
       ? { ...gatewayHostnamePattern(name), source: kind, path: '' }
       : { name, match: kind, source: 'rule', path: '' }
   const claimant = { ref: { kind: 'Namespace', name: namespace }, createdMs: 0, claims: [claim], sharesWith: guests }
-  return { claimant, claim, namespace, key: `${namespace} ${name}`, isAbsent: true }
+  return { claimant, claim, namespace, key: `${namespace} ${name}`, isFromRecord: true }
 }
 
 /**
- * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME HTTP-01 solvers (`isChallenge`) cannot,
- * since they serve no site themselves.
+ * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME solvers cannot, since they serve no
+ * site themselves.
  */
 function mayOwn({ claim }: Entry): boolean {
   return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
@@ -201,10 +206,12 @@ class Grants {
     )
   }
 
+  /** Returns the namespaces with which the owner shares its name. */
   guestsOf(owner: Entry): readonly string[] {
     return this.#byKey.get(precedenceKey(owner))?.guests ?? []
   }
 
+  /** Reports whether `namespace` is that of the owner or of one of its guests. */
   admits(owner: Entry, namespace: string): boolean {
     return owner.namespace === namespace || includesNamespace(this.guestsOf(owner), namespace)
   }
@@ -234,7 +241,7 @@ function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
   const isWildcardListener = source === 'listener' && match !== 'exact'
   if (isWildcardListener && isFromIngress(owner)) return false
   // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
-  // solver's namespace.
+  // solver's namespace. `ownerOfHost` looks up the owner's routes under the solver's host instead of the wildcard.
   const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
   const isSolverRoute = source === 'route' && isChallenge
   if (isSolverRoute && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
@@ -261,7 +268,7 @@ function decide(
     const blockingOwner = index.overlapping(entry.claim).find((owner) => blocksClaim(owner, entry, grants))
     const message = blockingOwner && rejectionMessage(blockingOwner, entry.claim)
     if (message !== undefined) {
-      if (!entry.isAbsent) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
+      if (!entry.isFromRecord) append(rejected, printRef(entry.claimant.ref), { ...entry.claim, message })
       continue
     }
     if (entry.claim.source === 'route') routeEntries.push(entry)

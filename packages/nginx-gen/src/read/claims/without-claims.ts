@@ -11,7 +11,7 @@ import type { Ownership, RejectedClaim } from './ownership.ts'
 
 /**
  * Returns a copy of the Ingress without the rules, aliases and redirects of the rejected claims, or `undefined` if no
- * host is left.
+ * host is left. `prefix` is the controller's annotation prefix.
  */
 export function ingressWithout(
   ingress: Ingress,
@@ -24,9 +24,11 @@ export function ingressWithout(
   const { defaultBackend, rules = [], ...spec } = ingress.spec ?? {}
   const claims = claimsOf(ingress, prefix)
   const keptRules = rules.filter(({ host }) => !isHostRejected(host))
+  // A default backend can claim the catch-all host, which is the host `undefined`.
   const losesDefaultBackend = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
   const hadHosts = rules.length > 0 || losesDefaultBackend
   if (hadHosts && keptRules.length === 0) return undefined
+  // `server-alias` is rewritten to list only the remaining aliases.
   const aliases = claims.filter(({ source, name }) => source === 'alias' && !rejectedKeys.has(`alias ${name}`))
   const annotations = {
     ...ingress.metadata?.annotations,

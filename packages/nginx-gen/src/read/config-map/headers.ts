@@ -29,9 +29,9 @@ export interface HeaderSettings {
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect which requests are allowed. The others can, and `kubewire diff` either shows the effect (`simulated`) or
- * cannot (`notSimulated`). A `protective` key restricts access, so if it gets an invalid value, a running controller
- * keeps the last good one instead of using the default.
+ * affect which requests are allowed. `notSimulated` marks one that can, although `kubewire diff` cannot show the
+ * effect. A `protective` key restricts access, so if it gets an invalid value, a running controller keeps the last good
+ * one instead of using the default. `render` gives the key's directives, and `place` their nginx context.
  */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),

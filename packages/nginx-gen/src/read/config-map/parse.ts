@@ -66,26 +66,14 @@ export function parseSettings(
       const replacement = setting.invalid?.(String(text))
       const hasNoUsableValue = replacement === undefined || (Array.isArray(replacement) && replacement.length === 0)
       const isProtectionInUse = setting.protective === true && isInUse(key, data)
-      const used = replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
-      const problem: Problem = {
-        code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
-        severity: 'warning',
-        object,
-        path: `data["${key}"]`,
-        message:
-          text === rejectedValue
-            ? 'nginx rejected the value'
-            : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
-        fallback: `${used} is used`,
-        effect: 'ignored',
-      }
+      const problem = invalidValueProblem(object, key, setting, text, replacement)
       problems.push(isProtectionInUse && hasNoUsableValue ? failClosed(problem) : problem)
       if (replacement !== undefined) values[key] = replacement
       continue
     }
     values[key] = value
-    if (value !== true || setting.module === undefined) continue
-    if (!hasModule(modules, setting.module)) {
+    // Of the keys that need an optional module, only a switch that is turned on is reported.
+    if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
       // ModSecurity rules that would block requests restrict access, so without the module they fail closed.
       const wouldBlock = key === 'enable-modsecurity' && hasBlockingRules
       const problem = missingModuleProblem(object, key, setting.module)
@@ -109,6 +97,7 @@ function coreRulesProblems(
 ): readonly Problem[] {
   const enablesCoreRules = parsed['enable-owasp-modsecurity-crs']
   const snippet = parsed['modsecurity-snippet']
+  // The template for each problem below, which replaces its message.
   const problemAt = (key: string): Problem => missingModuleProblem(object, key, 'modsecurity')
   const problems: Problem[] = []
   const lacksCoreRules = modsecurity !== undefined && modsecurity.coreRules === undefined
@@ -143,6 +132,7 @@ export const rejectedValue = '\0'
 
 /** Returns the access-restricting keys that could not be applied, given the problems from `parseSettings`. */
 export function unappliedKeys(problems: readonly Problem[]): readonly string[] {
+  // Only `failClosed` makes errors. The key is taken from the problem's path, `data["KEY"]`.
   const errors = problems.filter(({ severity }) => severity === 'error')
   return errors.map(({ path }) => path.slice('data["'.length, -'"]'.length))
 }
@@ -169,6 +159,28 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   // ingress-nginx decodes it with mapstructure in weakly typed mode.
   if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
   return parseValue(setting.value, trimmed, false)
+}
+
+function invalidValueProblem(
+  object: ObjectRef,
+  key: string,
+  setting: Setting<unknown>,
+  text: string,
+  replacement: unknown,
+): Problem {
+  const used = replacement === undefined ? `the default ${quoteFound(setting.fallback)}` : quoteFound(replacement)
+  return {
+    code: 'NGX_SETTING_VALUE' satisfies NginxProblemCode,
+    severity: 'warning',
+    object,
+    path: `data["${key}"]`,
+    message:
+      text === rejectedValue
+        ? 'nginx rejected the value'
+        : `expected ${setting.value.expected}, got ${quoteFound(text)}`,
+    fallback: `${used} is used`,
+    effect: 'ignored',
+  }
 }
 
 function unknownKeyProblem(object: ObjectRef, key: string): Problem {

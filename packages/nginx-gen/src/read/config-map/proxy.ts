@@ -86,7 +86,8 @@ const onOffIgnoringCase = oneOf(['on', 'off'], { ignoreCase: true })
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
  * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`).
+ * (`notSimulated`). `numberAs(directive, default, unit, description)` and `textAs` also render the value as that
+ * directive.
  */
 export const proxySettings: SettingTable<ProxySettings> = {
   'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),

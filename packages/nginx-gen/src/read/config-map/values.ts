@@ -12,7 +12,6 @@ import {
   integerFrom,
   isHeaderName,
   listOf,
-  size,
   splitList,
   textOf,
   type ValueParser,
@@ -22,7 +21,7 @@ import type { Setting, SettingPlace } from './define.ts'
 
 /**
  * Defines a setting that renders no directive itself; other code reads its value. Throughout this file, `fallback` is
- * the key's default and `summary` is its description.
+ * the key's default, `summary` is its description, and `place` is the nginx context that its directive goes into.
  */
 export function plain<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary }
@@ -68,7 +67,7 @@ export function textAs(
   return { value, fallback, summary, place, render: (text) => (text === '' ? [] : [directive(name, literal(text))]) }
 }
 
-/** Accepts any single line of up to `maxValueLength` characters. This is safe, because the printer quotes it. */
+/** Accepts any single line, within the length limit of `textOf`. This is safe, because it is quoted in nginx.conf. */
 export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
 
 /** Accepts any text, including line breaks. */
@@ -117,6 +116,7 @@ export function lenientList<T>(
     value: { expected: listOf(item).expected, parse: (text) => unique(listOf(item).parse(text)) },
     fallback,
     summary,
+    // `invalid` gives the value to use if `parse` fails.
     invalid: (text) => {
       const parsed = splitList(text).map((part) => item.parse(part))
       return [...new Set(parsed.filter((part) => part !== undefined))]
@@ -158,9 +158,6 @@ export const logFormat: ValueParser<string> = {
     return isOneStatement ? parts.join('') : text
   },
 }
-
-/** Accepts an nginx size, such as `4k`, for a key whose default is empty. */
-export const optionalSize: ValueParser<string> = size
 
 /** Accepts a reference to an object, written as `namespace/name`. */
 export const reference: ValueParser<string> = textOf(

@@ -8,11 +8,12 @@ import {
   integerFrom,
   memorySize,
   nginxTime,
+  size,
   textOf,
   type ValueParser,
 } from '../../language/values/values.ts'
 import { harmless, notSimulated, type SettingTable } from './define.ts'
-import { allowList, flagAs, ipAddress, lenientList, numberAs, optionalSize, plain, textAs } from './values.ts'
+import { allowList, flagAs, ipAddress, lenientList, numberAs, plain, textAs } from './values.ts'
 
 /** The default of `max-worker-connections`. */
 export const defaultConnections = 16384
@@ -76,13 +77,14 @@ const sharedDict: ValueParser<SharedDict> = {
 
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). `numberAs`, `flagAs` and `textAs` define a key that is rendered as the named directive.
+ * affect who is admitted. `notSimulated` marks one that can, although `kubewire diff` cannot show the effect.
+ * `numberAs(directive, default, unit, description)`, `flagAs` and `textAs` define a key that is rendered as that
+ * directive, in the `http` block unless a last argument names another context.
  */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),
-  'http2-max-field-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
-  'http2-max-header-size': harmless(plain(optionalSize, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-field-size': harmless(plain(size, '', 'accepted and ignored: obsolete in nginx')),
+  'http2-max-header-size': harmless(plain(size, '', 'accepted and ignored: obsolete in nginx')),
   'http2-max-requests': harmless(plain(integer, 0, 'accepted and ignored: obsolete in nginx')),
   'http2-max-concurrent-streams': {
     access: 'harmless',
@@ -143,7 +145,6 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   'max-worker-connections': {
     access: 'harmless',
     ...numberAs('worker_connections', defaultConnections, '', 'connections of one worker', 'events'),
-    value: integerFrom(0),
     // generate/nginx-conf/render.ts replaces 0 with a value computed from the open file limit. If that limit is
     // unknown, the default applies.
     render: (n) => [directive('worker_connections', n === 0 ? defaultConnections : n)],
@@ -151,7 +152,6 @@ export const workerSettings: SettingTable<WorkerSettings> = {
   'max-worker-open-files': {
     access: 'harmless',
     ...numberAs('worker_rlimit_nofile', 0, '', 'open files of one worker; 0 leaves the limit of the process', 'main'),
-    value: integerFrom(0),
     render: (n) => (n === 0 ? [] : [directive('worker_rlimit_nofile', n)]),
   },
   'enable-multi-accept': harmless(flagAs('multi_accept', true, 'accepts all waiting connections at once', 'events')),

@@ -67,8 +67,10 @@ export function renderSubrequest(
     ({ name, args }) => name === 'upstream' && args[0] === fixedHost,
   )
   const needsNoLookup = isUpstream || parseIp(fixedHost ?? '') !== undefined
+  // `hasResolver` is true in a running controller that answers nginx's DNS queries.
   const isDirect = isTrusted || needsNoLookup || !options.host?.hasResolver
   const sniName = typeof host === 'string' ? interpolated(host) : host
+  // The `map` sets this variable to the URL for `proxy_pass`, or leaves it empty if the target is not acceptable.
   const variable = `$${use}_${isDirect ? 'url' : 'checked_url'}`
   const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)] : checkedUrls(use)
   return {
@@ -87,6 +89,7 @@ export function renderSubrequest(
   }
 }
 
+/** A regex for any text without spaces and control characters. */
 const urlText = '[^\\x00-\\x20\\x7f]*'
 
 /**

@@ -3,6 +3,9 @@
 // A family is a group of related annotations, such as all `cors-*` ones. Its `resolve` combines their parsed values,
 // and any objects that they refer to, into plain data, which the model stores under the family's name. Its `render`
 // turns that data into nginx directives and says where they belong.
+//
+// With static routing, each path is a location in nginx.conf. With dynamic routing, Lua looks the request up in a
+// routing table, and jumps to a named location that all routes with equal settings share.
 
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { Argument, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -245,6 +248,7 @@ export function featureOf<V>(features: FeatureValues, family: Family<V>): V {
 
 /**
  * Parses `name` or `namespace/name` from an annotation. A bare name is looked up in `namespace`, that of the Ingress.
+ * `kind` is left empty, because the text does not give it.
  */
 export function referenceOf(name: string, namespace: string): ObjectRef & { readonly namespace: string } {
   const slash = name.indexOf('/')

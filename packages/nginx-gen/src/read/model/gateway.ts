@@ -1,6 +1,10 @@
 // The Gateway API part of the model, with helpers for the names and keys in it. read/translate/gateway.ts builds it,
 // and generate/ renders it. The backends, certificates and files of Gateways are in the same `Model` lists as those of
 // Ingresses.
+//
+// A Gateway either shares the address and nginx ports of the Ingresses, or has its own Service and ports. `features`
+// are parsed annotations, by family (group of related annotations). Routes and Gateways get them from ConfigMaps whose
+// keys are annotation names, which an ExtensionRef filter or a `parametersRef` refers to.
 
 import type { ConfigMap, KubeObject, ObjectRef } from '@kubewire/kube-model'
 import type {
@@ -208,7 +212,7 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = onceP
 
 /** Anchors a route's regex for PCRE, so that it must match the whole value. */
 export function wholeMatch(pattern: string): string {
-  // ingress2gateway writes `(?i)` more than once for a host with a canary.
+  // A leading `(?i)` is moved before the anchor. ingress2gateway writes it more than once for a host with a canary.
   const body = pattern.replace(/^(?:\(\?i\))+/, '')
   const flags = pattern.startsWith('(?i)') ? '(?i)' : ''
   return `${flags}^(?:${body})$`
