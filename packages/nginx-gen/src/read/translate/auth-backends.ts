@@ -26,7 +26,7 @@ export function addAuthBackends(
       canary: undefined,
       alternatives: [],
       // Marks the backend as not created by a canary Ingress.
-      isOrdinary: true,
+      isCanaryOnly: false,
     })
   }
 }

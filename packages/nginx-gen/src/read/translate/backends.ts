@@ -1,6 +1,6 @@
 // Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
 // refresh endpoints. Normally, the oldest Ingress that refers to a backend decides its load balancing. A draft is a
-// backend that is still being built.
+// backend that is still being built, and an "ordinary" Ingress is one that is not a canary.
 //
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
@@ -35,7 +35,8 @@ export function collectBackends(
   problems: Problem[],
 ): Map<string, BackendDraft> {
   const drafts = new Map<string, BackendDraft>()
-  drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isOrdinary: true })
+  drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
+  // An Ingress "owns" the backend that it names in `spec.defaultBackend`.
   const owners = defaultBackendOwners(ingresses)
   for (const parsed of ingresses) {
     // `path` is the field path of the reference in the Ingress, not a URL path.
@@ -49,13 +50,14 @@ export function collectBackends(
       let draft = drafts.get(name)
       if (draft === undefined) {
         // The backend's settings come from the first of these that exists:
-        // 1. the Ingress that names it in `spec.defaultBackend`;
+        // 1. its owner;
         // 2. if this Ingress is a canary, an ordinary Ingress that uses the backend on another host or path;
         // 3. this Ingress.
-        const settingsSource = owner ?? findPreview(parsed, name, ingresses) ?? parsed
+        const settingsSource = owner ?? findOrdinaryUser(parsed, name, ingresses) ?? parsed
         draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
         drafts.set(name, draft)
       }
+      // The first canary that uses the backend supplies its canary rules, unless another Ingress owns the backend.
       const hasOtherOwner = owner !== undefined && owner !== parsed
       if (parsed.isCanary && !hasOtherOwner) draft.canary ??= featureOf(parsed.features, canary)
     }
@@ -68,7 +70,7 @@ export function collectBackends(
  * If `parsed` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findPreview(
+function findOrdinaryUser(
   parsed: ParsedIngress,
   name: string,
   ingresses: readonly ParsedIngress[],
@@ -87,6 +89,7 @@ function findPreview(
 function defaultBackendOwners(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
   const owners = new Map<string, ParsedIngress>()
   for (const parsed of ingresses) {
+    // `spec.defaultBackend` is always the first reference of an Ingress.
     const first = parsed.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
@@ -119,13 +122,14 @@ export function finishBackend(draft: BackendDraft): Backend {
 
 const refOfService = oncePerObject((service: Service) => refOf(service, 'Service'))
 
+/** Builds a backend with the settings of `parsed`. `field` is the field of that Ingress which problems point to. */
 function newDraft(
   name: string,
   backend: IngressBackend,
   parsed: ParsedIngress,
   context: ReadContext,
   slicesOf: SlicesOf,
-  path: string,
+  field: string,
   problems: Problem[],
 ): BackendDraft {
   const service = context.snapshot.services.get(backend.service?.name ?? '', parsed.namespace)
@@ -133,7 +137,7 @@ function newDraft(
   if (service === undefined) {
     const missing = { kind: 'Service', namespace: parsed.namespace, name: backend.service?.name ?? '' }
     problems.push({
-      ...backendProblem(parsed, path, 'the Service does not exist', 'its requests are answered 503'),
+      ...backendProblem(parsed, field, 'the Service does not exist', 'its requests are answered 503'),
       missing,
     })
   }
@@ -150,8 +154,8 @@ function newDraft(
     affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isOrdinary: !parsed.isCanary,
-    origin: { ingress: parsed.ingress, isFromDefaultBackend: path === defaultBackendField },
+    isCanaryOnly: parsed.isCanary,
+    origin: { ingress: parsed.ingress, isFromDefaultBackend: field === defaultBackendField },
   }
 }
 
@@ -206,6 +210,7 @@ export function withEndpoints(
 ): Backend {
   const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
   if (service === undefined) return backend
+  // The backend of a Gateway API route has an already resolved port.
   if (backend.servicePort !== undefined)
     return { ...backend, endpoints: portEndpoints(service, backend.servicePort, slicesOf, options) }
   // With `service-upstream`, the only endpoint is the cluster IP, regardless of the EndpointSlices.

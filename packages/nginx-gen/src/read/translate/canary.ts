@@ -45,7 +45,7 @@ export function attachCanaries(
   }
   for (const [name, backend] of backends) {
     // A backend is "ordinary" if an Ingress other than a canary created it.
-    if (!backend.isOrdinary && !attached.has(name)) backends.delete(name)
+    if (backend.isCanaryOnly && !attached.has(name)) backends.delete(name)
   }
 
   /**
@@ -67,7 +67,7 @@ export function attachCanaries(
     let isAttached = false
     for (const main of mainBackends) {
       if (main === undefined || main === canaryBackend) continue
-      if (!main.isOrdinary || main.name === defaultBackendName) continue
+      if (main.isCanaryOnly || main.name === defaultBackendName) continue
       isAttached = true
       attached.add(name)
       if (main.alternatives.includes(name)) continue
@@ -81,7 +81,7 @@ export function attachCanaries(
     }
     if (isAttached) return
     problems.push(unattachedProblem(parsed, path))
-    if (locations !== undefined && !canaryBackend.isOrdinary) backends.delete(name)
+    if (locations !== undefined && canaryBackend.isCanaryOnly) backends.delete(name)
   }
 }
 

@@ -65,7 +65,7 @@ function withCustomDefaultBackend(
       canary: undefined,
       alternatives: [],
       // A backend is "ordinary" if it does not exist only as a canary.
-      isOrdinary: true,
+      isCanaryOnly: false,
     })
   }
   const features = {

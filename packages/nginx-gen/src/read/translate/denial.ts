@@ -15,6 +15,7 @@ import type { ReadContext } from './drafts.ts'
 import { hasTooManyCertificates } from './expanded-size.ts'
 import { inspect } from './select.ts'
 
+/** The key that marks an Ingress as a denial. A symbol survives copying, and cannot come from the cluster. */
 const marker: unique symbol = Symbol('denial')
 
 /**
@@ -37,19 +38,22 @@ export function denialIn(ingress: Ingress): Denial | undefined {
 }
 
 type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOptions }
-type Form = 'whole' | 'prefixes' | 'routed'
 
 /**
- * Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules.
+ * How closely a denial copies the rejected Ingress:
  *
- * @param form - `whole` keeps the paths. `prefixes` shortens each regex to its literal prefix, in case nginx cannot
- * compile it. `routed` also shortens them, and omits the host-wide protection, so that Lua can route the host without a
- * server block of its own.
+ * - `whole` keeps the paths.
+ * - `prefixes` shortens each regex to its literal prefix, in case nginx cannot compile it.
+ * - `routed` also shortens them, and omits the host-wide protection, so that Lua can route the host without a server
+ *   block of its own.
  */
-export function denialOf(ingress: Ingress, context: Context, form: Form = 'whole'): Ingress | undefined {
+type DenialMode = 'whole' | 'prefixes' | 'routed'
+
+/** Returns the denial for a rejected Ingress, or `undefined` if the Ingress is a canary or has no access rules. */
+export function denialOf(ingress: Ingress, context: Context, mode: DenialMode = 'whole'): Ingress | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   if (isCanary(annotationValues) || !hasAccessRules(annotationValues, context)) return undefined
-  return buildDenial(ingress, context, form, form === 'routed' ? undefined : hostGuardOf(ingress, context))
+  return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostGuardOf(ingress, context))
 }
 
 /** Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. */
@@ -95,22 +99,22 @@ export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | und
   return restrictsHost ? 'server-snippet' : undefined
 }
 
-function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: HostGuard | undefined): Ingress {
+function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostGuard: HostGuard | undefined): Ingress {
   const prefix = `${context.options.annotationsPrefix}/`
   const annotationValues = controllerAnnotations(ingress, context)
   // An invalid `use-regex` value counts as true, because its author may have meant that.
-  const useRegex = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
-  const usesRegex = useRegex || annotationValues.has('rewrite-target')
-  const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
+  const isRegexEnabled = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
+  const usesRegex = isRegexEnabled || annotationValues.has('rewrite-target')
   const deniedPath = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
     // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
     // block.
     const pattern = withoutCaptureNames(path)
-    const isUsable = !usesRegex || (form === 'whole' && isUsablePattern(pattern))
+    const isUsable = !usesRegex || (mode === 'whole' && isUsablePattern(pattern))
     if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
     return { path: literalStart(pattern) || '/', pathType }
   }
   // Drops the hosts, paths and `tls` entries that are malformed or look malicious, so that the denial is not rejected.
+  const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
   const isValidPath = (path: IngressPath): boolean => isValid({ rules: [{ http: { paths: [path] } }] })
   const rules = (ingress.spec?.rules ?? [])
     .filter(({ http: _, ...ruleWithoutPaths }) => isValid({ rules: [ruleWithoutPaths] }))
@@ -131,6 +135,7 @@ function buildDenial(ingress: Ingress, context: Context, form: Form, hostGuard: 
   return denial
 }
 
+/** The annotations that restrict access. `enable-global-auth` can only lift a restriction, so it is not one of them. */
 const accessAnnotations: ReadonlySet<string> = new Set(
   annotations
     .filter(({ group, protective }) => group === 'access' && protective)
@@ -143,6 +148,7 @@ export function isAccessAnnotation(name: string, text: string): boolean {
   return accessAnnotations.has(name) || (name.endsWith('-snippet') && restrictsAccess.test(text))
 }
 
+/** Reports whether an Ingress's annotations, or the ConfigMap's global authentication or allow list, protect it. */
 function hasAccessRules(
   annotationValues: ReadonlyMap<string, string>,
   { settings }: Pick<ReadContext, 'settings'>,

@@ -66,12 +66,12 @@ export interface BackendDraft extends Backend {
   /** The names of this backend's canary backends. */
   alternatives: string[]
   /**
-   * Whether a non-canary Ingress created the backend. If not, it is reachable only as the canary of another backend.
+   * Whether a canary Ingress created the backend, so that it is reachable only as the canary of another backend.
    *
    * COMPAT: the oldest Ingress that uses a Service port creates its backend. If that is a canary, the paths of a newer
    * main Ingress with the same Service port are unreachable (controller.go, NoServer).
    */
-  isOrdinary: boolean
+  isCanaryOnly: boolean
   /**
    * The Ingress that decided the load balancing. `isFromDefaultBackend` is true if it did so through
    * `spec.defaultBackend`.

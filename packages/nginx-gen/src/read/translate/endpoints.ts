@@ -55,7 +55,7 @@ export function endpointsOf(
   slicesOf: SlicesOf,
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
-  if (service.spec?.type === 'ExternalName') return externalEndpoint(service, port, options)
+  if (service.spec?.type === 'ExternalName') return allowedExternalTarget(service, port, options)
   const zone = hintedZone(service, options)
   const byAddress = new Map<string, BackendEndpoint>()
   const { namespace = 'default', name = '' } = service.metadata ?? {}
@@ -74,7 +74,11 @@ export function endpointsOf(
   return [...byAddress.values()]
 }
 
-function externalEndpoint(service: Service, port: ServicePort, options: ControllerOptions): readonly BackendEndpoint[] {
+function allowedExternalTarget(
+  service: Service,
+  port: ServicePort,
+  options: ControllerOptions,
+): readonly BackendEndpoint[] {
   return externalTarget(service, port).filter((target) => {
     // A DNS name is checked when it is resolved.
     const isDnsName = parseIp(target.address) === undefined
@@ -126,6 +130,7 @@ function hintedZone(service: Service, options: ControllerOptions): string | unde
   return wantsHints ? options.zone : undefined
 }
 
+/** Returns the endpoints of a slice that are hinted for `zone`, or all of them if hints do not apply. */
 function hintedEndpoints(
   slice: EndpointSlice,
   zone: string | undefined,
@@ -141,6 +146,7 @@ function hintedEndpoints(
   return inZone.length === 0 && service.spec?.trafficDistribution === 'PreferClose' ? endpoints : inZone
 }
 
+/** Returns the target port as text. A missing one is `0`, as in the Go code of ingress-nginx. */
 function targetText(port: ServicePort): string {
   return port.targetPort === undefined ? '0' : String(port.targetPort)
 }

@@ -3,18 +3,18 @@
 
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
-import type { Certificate } from '../model/tls.ts'
+import { defaultCertificateId } from '../model/tls.ts'
 import type { BackendDraft, ReadContext, ServerDraft } from './drafts.ts'
 import { findServicePort } from './endpoints.ts'
 import { mergeHostSettings } from './host-settings.ts'
 import { orderPaths } from './order-paths.ts'
 import { aliasesOf, wantedAliases } from './servers.ts'
-import { certificateOf, createCertificateStore } from './tls.ts'
+import { certificateOf, createCertificateStore, type HostCertificate } from './tls.ts'
 
-/** A finished server, and its certificate for `Model.tls`. A string is a certificate id, such as `default`. */
+/** A finished server, and its certificate for `Model.tls`. */
 export interface FinishedServer {
   readonly server: Server
-  readonly certificate: Certificate | string | undefined
+  readonly certificate: HostCertificate
 }
 
 /** Converts `draft` to a server of the model. `drafts` contains all servers, to check aliases against. */
@@ -46,7 +46,8 @@ export function finishServer(
     ...(isPassthrough && passthroughTarget(draft, backends, context)),
     redirectsFromWww: draft.redirectsFromWww,
   }
-  return { server, certificate: host === catchAllHost ? (certificate ?? 'default') : certificate }
+  // The catch-all server has a certificate even if no Ingress gives it one.
+  return { server, certificate: host === catchAllHost ? (certificate ?? defaultCertificateId) : certificate }
 }
 
 /** Returns a warning for each alias that is ignored because it is a host in another namespace. */
@@ -94,7 +95,7 @@ function passthroughTarget(
   if (hasClusterIp && port !== undefined) return { passthrough: { address, port } }
   const { service: ref, endpoints } = backend
   // Offline tools (no `options.host`) use the first endpoint. A running controller balances over all endpoints of a
-  // headless Service.
+  // headless Service: `passthrough` then has only the Service's DNS name, and `passthroughBackend` has the endpoints.
   const isHeadless = port !== undefined && service?.spec?.type !== 'ExternalName'
   if (options.host === undefined || !isHeadless) return { passthrough: endpoints[0] }
   return {

@@ -1,6 +1,7 @@
 // Reads the ExtensionRef filters of Gateway API routes, for gateway.ts and gateway-policy.ts. Such a filter names a
 // ConfigMap whose keys are annotation names. Its entries are parsed as the annotations of a synthetic Ingress, so they
-// mean the same as on an Ingress.
+// mean the same as on an Ingress. The parsed annotations are called `features`. A `Fault` is an error, with the reason
+// and message for a status condition.
 
 import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
@@ -75,6 +76,7 @@ export function readExtension(
   const names = references.map(({ name }) => name).join()
   const label = `ConfigMap ${namespace}/${names}`
 
+  // These two keys are checked here and then removed, so that they are not parsed as annotations.
   const [protocol, verify] = skipVerifyKeys.map((key) => values.get(key)?.trim())
   const skipsVerification = protocol !== undefined || verify !== undefined
   const hasBothKeys = /^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')
@@ -128,7 +130,10 @@ function mergeConfigMaps(
   return { values, configMaps }
 }
 
-/** Parses ConfigMap entries as annotations. `names` lists the ConfigMaps, for messages and rate limit zones. */
+/**
+ * Parses ConfigMap entries as annotations. `names` has the ConfigMaps' names, joined by commas, for messages and rate
+ * limit zones.
+ */
 export function readAnnotations(
   { options }: ReadContext,
   reader: IngressReader,
@@ -155,7 +160,7 @@ export function readAnnotations(
 }
 
 /**
- * Returns a copy of the features (the parsed annotations) that records which keys the user has set. Its `explicitKeys`
+ * Returns a copy of the features that records which keys the user has set. Its `explicitKeys`
  * entry lists those of `accessAnnotations` and `passCertificateKey` that are in `values`. Equal results share one
  * object.
  */
@@ -167,7 +172,10 @@ function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, s
   return marked
 }
 
-/** Returns nginx's error message if it rejected the Secret, ConfigMap or regex with this key. */
+/**
+ * Returns nginx's error message if it has rejected a configuration because of a Secret, ConfigMap or regex. `key` is
+ * the object's `versionKey`, or the regex.
+ */
 export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: string): string | undefined {
   return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
 }
@@ -183,29 +191,36 @@ function missingAuthKey(values: ReadonlyMap<string, string>): string | undefined
 
 /**
  * Removes what applies only to Ingresses: the HTTPS redirect, `proxy_redirect` and the default body size limit. Without
- * a limit, request bodies are streamed, unless `proxy-request-buffering` is set. `given` has the explicitly set keys.
+ * a limit, request bodies are streamed, unless `proxy-request-buffering` is set. `explicit` has the user's own entries.
  */
 export function withRouteDefaults(
   features: FeatureValues,
-  given: ReadonlyMap<string, string> = new Map(),
+  explicit: ReadonlyMap<string, string> = new Map(),
 ): FeatureValues {
   // Equal settings share one object, so that they are rendered only once.
-  const variant = `${given.has('proxy-request-buffering')} ${given.has('proxy-body-size')}`
+  const variant = `${explicit.has('proxy-request-buffering')} ${explicit.has('proxy-body-size')}`
   const cached = variantsOf(features).get(variant)
   if (cached !== undefined) return cached
   const proxySettings = featureOf(features, proxy)
-  const unlimited = {
+  const withoutBodyLimit = {
     bodySize: '0',
-    requestBuffering: given.has('proxy-request-buffering') ? proxySettings.requestBuffering : 'off',
+    requestBuffering: explicit.has('proxy-request-buffering') ? proxySettings.requestBuffering : 'off',
   }
-  const created = {
+  const routeFeatures = {
     ...features,
     [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
-    [proxy.name]: { ...proxySettings, redirectFrom: 'off', ...(given.has('proxy-body-size') ? {} : unlimited) },
+    [proxy.name]: {
+      ...proxySettings,
+      redirectFrom: 'off',
+      ...(explicit.has('proxy-body-size') ? {} : withoutBodyLimit),
+    },
   }
-  variantsOf(features).set(variant, created)
-  return created
+  variantsOf(features).set(variant, routeFeatures)
+  return routeFeatures
 }
 
-/** Caches the objects that are derived from a set of features, by the name of the variant. */
+/**
+ * Caches the objects that `withExplicitKeys` and `withRouteDefaults` derive from one set of features. The key, or
+ * "variant", encodes their other inputs.
+ */
 const variantsOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())

@@ -1,6 +1,9 @@
 // Reads the ConfigMaps that the `parametersRef` of a GatewayClass and of a Gateway name. They configure the Gateway's
 // Service and its trusted proxies, and the class's `gateway-keys` decides which keys a Gateway may set. Used when
 // Gateways are resolved and their Services are planned. gateway-policy.ts reads the keys that apply to routes.
+//
+// The leader stores each class's last valid ("last good") parameters in the ConfigMap in which it records the nginx
+// ports of Gateways, so that a mistake in a class does not stop the Gateways that are already running.
 
 import { parseCidr, quoteFound } from '@kubewire/kube-model'
 import {
@@ -86,38 +89,38 @@ export function readParameters(
     const isGatewayRunning = gateway !== undefined && isRunning(snapshot, options, gateway)
     if (!isGatewayRunning) return classError
   }
-  const path = gatewayField
   const reference = gateway?.spec?.infrastructure?.parametersRef
-  const { values: gatewayValues, error: gatewayError } = readConfigMap(
-    snapshot,
-    reference,
-    gateway?.metadata?.namespace,
-    path,
-  )
-  if (gatewayError !== undefined) return gatewayError
+  const own = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, gatewayField)
+  return own.error ?? mergeParameters(classValues, own.values)
+}
+
+/** Applies a Gateway's entries over those of its class. Returns an error if the class or other entries forbid one. */
+function mergeParameters(classValues: Entries['values'], gatewayValues: Entries['values']): GatewayParameters | Fault {
   const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
   // A Gateway may always choose ClusterIP, because that only reduces its exposure.
   const choosesClusterIp = (key: string): boolean =>
     key === 'service-type' && gatewayValues.get(key)?.[0] === 'ClusterIP'
   const forbidden = [...gatewayValues.keys()].find((key) => !allowed.includes(key) && !choosesClusterIp(key))
-  if (forbidden !== undefined) return invalid(path, `the GatewayClass does not list ${forbidden} in gateway-keys`)
-  const get = (key: string): readonly string[] | undefined => gatewayValues.get(key) ?? classValues.get(key)
-  const usesProxyProtocol = get('use-proxy-protocol')?.[0]
-  const proxiesError = missingTrustedProxiesError(new Map([...classValues, ...gatewayValues]), path)
+  if (forbidden !== undefined)
+    return invalid(gatewayField, `the GatewayClass does not list ${forbidden} in gateway-keys`)
+  const values = new Map([...classValues, ...gatewayValues])
+  const proxiesError = missingTrustedProxiesError(values, gatewayField)
   if (proxiesError !== undefined) return proxiesError
-  const type = get('service-type')?.[0]
+  const single = (key: string): string | undefined => values.get(key)?.[0]
+  const type = single('service-type')
   const isOtherThanLoadBalancer = type !== undefined && type !== 'LoadBalancer'
   if (isOtherThanLoadBalancer && gatewayValues.has('load-balancer-source-ranges'))
-    return invalid(path, `load-balancer-source-ranges does not apply to a ${type} Service`)
+    return invalid(gatewayField, `load-balancer-source-ranges does not apply to a ${type} Service`)
+  const usesProxyProtocol = single('use-proxy-protocol')
   return {
     serviceType: type,
-    externalTrafficPolicy: get('external-traffic-policy')?.[0],
-    ipFamilyPolicy: get('ip-family-policy')?.[0],
-    ipFamilies: get('ip-families'),
-    sourceRanges: get('load-balancer-source-ranges'),
-    trustedProxies: get('trusted-proxies'),
+    externalTrafficPolicy: single('external-traffic-policy'),
+    ipFamilyPolicy: single('ip-family-policy'),
+    ipFamilies: values.get('ip-families'),
+    sourceRanges: values.get('load-balancer-source-ranges'),
+    trustedProxies: values.get('trusted-proxies'),
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
-    usesForwardedProto: get('use-forwarded-proto')?.[0] === 'true' || undefined,
+    usesForwardedProto: single('use-forwarded-proto') === 'true' || undefined,
   }
 }
 
@@ -129,9 +132,8 @@ export function parametersOf(snapshot: GatewaySnapshot, options: GatewayOptions,
 }
 
 /**
- * Returns the entry that stores a class's last good parameters, or no entry if the class has no usable parameters. The
- * entry goes into the ConfigMap in which the leader records the ports of Gateways, so it survives restarts and all
- * replicas see it.
+ * Returns the `[key, text]` entry that stores a class's last good parameters, or no entry if the class has no usable
+ * parameters. The text has one line for each parameter, such as `ip-families IPv4,IPv6`.
  */
 export function lastGoodEntry(
   snapshot: GatewaySnapshot,
@@ -144,6 +146,7 @@ export function lastGoodEntry(
 }
 
 function lastGoodKey({ metadata }: GatewayClass): string {
+  // A ConfigMap key has at most 253 characters.
   return `class.${metadata?.name}`.slice(0, 253)
 }
 
@@ -180,6 +183,7 @@ function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: 
   return gateway.spec?.listeners?.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
 }
 
+/** Reads the ConfigMap of a `parametersRef`. `path` is `classField` or `gatewayField`, and says whose it is. */
 function readConfigMap(
   { configMaps }: GatewaySnapshot,
   reference: GatewayReference | undefined,

@@ -46,13 +46,14 @@ export function readPolicy(
   const compressionEntries = entriesOf(compressionKeys)
   if (configMap === undefined || access.size + compressionEntries.size === 0) return undefined
   const source = `ConfigMap ${keyOf(configMap)}`
-  const common = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
+  // nginx may have rejected an earlier configuration because of this version of the ConfigMap.
   const rejection = rejectionOf(context, versionKey(configMap))
-  if (rejection !== undefined) return { ...common, message: `${source}: ${rejection}` }
-  const compression = compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings)
-  if (typeof compression === 'string') return { ...common, message: `${source}: ${compression}` }
+  if (rejection !== undefined) return invalid(source, rejection)
+  const compression =
+    compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings, source)
+  if (isFault(compression)) return compression
   const parsed = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', access)
-  if (isFault(parsed)) return { ...parsed, ...common }
+  if (isFault(parsed)) return { ...parsed, ...invalidParameters }
   return { policy: { source, features: parsed.features, compression }, files: parsed.files, configMap }
 }
 
@@ -71,21 +72,32 @@ export function authenticates({ features }: GatewayPolicy): boolean {
   return isSetExplicitly(features, 'auth-url', 'auth-type')
 }
 
-/** Returns `defaults` overridden by `entries`, or a message for the first invalid entry. */
+const invalidParameters = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
+
+function invalid(source: string, message: string): Fault {
+  return { ...invalidParameters, message: `${source}: ${message}` }
+}
+
+/** Returns `defaults` overridden by `entries`, or an error for the first invalid entry of the ConfigMap `source`. */
 function readCompression(
   entries: ReadonlyMap<string, string>,
   defaults: CompressionSettings,
-): CompressionSettings | string {
+  source: string,
+): CompressionSettings | Fault {
   const values = new Map<string, unknown>()
   for (const [key, { value: parser }] of Object.entries(compressionSettings)) {
     const text = entries.get(key)?.trim()
     const value = text === undefined ? defaults[key as keyof CompressionSettings] : parser.parse(text)
     values.set(key, value)
     if (text === undefined) continue
-    if (value === undefined) return `${key}: expected ${parser.expected}, found ${quoteFound(text)}`
+    if (value === undefined) return invalid(source, `${key}: expected ${parser.expected}, found ${quoteFound(text)}`)
     if (key.endsWith('-types') && !mediaTypes.test(String(value)))
-      return `${key}: expected up to 64 media types of at most 46 characters, found ${quoteFound(text)}`
-    if (typeof value === 'number' && value > maxBytes) return `${key}: expected at most ${maxBytes}, found ${value}`
+      return invalid(
+        source,
+        `${key}: expected up to 64 media types of at most 46 characters, found ${quoteFound(text)}`,
+      )
+    if (typeof value === 'number' && value > maxBytes)
+      return invalid(source, `${key}: expected at most ${maxBytes}, found ${value}`)
   }
   return Object.fromEntries(values) as unknown as CompressionSettings
 }

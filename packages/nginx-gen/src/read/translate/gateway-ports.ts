@@ -3,7 +3,7 @@
 //
 // A "socket" here is the name of a port that listeners can share. It is `http` or `https` for a Gateway that shares the
 // address of the Ingresses. A Gateway with its own Service has names such as `shop/edge:443`, and a ConfigMap records
-// the nginx port of each.
+// the nginx port of each. A `Fault` is an error, with the reason and message for a status condition.
 
 import { type ClusterSnapshot, type ConfigMap, deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
 import {
@@ -76,7 +76,7 @@ export function reachedSocket(
 
 /**
  * Groups the accepted listeners of an accepted Gateway by socket. A listener whose certificate is missing keeps its
- * port.
+ * port. TLS listeners that share a socket with HTTPS form a group of their own (`passthroughSocket`).
  */
 export function listenersBySocket({
   conditions,
@@ -165,7 +165,8 @@ export function gatewayPorts(
     .filter(({ accepted }) => !isStreamListener(accepted[0].object))
     .map(({ gateway, socket, accepted, localPort }) => {
       const { object, clientValidation } = accepted[0]
-      const listeners = accepted.filter(({ fault: error }) => error === undefined)
+      // A listener can be accepted and still have an error, such as a missing certificate. It then serves no traffic.
+      const listeners = accepted.filter(({ fault }) => fault === undefined)
       const parameters = parametersOf(snapshot, options, gateway.object)
       return {
         gateway: gateway.ref,
@@ -221,7 +222,8 @@ function certificatesByName(
     // A name belongs to the most specific listener that covers it.
     const isOwn = (name: string): boolean =>
       coveringHostnames(name).find((covering) => hostnames.has(covering)) === hostname
-    const listed = available.length < 2 ? [] : available.flatMap(({ facts: info }) => info.dnsNames.filter(isOwn))
+    // With several certificates, each DNS name that they list (in `facts`, their parsed fields) needs its own entry.
+    const listed = available.length < 2 ? [] : available.flatMap(({ facts }) => facts.dnsNames.filter(isOwn))
     for (const name of new Set([hostname, ...listed])) {
       const [id, ...others] = certificatesFor(name, available)
       if (id !== undefined) primary.set(name, id)
@@ -239,14 +241,12 @@ function certificatesByName(
  * those with the same names as the first certificate.
  */
 function certificatesFor(name: string, available: readonly Certificate[]): readonly string[] {
+  // A certificate that lists the name itself is better than one that covers it with a wildcard.
   const matching = [
-    ...available.filter(({ facts: info }) => info.dnsNames.includes(name)),
-    ...available.filter(({ facts: info }) => coversHost(info, name)),
+    ...available.filter(({ facts }) => facts.dnsNames.includes(name)),
+    ...available.filter(({ facts }) => coversHost(facts, name)),
   ]
-  const withNamesOfFirst = available.filter(({ facts: info }) => deepEqual(info.dnsNames, available[0]?.facts.dnsNames))
-  const byType = groupBy(
-    matching.length > 0 ? matching : withNamesOfFirst,
-    ({ facts: info }) => info.publicKeyAlgorithm,
-  )
+  const withNamesOfFirst = available.filter(({ facts }) => deepEqual(facts.dnsNames, available[0]?.facts.dnsNames))
+  const byType = groupBy(matching.length > 0 ? matching : withNamesOfFirst, ({ facts }) => facts.publicKeyAlgorithm)
   return [...byType.values()].flatMap(([best]) => best?.id ?? [])
 }

@@ -1,5 +1,9 @@
 // Builds the model's TLS, TCP and UDP ports of Gateways, and decides which route receives the connections for each
 // server name. Used when Gateways are translated.
+//
+// A "socket" is one port of a Gateway. It has the `accepted` listeners on that port, and the `localPort` on which nginx
+// listens, which is `undefined` if the Gateway shares the address of the Ingresses. TLS listeners on an HTTPS port form
+// a second socket, the "passthrough". It gets the connections first, and hands those for HTTPS on.
 
 import { compareText, parseIp, refOf } from '@kubewire/kube-model'
 import {
@@ -99,13 +103,13 @@ export function gatewayPassthrough(
   const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
   return sockets.filter(isPassthrough).flatMap((assigned) => {
     const { accepted, localPort } = assigned
-    // A socket has no `localPort` (its own nginx port) if the Gateway shares the address of the Ingresses.
     if (localPort === undefined) {
       const servedNames = [...routesByName(assigned, routesOf)].filter(
         ([name, route]) => route !== undefined && !isTaken(name),
       )
       return servedNames.length === 0 ? [] : streamOf(assigned, base, new Map(servedNames), backendOf)
     }
+    // The listeners themselves name the socket of the HTTPS port, not that of the passthrough.
     const https = sockets.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
@@ -118,6 +122,7 @@ function isPassthrough({ socket, accepted }: AssignedSocket): boolean {
   return socket === passthroughSocket(accepted[0].socket)
 }
 
+/** Builds a port of the model from a socket and its routes by server name. */
 function streamOf(
   { gateway, accepted }: AssignedSocket,
   { context, reader }: StreamsBase,
@@ -149,7 +154,10 @@ function streamOf(
 
 /**
  * Maps each server name to its route. A name belongs to its most specific listener, even a rejected one. Within that
- * listener, the route with the most specific hostname wins, and then the oldest.
+ * listener, the route with the most specific hostname wins, and then the oldest. A listener's name without a route maps
+ * to `undefined`, and its connections are closed. TCP and UDP have only the name `*`.
+ *
+ * @param httpsHostnames - the hostnames of the HTTPS listeners on the same port, which no route may take
  */
 function routesByName(
   { gateway, accepted: listeners }: AssignedSocket,
@@ -171,8 +179,6 @@ function routesByName(
   const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
   const mostSpecificListenerName = (name: string): string | undefined =>
     coveringHostnames(name).find((covering) => namesOnPort.has(covering))
-  // An exact name outranks every wildcard.
-  const specificity = (name: string): number => (name.startsWith('*') ? name.length : Number.MAX_SAFE_INTEGER)
   for (const listener of listeners) {
     const hostname = hostnameOf(listener)
     const candidates = routesOf(listener).flatMap((route) =>
@@ -184,4 +190,9 @@ function routesByName(
         if (byName.get(served) === undefined && mostSpecificListenerName(served) === hostname) byName.set(served, route)
   }
   return byName
+}
+
+/** Ranks a hostname: an exact name outranks every wildcard, and a longer wildcard outranks a shorter one. */
+function specificity(name: string): number {
+  return name.startsWith('*') ? name.length : Number.MAX_SAFE_INTEGER
 }

@@ -1,11 +1,15 @@
 // Adds Gateway API objects to a translation. It runs kube-model's resolver with callbacks that describe what nginx
 // supports, and collects the backends, certificates and files that the resulting routes need. Used by the controller's
 // pipeline and by offline translation.
+//
+// An "extension" is what the ExtensionRef filters of a rule set: ConfigMaps whose keys are annotation names. `features`
+// are such annotations after parsing. A `Fault` is an error, with the reason and message for a status condition.
 
 import { type ConfigMap, compareText, groupBy, type KubeObject, quoteFound, type Secret } from '@kubewire/kube-model'
 import {
   type Fault,
   type Gateway,
+  type GatewayClass,
   type GatewayReference,
   type GatewayResolution,
   type GatewaySnapshot,
@@ -46,7 +50,7 @@ import { listenerSocket, type PortResources, reachedSocket } from './gateway-por
 import { streamListenerError } from './gateway-streams.ts'
 import type { IngressReader } from './read-ingress.ts'
 import { watchedNamespace } from './select.ts'
-import { createCertificateStore } from './tls.ts'
+import { type CertificateOrError, createCertificateStore } from './tls.ts'
 
 /** The ExtensionRef filters that have been read, or their errors, keyed by `extensionKey`. */
 export type Extensions = Map<string, RouteExtension | Fault>
@@ -124,19 +128,11 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     assumedClasses,
     assumesCertificates,
     retryCodes,
+    // nginx supports TLS, TCP and UDP listeners, TLS and HTTPS listeners on one port, and the ExternalAuth filter.
     servesStreams: true,
     mixesTlsAndHttps: true,
     asksExternalAuth: true,
-    checkParameters: (gatewayClass, gateway) => {
-      const result = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
-      if (isFault(result)) return result
-      const policy = gateway && readPolicy(context, reader, gateway)
-      if (isFault(policy)) return policy
-      const isShared = gateway !== undefined && sharesAddress(gatewayOptions, gateway)
-      const hasParameters = Object.values(result).some(Boolean)
-      const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
-      return isShared && hasParameters ? { reason: 'InvalidParameters', path: 'spec', message } : undefined
-    },
+    checkParameters: (gatewayClass, gateway) => parametersError(context, reader, gatewayClass, gateway),
     checkSize: ({ namespace }, rules, copies) =>
       whyRouteTooLarge(rules, copies, (filters) => {
         const extension = extensions.get(extensionKey(namespace, filters.extensions))
@@ -158,9 +154,11 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
       listenerSocket(context.options, gatewayOptions, gateway, listener),
     reachedSocketOf: (gateway, listener) => reachedSocket(context.options, gatewayOptions, gateway, listener),
     checkRenewal: (secret) => context.renewalErrorOf?.(secret),
+    // These three checks return an error message. Input that looks valid still fails if nginx has rejected it in an
+    // earlier configuration (`rejectionOf`).
     checkCertificate: (secret) => {
-      const result = readSecret(context, secret)
-      return typeof result === 'string' ? result : rejectionOf(context, versionKey(secret))
+      const certificateOrError = readSecret(context, secret)
+      return typeof certificateOrError === 'string' ? certificateOrError : rejectionOf(context, versionKey(secret))
     },
     checkCaBundle: (configMap) =>
       hasCertificate(configMap) ? rejectionOf(context, versionKey(configMap)) : 'ca.crt is not a valid PEM certificate',
@@ -171,12 +169,30 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
   }
 }
 
+/** Returns the first error in the `parametersRef` of a GatewayClass, or of `gateway` if it is given. */
+function parametersError(
+  context: ReadContext,
+  reader: IngressReader,
+  gatewayClass: GatewayClass | undefined,
+  gateway: Gateway | undefined,
+): Fault | undefined {
+  const gatewayOptions = context.options.gateway as GatewayOptions
+  const parameters = readParameters(context.snapshot, gatewayOptions, gatewayClass, gateway)
+  if (isFault(parameters)) return parameters
+  const policy = gateway && readPolicy(context, reader, gateway)
+  if (isFault(policy)) return policy
+  const sharesIngressAddress = gateway !== undefined && sharesAddress(gatewayOptions, gateway)
+  const hasParameters = Object.values(parameters).some(Boolean)
+  const message = 'parameters need a Service for the Gateway; see --gateway-service-type'
+  return sharesIngressAddress && hasParameters ? { reason: 'InvalidParameters', path: 'spec', message } : undefined
+}
+
 const hasCertificate = oncePerObject(
   ({ data }: ConfigMap) =>
     readCertificate(data?.['ca.crt'] ?? '') !== undefined && isCompleteBundle(data?.['ca.crt'] ?? '', /CERTIFICATE$/),
 )
 
-function readSecret(context: ReadContext, { metadata }: Secret): Certificate | string {
+function readSecret(context: ReadContext, { metadata }: Secret): CertificateOrError {
   return createCertificateStore(context).read(metadata?.namespace ?? '', metadata?.name ?? '')
 }
 
@@ -188,6 +204,7 @@ export class Resources implements PortResources {
   readonly loaded: Set<KubeObject> = new Set()
   /** The backends by name. Their endpoints are filled in later. */
   readonly backends: Map<string, Backend> = new Map()
+  /** The settings of the rules, keyed by `extensionKey`. */
   readonly features: Record<string, FeatureValues>
   readonly #context: ReadContext
   readonly #reader: IngressReader
@@ -218,6 +235,7 @@ export class Resources implements PortResources {
   }
 
   #addBackend(service: ServiceBackend, features: FeatureValues = this.#model.plain): void {
+    // Adds the CA file of the backend's BackendTLSPolicy.
     if (service.tls?.caBundles.length) this.caFile(service.tls.caBundles)
     const backend = targetBackend(service, features)
     this.backends.set(backend.name, backend)

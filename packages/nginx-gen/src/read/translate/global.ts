@@ -20,13 +20,12 @@ export function globalFeatures(
   context: ReadContext,
   problems: Problem[],
 ): { readonly global: GlobalFeatures; readonly files: readonly ConfigFile[] } {
-  const { settings } = context
   const dhParam = dhParamFile(context, problems)
   const ticketKey = ticketKeyFile(context, problems)
   return {
     global: {
-      requestHeaders: headerMap('proxy-set-headers', settings['proxy-set-headers'], context, problems),
-      responseHeaders: headerMap('add-headers', settings['add-headers'], context, problems),
+      requestHeaders: readHeaders('proxy-set-headers', context, problems),
+      responseHeaders: readHeaders('add-headers', context, problems),
       dhParamFile: dhParam?.name,
       ticketKeyFile: ticketKey?.name,
     },
@@ -34,12 +33,13 @@ export function globalFeatures(
   }
 }
 
-function headerMap(
-  key: string,
-  reference: string,
+/** Returns the valid headers in the ConfigMap that `key` refers to, sorted by name. */
+function readHeaders(
+  key: 'proxy-set-headers' | 'add-headers',
   { snapshot, options, settings }: ReadContext,
   problems: Problem[],
-): readonly (readonly [string, string])[] {
+): readonly (readonly [name: string, value: string])[] {
+  const reference = settings[key]
   if (reference === '') return []
   const [namespace = '', name = ''] = reference.split('/')
   const configMap = snapshot.configMaps.get(name, namespace)

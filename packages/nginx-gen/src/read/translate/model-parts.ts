@@ -23,7 +23,7 @@ import { type FinishedServer, finishServer } from './finish-server.ts'
 import { globalFeatures } from './global.ts'
 import { createIngressReader, type IngressReader } from './read-ingress.ts'
 import { buildServers } from './servers.ts'
-import { type CertificateStore, createCertificateStore, tlsModel } from './tls.ts'
+import { createCertificateStore, type HostCertificate, tlsModel } from './tls.ts'
 
 /** The part of a translation that depends only on the flags and the main ConfigMap. */
 export interface TranslationBase {
@@ -54,7 +54,7 @@ export function translateBase(
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []
-  const tls = tlsModel([], [], defaultCertificate(context, createCertificateStore(context), referenceProblems))
+  const tls = tlsModel([], [], defaultCertificate(context, referenceProblems))
   const { global, files } = globalFeatures(context, referenceProblems)
   // `reader` parses the annotations of an Ingress. `defaults` has the settings of the catch-all server's built-in
   // location, and `plain` those of an Ingress without annotations.
@@ -70,7 +70,7 @@ export interface TranslatedHosts {
   readonly servers: readonly FinishedServer[]
   readonly redirects: readonly {
     readonly redirect: WwwRedirect
-    readonly certificate: Certificate | string | undefined
+    readonly certificate: HostCertificate
   }[]
 }
 
@@ -129,10 +129,11 @@ export function modelOf(
   }
 }
 
+/** Returns the redirects of `from-to-www-redirect`, except those from a host that has a server of its own. */
 function wwwRedirects(
   drafts: ReadonlyMap<string, ServerDraft>,
   servers: readonly FinishedServer[],
-): { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[] {
+): TranslatedHosts['redirects'] {
   return servers
     .filter(({ server }) => server.redirectsFromWww && isExactHost(server.host))
     .map(({ server, certificate }) => {
@@ -146,21 +147,18 @@ function isExactHost(host: string): boolean {
   return host !== catchAllHost && !host.startsWith('*')
 }
 
-function defaultCertificate(
-  { options }: ReadContext,
-  store: CertificateStore,
-  problems: Problem[],
-): Certificate | undefined {
-  const [namespace = '', name = ''] = (options.defaultCertificate ?? '').split('/')
+/** Reads the Secret of `--default-ssl-certificate`, and adds a problem if it is unusable. */
+function defaultCertificate(context: ReadContext, problems: Problem[]): Certificate | undefined {
+  const [namespace = '', name = ''] = (context.options.defaultCertificate ?? '').split('/')
   if (name === '') return undefined
-  const certificate = store.read(namespace, name)
-  if (typeof certificate !== 'string') return certificate
+  const certificateOrError = createCertificateStore(context).read(namespace, name)
+  if (typeof certificateOrError !== 'string') return certificateOrError
   problems.push({
     code: 'NGX_CERTIFICATE',
     severity: 'warning',
     object: { kind: 'Secret', namespace, name },
     path: '',
-    message: `the default certificate cannot be used: ${certificate}`,
+    message: `the default certificate cannot be used: ${certificateOrError}`,
     fallback: 'a self-signed certificate is served',
   })
   return undefined

@@ -1,5 +1,6 @@
 // Turns the paths of one host into nginx locations, for finish-server.ts. It sorts them, splits Prefix paths into two
-// locations, and makes all of them regexes if any one needs that.
+// locations, and makes all of them regexes if any one needs that. A `draft` is one path of an Ingress rule, with its
+// backend and parsed annotations (`features`).
 // Source: ingress-nginx 1.15 controller/location.go, controller.go (sort), template buildLocation.
 
 import { compareText, type Problem, quoteFound } from '@kubewire/kube-model'
@@ -21,22 +22,21 @@ export function orderPaths(
   const sorted = drafts.length < 2 ? drafts : [...drafts].sort(comparePaths)
   const exactPaths = new Set<string>()
   for (const { path, pathType } of drafts) if (pathType === 'Exact') exactPaths.add(path)
-  const locations: Split[] = []
-  for (const draft of sorted) addSplit(draft, exactPaths, locations)
+  const splitPaths: SplitPath[] = []
+  for (const draft of sorted) addSplitPaths(draft, exactPaths, splitPaths)
   // COMPAT: a `rewrite-target` that differs from its path turns all paths of the host into regexes. This is checked
   // after splitting, so it happens even for the Prefix path `/foo` with the target `/foo`: splitting gives the path
   // `/foo/` (template enforceRegexModifier runs after updateServerLocations).
-  const usesRegex = locations.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
-  const usable = usesRegex ? locations.filter((split) => isUsable(split, host, problems)) : locations
-  const finished = usable.map(({ draft, path, pathType }) => toLocation(draft, path, pathType, usesRegex))
-  return { locations: withoutDuplicates(finished), usesRegex }
+  const usesRegex = splitPaths.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
+  const usable = usesRegex ? splitPaths.filter((split) => isUsable(split, host, problems)) : splitPaths
+  return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
 }
 
 /**
  * Reports whether a path compiles as a regex, and adds a problem if not. Another Ingress of the host can turn a plain
  * path into a regex, and an invalid one would block every reload.
  */
-function isUsable({ draft, path }: Split, host: string, problems: Problem[]): boolean {
+function isUsable({ draft, path }: SplitPath, host: string, problems: Problem[]): boolean {
   if (isUsablePattern(path)) return true
   problems.push({
     code: 'NGX_INGRESS_REFUSED',
@@ -50,7 +50,7 @@ function isUsable({ draft, path }: Split, host: string, problems: Problem[]): bo
 }
 
 /** One location that results from splitting a path. Its path and type may differ from those of the `draft`. */
-interface Split {
+interface SplitPath {
   readonly draft: LocationDraft
   readonly path: string
   readonly pathType: 'Exact' | 'Prefix'
@@ -63,19 +63,19 @@ function comparePaths(a: LocationDraft, b: LocationDraft): number {
 
 /**
  * Adds the locations for one path. A Prefix path matches whole segments, so `/foo` becomes the prefix `/foo/` and the
- * exact `/foo`. The path `/` and a path that forces regexes are not split.
+ * exact `/foo`, unless an Exact rule has that path. The path `/` and a path that forces regexes are not split.
  */
-function addSplit(draft: LocationDraft, exactPaths: ReadonlySet<string>, locations: Split[]): void {
+function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, splitPaths: SplitPath[]): void {
   const { path, pathType } = draft
   if (path === '/' || pathType === 'Exact' || forcesRegex(featureOf(draft.features, rewrite), path)) {
-    locations.push({ draft, path, pathType })
+    splitPaths.push({ draft, path, pathType })
     return
   }
-  locations.push({ draft, path: path.endsWith('/') ? path : `${path}/`, pathType })
-  if (!exactPaths.has(path)) locations.push({ draft, path, pathType: 'Exact' })
+  splitPaths.push({ draft, path: path.endsWith('/') ? path : `${path}/`, pathType })
+  if (!exactPaths.has(path)) splitPaths.push({ draft, path, pathType: 'Exact' })
 }
 
-function toLocation(draft: LocationDraft, path: string, pathType: 'Exact' | 'Prefix', usesRegex: boolean): Location {
+function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): Location {
   const plainMatch = pathType === 'Exact' ? 'exact' : 'prefix'
   const match: LocationMatch = usesRegex ? 'regex' : plainMatch
   return {

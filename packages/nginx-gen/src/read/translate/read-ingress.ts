@@ -1,6 +1,6 @@
 // Reads one Ingress: it runs every annotation family (group of related annotations) and returns their values, or marks
 // the Ingress as rejected. An error in one Ingress never affects another. Used by model-parts.ts, and for the
-// ExtensionRef filters of routes.
+// ExtensionRef filters of routes. The values of all families, by family name, are called `features`.
 
 import { type Ingress, refOf } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
@@ -34,49 +34,53 @@ const cacheMargin = 100
  * object, so that equal settings are rendered once. Pass `undefined` to read the built-in catch-all location.
  */
 export function createIngressReader(context: ReadContext): IngressReader {
+  /** The features of an Ingress without annotations. */
   const defaults = resolveAll(new AnnotationReading({}, context))
-  const catchAll = new AnnotationReading(undefined, context)
-  const builtIn = resultOf(undefined, resolveAll(catchAll), catchAll)
+  const catchAllReading = new AnnotationReading(undefined, context)
+  const catchAllResult = toParsedIngress(undefined, resolveAll(catchAllReading), catchAllReading)
   /** Caches values by their JSON text, so that Ingresses with equal values share one object. */
-  const byValues = new Map<string, FeatureValues>()
+  const featuresByJson = new Map<string, FeatureValues>()
   /** Caches values by the text of the annotations. It contains only values that depend on nothing but that text. */
-  const byText = new Map<string, FeatureValues>()
+  const featuresByAnnotations = new Map<string, FeatureValues>()
   const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
     const annotationText = annotationCacheKey(ingress.metadata?.annotations, context.options.annotationsPrefix)
     // Named capture groups in the Ingress's regexes are renamed, and so are the references to them. The values then
     // depend on more than the annotation text.
     const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
-    const cached = hasCaptures ? undefined : byText.get(annotationText)
+    const cached = hasCaptures ? undefined : featuresByAnnotations.get(annotationText)
     if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
-      return resultOf(ingress, cached, noFindings)
+      return toParsedIngress(ingress, cached, noFindings)
     const reading = new AnnotationReading(ingress, context)
     if (!isLastGood) {
       reading.checkRisks()
       reading.checkBlockedWords()
     }
     reading.checkUnapplied(context.unapplied ?? [])
+    // Only the families that the Ingress has annotations for are resolved. The others keep their `defaults`.
     const annotatedValues = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
     // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
-    const valuesText = JSON.stringify(annotatedValues, (_, value: unknown) => (value === undefined ? '\0' : value))
+    const valuesJson = JSON.stringify(annotatedValues, (_, value: unknown) => (value === undefined ? '\0' : value))
     // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
-    const resolvedBytes = reading.dependsOnlyOnText() ? 0 : byteLength(valuesText)
+    const resolvedBytes = reading.dependsOnlyOnText() ? 0 : byteLength(valuesJson)
     reading.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
     const features =
       annotatedValues.length === 0
         ? defaults
-        : (byValues.get(valuesText) ?? { ...defaults, ...Object.fromEntries(annotatedValues) })
+        : (featuresByJson.get(valuesJson) ?? { ...defaults, ...Object.fromEntries(annotatedValues) })
     const maxCacheSize = 2 * context.snapshot.ingresses.size + cacheMargin
-    if (byValues.size > maxCacheSize) byValues.clear()
-    if (byText.size > maxCacheSize) byText.clear()
-    byValues.set(valuesText, features)
+    if (featuresByJson.size > maxCacheSize) featuresByJson.clear()
+    if (featuresByAnnotations.size > maxCacheSize) featuresByAnnotations.clear()
+    featuresByJson.set(valuesJson, features)
     const isReusable = reading.dependsOnlyOnText() && !hasCaptures
-    if (isReusable && !isLastGood) byText.set(annotationText, features)
-    return resultOf(ingress, features, reading)
+    if (isReusable && !isLastGood) featuresByAnnotations.set(annotationText, features)
+    return toParsedIngress(ingress, features, reading)
   }
   return (ingress, isLastGood = false) => {
-    if (ingress === undefined) return builtIn
+    if (ingress === undefined) return catchAllResult
     const denial = denialIn(ingress)
-    return denial === undefined ? read(ingress, isLastGood) : applyDenial(read(ingress, true), denial.hostGuard)
+    if (denial === undefined) return read(ingress, isLastGood)
+    // A denial is read like a last good version, so that it cannot be rejected for its risk level or blocked words.
+    return applyDenial(read(ingress, true), denial.hostGuard)
   }
 }
 
@@ -123,7 +127,7 @@ function resolveAll(reading: AnnotationReading): FeatureValues {
   return Object.fromEntries(reading.allFamilies.map((family) => [family.name, reading.resolve(family)]))
 }
 
-function resultOf(
+function toParsedIngress(
   ingress: Ingress | undefined,
   features: FeatureValues,
   { denied, problems, isRefused, files }: Findings,

@@ -52,6 +52,7 @@ export class AnnotationReading {
   isRefused = false
   readonly context: ResolveContext
   readonly #ingress: Ingress | undefined
+  /** All annotations of the Ingress, by their full name. */
   readonly #values: { readonly [name: string]: string }
   readonly #prefix: string
   readonly #familyIndex: FamilyIndex
@@ -61,6 +62,7 @@ export class AnnotationReading {
   readonly #captures: ReadonlySet<string>
   /** The annotations that have already been reported as invalid. */
   readonly #reportedInvalid = new Set<Annotation<unknown>>()
+  /** Whether a family has read more than the annotations, so that its result cannot be reused for other Ingresses. */
   #isIngressSpecific = false
 
   /** `ingress` is `undefined` for the built-in `/` location of the catch-all server. */
@@ -76,7 +78,7 @@ export class AnnotationReading {
       .sort()
     const namespace = namespaceOf(ingress)
     const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
-    // Records that a family read more than the annotations, so its result cannot be reused for other Ingresses.
+    // The getters below notice when a family reads something other than the annotations.
     const markIngressSpecific = (): void => {
       this.#isIngressSpecific = true
     }
@@ -115,9 +117,11 @@ export class AnnotationReading {
     }
   }
 
+  /** Parses one annotation. It reports an invalid value, and lowers a number that is above the annotation's maximum. */
   readonly reader: AnnotationReader = (annotation) => {
     const found = this.#find(annotation)
     if (found === undefined) return undefined
+    // Named capture groups get generated names, so that they cannot shadow nginx variables. References must follow.
     const text = withCaptureVariables(found.text, this.#captures)
     const value = parseValue(annotation.value, text, this.context.options.validatesAnnotations)
     if (value === undefined) this.#reportInvalid(annotation, found.text.trim())
@@ -204,6 +208,7 @@ export class AnnotationReading {
     })
   }
 
+  /** Rejects the Ingress if an annotation contains a word of `annotation-value-word-blocklist`. */
   checkBlockedWords(): void {
     const words = this.context.settings['annotation-value-word-blocklist']
     for (const [name, value] of Object.entries(this.#values)) {
@@ -215,6 +220,7 @@ export class AnnotationReading {
     }
   }
 
+  /** Returns the first of an annotation's names (its main name, then its aliases) that has a non-blank value. */
   #find(annotation: Pick<Annotation<unknown>, 'names'>): { readonly name: string; readonly text: string } | undefined {
     for (const name of annotation.names) {
       const text = this.#values[this.#prefix + name]
@@ -226,10 +232,8 @@ export class AnnotationReading {
   #reportInvalid(annotation: Annotation<unknown>, text: string): void {
     if (this.#reportedInvalid.has(annotation)) return
     this.#reportedInvalid.add(annotation)
-    const remedy =
-      parseValue(annotation.value, text, false) === undefined
-        ? ''
-        : ' (accepted with --enable-annotation-validation=false)'
+    const parsesWithoutValidation = parseValue(annotation.value, text, false) !== undefined
+    const remedy = parsesWithoutValidation ? ' (accepted with --enable-annotation-validation=false)' : ''
     const message = `expected ${annotation.value.expected}, got ${quoteFound(text)}${remedy}`
     // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Access restrictions are still
     // enforced here.
@@ -275,6 +279,7 @@ export class AnnotationReading {
     return 'the Ingress is rejected; it protects its whole hosts, so they are closed unless it has a last good version'
   }
 
+  /** Adds a problem. `effect` classifies its consequence for tools, and `fallback` describes that in words. */
   #report(
     code: NginxProblemCode,
     effect: NonNullable<Problem['effect']>,

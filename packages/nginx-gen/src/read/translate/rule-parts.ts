@@ -22,12 +22,14 @@ export interface IngressBackendReference {
 export interface LocationDraft {
   readonly path: string
   readonly pathType: 'Exact' | 'Prefix'
+  /** The backend's name in the model. Empty if the backend is not a Service. */
   readonly backend: string
   readonly serviceName: string
   readonly servicePort: string
   readonly ingress: ObjectRef | undefined
   /** The field of `ingress` that defines the location. */
   readonly field: string
+  /** Whether this is the `/` location that a server gets if no rule defines one. */
   readonly isDefaultBackend: boolean
   /** If set, the reason why the location returns 503 to every request. */
   readonly denied: string | undefined
@@ -36,7 +38,7 @@ export interface LocationDraft {
 }
 
 /** One path of a rule: its host and its location. */
-export interface PlannedPath {
+export interface HostPath {
   readonly host: string
   readonly location: LocationDraft
 }
@@ -51,7 +53,7 @@ export interface RuleParts {
    */
   readonly backendRefs: readonly IngressBackendReference[]
   /** The paths in rule order. */
-  readonly paths: readonly PlannedPath[]
+  readonly paths: readonly HostPath[]
 }
 
 /** Extracts the hosts, backend references and locations of an Ingress. */
@@ -59,10 +61,11 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
   const { ref, denied, features } = source
   const hosts: string[] = []
   const backendRefs: IngressBackendReference[] = []
-  const paths: PlannedPath[] = []
+  const paths: HostPath[] = []
   const seen = new Set<string>()
-  let previous: NamedBackend | undefined
+  let lastBackend: NamedBackend | undefined
   const addReference = (backend: IngressBackend, name: string | undefined, path: string): void => {
+    // Two Services can give the same backend name, so the Service's own name is needed to tell them apart.
     const identity = `${name} ${backend.service?.name}`
     if (name !== undefined && seen.has(identity)) return
     seen.add(identity)
@@ -77,8 +80,9 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
     for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
       const { backend } = rulePath
       const field = `spec.rules[${i}].http.paths[${j}]`
-      if (previous === undefined || !isSameBackend(previous.backend, backend)) previous = namedBackend(source, backend)
-      const { name, port } = previous
+      if (lastBackend === undefined || !isSameBackend(lastBackend.backend, backend))
+        lastBackend = namedBackend(source, backend)
+      const { name, port } = lastBackend
       const { path, pathType } = normalPath(rulePath)
       if (backend !== undefined) addReference(backend, name, `${field}.backend`)
       const location: LocationDraft = {
@@ -147,7 +151,7 @@ export function normalPath(path: IngressPath): { readonly path: string; readonly
 
 /**
  * Returns the model's name for a backend, or `undefined` if it is not a Service. The name is `namespace-service-port`,
- * with a suffix if it is in `ambiguous`.
+ * with a suffix if it is in `ambiguous`. As in ingress-nginx, a missing port is written as `INVALID`.
  */
 export function backendName(
   { namespace, ambiguous }: BackendScope,

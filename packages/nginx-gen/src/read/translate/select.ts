@@ -96,8 +96,8 @@ export function watchedNamespace(
   const selector = options.watchNamespaceSelector ? parseSelector(options.watchNamespaceSelector) : undefined
   if (selector === undefined) return () => true
   return (namespace) => {
-    const labels = snapshot.namespaces.get(namespace)?.metadata?.labels
-    return snapshot.namespaces.get(namespace) !== undefined && matchesSelector(selector, labels ?? {})
+    const object = snapshot.namespaces.get(namespace)
+    return object !== undefined && matchesSelector(selector, object.metadata?.labels ?? {})
   }
 }
 
@@ -164,7 +164,8 @@ export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deep
   return undefined
 }
 
-// A fast path: most Ingresses contain only simple names and paths, which need no further inspection.
+// A fast path: most Ingresses contain only simple names and paths, which need no further inspection. These patterns are
+// stricter than necessary, because an Ingress that fails them is merely inspected in full.
 const plainName = /^[A-Za-z0-9-]{0,1024}$/
 const plainHost = /^[A-Za-z0-9-]{1,63}(?:\.[A-Za-z0-9-]{1,63}){1,9}(?<![-.])$/
 const plainPath = /^\/[A-Za-z0-9-]{0,500}(?:\/[A-Za-z0-9-]{0,500})?$/
@@ -189,6 +190,7 @@ function isPlain({ metadata, spec }: Ingress): boolean {
 interface InspectedField {
   readonly path: string
   readonly text: string
+  /** `host` and `name` must also be a valid host name or object name. `text` gets only the general checks. */
   readonly kind: 'host' | 'name' | 'text'
 }
 

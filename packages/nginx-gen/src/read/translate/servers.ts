@@ -32,8 +32,9 @@ export function buildServers(
   servers.set(catchAllHost, newServer(catchAllHost, rootLocation(builtIn, undefined, backends), []))
   for (const [host, hostIngresses] of ingressesByHost(nonCanaries)) {
     const first = hostIngresses[0] as ParsedIngress
-    const fallback = backendName(first, first.ingress.spec?.defaultBackend)
-    const root = servers.get(host)?.locations[0] ?? rootLocation(first, fallback, backends)
+    const ownDefaultBackend = backendName(first, first.ingress.spec?.defaultBackend)
+    // Only the catch-all server exists already. It keeps its built-in `/` location.
+    const root = servers.get(host)?.locations[0] ?? rootLocation(first, ownDefaultBackend, backends)
     servers.set(host, newServer(host, root, hostIngresses))
   }
   assignCatchAll(nonCanaries, servers)
@@ -61,14 +62,15 @@ function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: Readonly
   for (const parsed of nonCanaries) {
     if (parsed.hosts.length > 0) continue
     const root = catchAll.locations[0]
-    const fallback = backendName(parsed, parsed.ingress.spec?.defaultBackend)
-    if (root?.isDefaultBackend && fallback !== undefined)
-      catchAll.locations[0] = catchAllRootLocation(parsed, root, fallback)
+    const ownDefaultBackend = backendName(parsed, parsed.ingress.spec?.defaultBackend)
+    if (root?.isDefaultBackend && ownDefaultBackend !== undefined)
+      catchAll.locations[0] = catchAllRootLocation(parsed, root, ownDefaultBackend)
   }
 }
 
 /** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
 function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
+  // `features` has the parsed annotations by family. These two families keep the values of the built-in location.
   const { redirect, rewrite } = root.features
   const { defaultBackend } = parsed.ingress.spec ?? {}
   return {
@@ -140,6 +142,7 @@ export function wantedAliases(server: ServerDraft): {
   return { aliasOwner, names: [...new Set(names)].sort() }
 }
 
+/** Adds an Ingress's paths to their servers, and its cookie affinity to their backends. */
 function addRules(
   parsed: ParsedIngress,
   servers: ReadonlyMap<string, ServerDraft>,
@@ -154,7 +157,7 @@ function addRules(
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
     // An older canary Ingress created this backend, so it is reachable only as a canary.
-    if (!backend.isOrdinary) {
+    if (backend.isCanaryOnly) {
       problems.push(canaryConflictProblem(parsed, location.field, backend.name))
       continue
     }
@@ -191,6 +194,7 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
   const position = positions.get(`${pathType} ${path}`) ?? server.locations.length
   positions.set(`${pathType} ${path}`, position)
   const existing = server.locations[position]
+  // A rule for `/` replaces the server's default `/` location.
   if (existing === undefined || existing.isDefaultBackend) {
     server.locations[position] = added
     return true

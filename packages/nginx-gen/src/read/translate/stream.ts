@@ -33,8 +33,7 @@ function servicesOf(
   const object: ObjectRef = { kind: 'ConfigMap', namespace, name }
   const services: StreamService[] = []
   for (const [key, value] of sortedEntries(context.snapshot.configMaps.get(name, namespace)?.data)) {
-    const entry = readEntry(key, String(value), protocol, context)
-    const { service, message } = typeof entry === 'string' ? { message: entry } : withBackend(entry, context, slicesOf)
+    const { service, message } = readEntry(key, String(value), protocol, context, slicesOf)
     if (service !== undefined) services.push(service)
     if (message === undefined) continue
     const fallback = `${protocol} port ${quoteFound(key)} ${service ? 'closes its connections' : 'is not exposed'}`
@@ -43,19 +42,28 @@ function servicesOf(
   return services.sort((a, b) => a.port - b.port)
 }
 
-/** Parses one entry, without its endpoints. Returns a message if it is invalid. */
-function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context: ReadContext): StreamService | string {
+/** The port to expose, if any, and what is wrong with its entry, if anything. An entry can have both. */
+interface EntryResult {
+  readonly service?: StreamService
+  readonly message?: string
+}
+
+function readEntry(
+  key: string,
+  value: string,
+  protocol: 'TCP' | 'UDP',
+  context: ReadContext,
+  slicesOf: SlicesOf,
+): EntryResult {
   const port = /^[0-9]{1,5}$/.test(key) ? Number(key) : 0
-  if (port < 1 || port > 65535) return `expected a port number, got ${quoteFound(key)}`
-  if (reservedPorts(context).has(port)) return 'the port is used by the controller itself'
+  if (port < 1 || port > 65535) return { message: `expected a port number, got ${quoteFound(key)}` }
+  if (reservedPorts(context).has(port)) return { message: 'the port is used by the controller itself' }
   const [reference = '', servicePort, acceptField, sendField, ...rest] = value.trim().split(':')
   const match = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(reference)
-  if (match === null || !servicePort) {
-    return `expected namespace/service:port, got ${quoteFound(value)}`
-  }
+  if (match === null || !servicePort) return { message: `expected namespace/service:port, got ${quoteFound(value)}` }
   const [, namespace = '', name = ''] = match
   const isProxy = (field: string | undefined): boolean => protocol === 'TCP' && field?.toUpperCase() === 'PROXY'
-  return {
+  const entry: StreamService = {
     protocol,
     port,
     service: { kind: 'Service', namespace, name },
@@ -65,21 +73,18 @@ function readEntry(key: string, value: string, protocol: 'TCP' | 'UDP', context:
     sendsProxyProtocol: isProxy(sendField) && rest.length === 0,
     endpoints: [],
   }
+  return withBackend(entry, context, slicesOf)
 }
 
 /**
  * Adds the endpoints to an entry, or returns a message if its Service is unusable. A running controller keeps the port
  * open even then, because closing it would end every UDP session.
  */
-function withBackend(
-  entry: StreamService,
-  context: ReadContext,
-  slicesOf: SlicesOf,
-): { readonly service?: StreamService; readonly message?: string } {
+function withBackend(entry: StreamService, context: ReadContext, slicesOf: SlicesOf): EntryResult {
   const { protocol, servicePort, service: ref } = entry
   // `options.host` is set only in a running controller, and not in offline tools.
   const { host } = context.options
-  const unusable = (reason: string): ReturnType<typeof withBackend> => ({
+  const unusable = (reason: string): EntryResult => ({
     ...(host && { service: entry }),
     message: `Service ${ref.namespace}/${ref.name} ${reason}`,
   })
@@ -96,7 +101,8 @@ function withBackend(
   const needsEndpoints = host === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
   const withEndpoints = { ...entry, endpoints: backend.endpoints }
-  // `backend` is a deprecated field of `StreamService`, which repeats the Service, its port and its endpoints.
+  // `backend` is a deprecated field of `StreamService`, which repeats the Service, its port and its endpoints. It is
+  // set only if the controller answers nginx's DNS queries (`hasResolver`).
   return { service: host?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
 }
 

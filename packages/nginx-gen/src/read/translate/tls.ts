@@ -13,10 +13,15 @@ import { catchAllHost } from '../model/server.ts'
 import { type Certificate, defaultCertificateId, type TlsModel } from '../model/tls.ts'
 import type { ParsedIngress, ReadContext } from './drafts.ts'
 
+/** The certificate in a Secret, or a message that says why the Secret is unusable. */
+export type CertificateOrError = Certificate | string
+
+/** The certificate of a host: its own, the default certificate, or `undefined` if the host has no TLS settings. */
+export type HostCertificate = Certificate | typeof defaultCertificateId | undefined
+
 /** Looks up certificates by Secret. Each Secret is parsed only once. */
 export interface CertificateStore {
-  /** Returns the certificate in a Secret, or a message that says why it is unusable. */
-  read(namespace: string, name: string): Certificate | string
+  read(namespace: string, name: string): CertificateOrError
   has(namespace: string, name: string): boolean
 }
 
@@ -31,8 +36,8 @@ export function createCertificateStore(context: ReadContext): CertificateStore {
   }
 }
 
-/** Returns the certificate and key in a Secret, or a message that says why they are unusable. */
-export function readPair(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): Certificate | string {
+/** Parses the certificate and key in a Secret, and checks that they belong together. */
+export function readPair(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): CertificateOrError {
   return secretReader(options.keyMatches ?? keyMatches)(secret)
 }
 
@@ -45,40 +50,39 @@ export function certificateOf(
   ingresses: readonly ParsedIngress[],
   store: CertificateStore,
   problems: Problem[],
-): Certificate | typeof defaultCertificateId | undefined {
-  for (const parsed of ingresses) {
-    const tls = parsed.ingress.spec?.tls ?? []
-    if (tls.length === 0) continue
-    const secret = secretFor(host, parsed, store)
-    if (secret === undefined || secret === '') return defaultCertificateId
-    const candidate = store.read(parsed.namespace, secret)
-    if (typeof candidate !== 'string' && coversHost(candidate.facts, host)) return candidate
-    const reason = typeof candidate === 'string' ? candidate : `it does not cover ${host}`
-    const missing = { kind: 'Secret', namespace: parsed.namespace, name: secret }
-    problems.push({
-      ...certificateProblem(parsed, host, secret, reason),
-      ...(!store.has(parsed.namespace, secret) && { missing }),
-    })
-    return defaultCertificateId
-  }
-  return undefined
+): HostCertificate {
+  const parsed = ingresses.find(hasTlsSection)
+  if (parsed === undefined) return undefined
+  const secret = secretFor(host, parsed, store)
+  if (secret === undefined || secret === '') return defaultCertificateId
+  const candidate = store.read(parsed.namespace, secret)
+  // A certificate's `facts` are its parsed fields, such as its DNS names.
+  if (typeof candidate !== 'string' && coversHost(candidate.facts, host)) return candidate
+  const reason = typeof candidate === 'string' ? candidate : `it does not cover ${host}`
+  const missing = { kind: 'Secret', namespace: parsed.namespace, name: secret }
+  problems.push({
+    ...certificateProblem(parsed, host, secret, reason),
+    ...(!store.has(parsed.namespace, secret) && { missing }),
+  })
+  return defaultCertificateId
 }
 
-/**
- * Collects the certificates of all servers, aliases and www redirects. Here a `certificate` that is a string is
- * `defaultCertificateId`, not an error message.
- */
+function hasTlsSection({ ingress }: ParsedIngress): boolean {
+  return (ingress.spec?.tls ?? []).length !== 0
+}
+
+/** Collects the certificates of all servers, aliases and www redirects. */
 export function tlsModel(
-  servers: readonly { readonly server: Server; readonly certificate: Certificate | string | undefined }[],
-  redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: Certificate | string | undefined }[],
+  servers: readonly { readonly server: Server; readonly certificate: HostCertificate }[],
+  redirects: readonly { readonly redirect: WwwRedirect; readonly certificate: HostCertificate }[],
   defaultCertificate: Certificate | undefined,
 ): TlsModel {
   const hosts = new Map<string, string>()
   const certificates = new Map<string, Certificate>()
-  const add = (host: string, certificate: Certificate | string | undefined): void => {
+  const add = (host: string, certificate: HostCertificate): void => {
     if (certificate === undefined) return
-    hosts.set(host, typeof certificate === 'string' ? certificate : certificate.id)
-    if (typeof certificate !== 'string') certificates.set(certificate.id, certificate)
+    hosts.set(host, certificate === defaultCertificateId ? certificate : certificate.id)
+    if (certificate !== defaultCertificateId) certificates.set(certificate.id, certificate)
   }
   add(catchAllHost, defaultCertificateId)
   for (const { server, certificate } of servers) {
@@ -96,14 +100,14 @@ export function tlsModel(
 
 /**
  * Returns a server's `certificate` if it also covers `alias`, which is a server alias or the source of a www redirect.
- * Otherwise returns `undefined`. A string stands for the default certificate, which is passed as `fallback`.
+ * Otherwise returns `undefined`.
  */
 function aliasCertificate(
   alias: string,
-  certificate: Certificate | string | undefined,
-  fallback: Certificate | undefined,
-): Certificate | string | undefined {
-  const candidate = typeof certificate === 'string' ? fallback : certificate
+  certificate: HostCertificate,
+  defaultCertificate: Certificate | undefined,
+): HostCertificate {
+  const candidate = certificate === defaultCertificateId ? defaultCertificate : certificate
   return candidate !== undefined && coversHost(candidate.facts, alias) ? certificate : undefined
 }
 
@@ -140,7 +144,7 @@ const secretReader = oncePerObject((matches: KeyMatcher) =>
   oncePerObject((secret: Secret) => readSecret(secret, matches)),
 )
 
-function readSecret(secret: Secret, matches: KeyMatcher): Certificate | string {
+function readSecret(secret: Secret, matches: KeyMatcher): CertificateOrError {
   const certificate = decodeBase64(secret.data?.['tls.crt'])
   const key = decodeBase64(secret.data?.['tls.key'])
   if (certificate === undefined || key === undefined) return 'the Secret has no tls.crt and tls.key'
