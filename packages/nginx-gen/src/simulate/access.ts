@@ -11,10 +11,11 @@ import { expand, type RequestState, variable } from './variables.ts'
 export interface AccessCheck {
   readonly node: SourceNode
   readonly result: 'allowed' | 'refused' | 'unknown'
+  /** The status of the response if this check denies the request. */
   readonly status: number
-  readonly what: string
+  readonly description: string
   /** The machine-readable tag for the trace, such as `address-denied`. It is used if this check decides the request. */
-  readonly fact: NonNullable<TraceStep['fact']>
+  readonly tag: NonNullable<TraceStep['fact']>
 }
 
 interface AccessResult {
@@ -23,7 +24,7 @@ interface AccessResult {
   /** The status of a denial, or `undefined` if the request continues. */
   readonly status: number | undefined
   /** The trace tag of the deciding check. */
-  readonly fact: TraceStep['fact']
+  readonly tag: TraceStep['fact']
 }
 
 /**
@@ -43,20 +44,22 @@ export function checkAccess(levels: readonly (readonly SourceNode[])[], state: R
 function decideAll(checks: readonly AccessCheck[]): AccessResult {
   const denial = checks.find(({ result }) => result === 'refused')
   if (denial !== undefined)
-    return { checks: checks.slice(0, checks.indexOf(denial) + 1), status: denial.status, fact: denial.fact }
-  return { checks, status: undefined, fact: checks.findLast(({ result }) => result === 'unknown')?.fact }
+    return { checks: checks.slice(0, checks.indexOf(denial) + 1), status: denial.status, tag: denial.tag }
+  return { checks, status: undefined, tag: checks.findLast(({ result }) => result === 'unknown')?.tag }
 }
 
+/** With `satisfy any`, one check that allows the request is enough. Otherwise the last check gives the tag. */
 function decideAny(checks: readonly AccessCheck[]): AccessResult {
-  if (checks.some(({ result }) => result === 'allowed')) return { checks, status: undefined, fact: undefined }
-  const fact = checks.at(-1)?.fact
-  if (checks.some(({ result }) => result === 'unknown')) return { checks, status: undefined, fact }
+  if (checks.some(({ result }) => result === 'allowed')) return { checks, status: undefined, tag: undefined }
+  const tag = checks.at(-1)?.tag
+  if (checks.some(({ result }) => result === 'unknown')) return { checks, status: undefined, tag }
   // Every check denied the request. 401 takes precedence over 403, because the client may still authenticate.
   const denial = checks.find(({ status }) => status === 401) ?? checks[0]
-  return { checks, status: denial?.status, fact }
+  return { checks, status: denial?.status, tag }
 }
 
-// `allow` and `deny` form one list, which comes from the innermost block that has either directive.
+// `allow` and `deny` form one list, which comes from the innermost block that has either directive. The rules that Lua
+// applies from its routing table (`routeRules`) follow it. The first rule that matches decides.
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isRule))
   const unmatchedRules: SourceNode[] = []
@@ -71,8 +74,8 @@ function addressCheck(levels: readonly (readonly SourceNode[])[], state: Request
     // same applies to `allow all` after `deny` rules.
     const oppositeRanges = unmatchedRules.filter(({ name }) => name !== node.name).map(({ args }) => args[0])
     const rangeText = range === 'all' && oppositeRanges.length > 0 ? `none of ${oppositeRanges.join(', ')}` : range
-    const what = `${state.request.clientAddress} is in ${rangeText}`
-    return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, what, fact: 'address-denied' }
+    const description = `${state.request.clientAddress} is in ${rangeText}`
+    return { node, result: isAllowed ? 'allowed' : 'refused', status: 403, description, tag: 'address-denied' }
   }
   return undefined
 }
@@ -88,8 +91,8 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
   if (node === undefined || users === undefined || expand(node.args[0] ?? 'off', state) === 'off') return undefined
   const hasCredentials = state.request.headers.get('authorization')?.toLowerCase().startsWith('basic ') === true
   if (hasCredentials)
-    return { node, result: 'unknown', status: 401, what: 'the password file decides', fact: 'needs-password' }
-  return { node, result: 'refused', status: 401, what: 'no user and password are given', fact: 'needs-password' }
+    return { node, result: 'unknown', status: 401, description: 'the password file decides', tag: 'needs-password' }
+  return { node, result: 'refused', status: 401, description: 'no user and password are given', tag: 'needs-password' }
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
@@ -104,7 +107,7 @@ function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: Requ
     node,
     result: 'unknown',
     status: 401,
-    what: `the answer to ${uri} decides; the simulation continues`,
-    fact: 'needs-subrequest',
+    description: `the answer to ${uri} decides; the simulation continues`,
+    tag: 'needs-subrequest',
   }
 }

@@ -61,6 +61,7 @@ function affinityShare(main: Backend, canaryBackend: Backend, request: Simulated
   const pinnedBackend = [main, canaryBackend].find(({ name, affinity, endpoints }) => {
     if (endpoints.length === 0) return false
     const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
+    // The label is the backend's name without the suffix that tells colliding names apart.
     const label = backendLabel(name)
     // The cookie names a backend by the same double MD5 hash as in lua/kubewire/backends.lua.
     return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)
@@ -82,8 +83,9 @@ function canaryShare({ canary }: Backend, request: SimulatedRequest): CanaryShar
   const { headers } = fullRequest(request)
   const header = canary.header === undefined ? undefined : headers.get(canary.header.toLowerCase().replaceAll('_', '-'))
   if (canary.header !== undefined && header !== undefined) {
-    const decided = headerDecision(header, canary.headerValue, canary.headerPattern)
-    if (decided !== undefined) return { probability: decided, why: `the header ${canary.header} says ${header}` }
+    const probabilityByHeader = headerDecision(header, canary.headerValue, canary.headerPattern)
+    if (probabilityByHeader !== undefined)
+      return { probability: probabilityByHeader, why: `the header ${canary.header} says ${header}` }
   }
   const cookie = canary.cookie === undefined ? undefined : cookieValue(headers.get('cookie'), canary.cookie)
   if (cookie === 'always' || cookie === 'never') {

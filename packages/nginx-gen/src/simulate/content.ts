@@ -26,8 +26,10 @@ export function contentOf(
     effectiveDirectives(locationLevels, 'fastcgi_pass')[0]
   if (pass !== undefined) return { node: pass, outcome: proxyOutcome(pass, levels, locationText, state) }
   for (const name of ['content_by_lua_block', 'stub_status', 'try_files', 'alias', 'root']) {
+    // `root` is a setting rather than a handler, so it is inherited from every level.
     const node = effectiveDirectives(name === 'root' ? levels : locationLevels, name)[0]
     if (node === undefined) continue
+    // The last argument of `try_files` applies if none of the files exists.
     const fallback = name === 'try_files' ? node.args.at(-1) : undefined
     return { node, outcome: { kind: 'other', by: name, ...(fallback === undefined ? {} : { otherwise: fallback }) } }
   }
@@ -77,7 +79,9 @@ function proxyOutcome(
 ): RequestOutcome {
   const rawTarget = pass.args[0] ?? ''
   const target = expand(rawTarget, state)
+  // Splits `scheme://host/uri`, where the scheme and the URI are optional.
   const [, host = target, uri] = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target) ?? []
+  // With Lua, `host` is one upstream for all backends, and this variable names the real backend.
   const upstreamName = state.values.get('proxy_upstream_name')
   const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
   const headers: { [name: string]: string } = {}

@@ -1,5 +1,9 @@
 // Classifies a simulation's trace as one outcome, such as proxied, redirected or denied. `explain`, `diff`, the test
 // matchers, scenarios and the web UI all use this result, so they cannot interpret a trace differently.
+//
+// A trace's own `outcome` is coarser: `proxy`, `answer` (nginx responds itself), `refused` (the connection fails) or
+// `other`. The tags on its steps (`fact`) say why. `by` in the result names what decided the request.
+
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { aliasPatterns, matchesHost } from '../read/claims/name-pattern.ts'
 import { type Backend, defaultBackendName } from '../read/model/backend.ts'
@@ -59,6 +63,8 @@ export function decideRequest(
   const { outcome, variables } = trace
   const isPassthrough = hasTag(trace, 'passthrough')
   const server = trace.isGateway ? undefined : serverFor(model, hostName(request.host))
+  // A connection that is passed through reaches no location, so no variables are set. It goes to the backend of `/`,
+  // and never to a canary.
   const location = isPassthrough
     ? server?.locations.find(({ route }) => route.rulePath === '/')
     : locationIn(server, trace)
@@ -66,9 +72,9 @@ export function decideRequest(
   const main = backendsByName(model).get(backendName ?? '')
   const targets =
     main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
-  const chosen = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
+  const proxiedTo = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
   // In a canary pair, the share of a backend without endpoints gets 503, so that backend is omitted.
-  const backends = chosen.length > 1 ? chosen.filter(({ backend }) => backend.endpoints.length > 0) : chosen
+  const backends = proxiedTo.length > 1 ? proxiedTo.filter(({ backend }) => backend.endpoints.length > 0) : proxiedTo
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const builtInStatus = isBuiltIn ? 404 : undefined
   const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
@@ -95,6 +101,7 @@ function outcomeOf(
   if (hasTag(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
   if (clientAuth?.kind === 'denied') return deniedBy(problems, server?.locations ?? [])
   if (hasTag(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
+  // A denied location may still redirect, for example to HTTPS, before it would answer 503.
   if (location?.denied !== undefined && url === undefined) return deniedBy(problems, [location])
   if (hasTag(trace, 'no-endpoints')) return { kind: 'no-endpoints' }
   if (hasTag(trace, 'address-denied')) return { kind: 'denied', by: 'address' }

@@ -40,17 +40,13 @@ export function beginAction(
     return { kind: 'answer', status: 204, what: 'the CORS filter answers the preflight' }
   const target = changedTarget(path, prefix, state)
   if (redirect !== undefined) {
-    const scheme = redirect.scheme ?? values.get('gateway_forwarded_scheme') ?? request.scheme
-    const { hostname = hostName(request.host), statusCode = 302 } = redirect
-    const defaultPort = scheme === 'https' ? 443 : 80
-    const redirectPort = redirect.port ?? (redirect.scheme === undefined ? port : defaultPort)
-    const authority = redirectPort === defaultPort ? hostname : `${hostname}:${redirectPort}`
+    const { statusCode = 302 } = redirect
     return {
       kind: 'answer',
       // `redirectsLate` means that the redirect is sent only after the request has passed the access checks.
       followsAccess: action.redirectsLate ?? false,
       status: statusCode,
-      location: `${scheme}://${authority}${target}`,
+      location: `${redirectOrigin(redirect, port, state)}${target}`,
       what: 'the RequestRedirect filter answers',
     }
   }
@@ -63,43 +59,51 @@ export function beginAction(
   return undefined
 }
 
+/** Returns `scheme://host[:port]` of a redirect. A filter that sets the scheme also resets the port to its default. */
+function redirectOrigin(
+  redirect: NonNullable<ActionEntry['redirect']>,
+  clientPort: number,
+  { request, values }: RequestState,
+): string {
+  const scheme = redirect.scheme ?? values.get('gateway_forwarded_scheme') ?? request.scheme
+  const { hostname = hostName(request.host) } = redirect
+  const defaultPort = scheme === 'https' ? 443 : 80
+  const port = redirect.port ?? (redirect.scheme === undefined ? clientPort : defaultPort)
+  return port === defaultPort ? `${scheme}://${hostname}` : `${scheme}://${hostname}:${port}`
+}
+
 /**
  * Adds to a trace the header and path changes that Lua makes without a directive. A removed header has an empty value.
  */
 export function finishAction(action: ActionEntry, request: FullRequest, trace: Trace): Trace {
-  const apply = (
-    headers: Record<string, string>,
-    changes: readonly HeaderChange[],
-    originalHeaders?: FullRequest['headers'],
-  ): Record<string, string> => {
-    for (const change of changes) {
-      const name = change.name.toLowerCase()
-      headers[name] = changedValue(headers[name] ?? originalHeaders?.get(name), change)
-    }
-    return headers
-  }
   const { outcome } = trace
+  const responseHeaders = { ...trace.responseHeaders, ...(action.cors && corsHeaders(action.cors, request)) }
+  applyChanges(responseHeaders, action.response ?? [])
+  if (outcome.kind !== 'proxy') return { ...trace, responseHeaders }
   const directChanges = requestChanges(action).filter(({ variable }) => variable === undefined)
-  return {
-    ...trace,
-    responseHeaders: apply(
-      { ...trace.responseHeaders, ...(action.cors && corsHeaders(action.cors, request)) },
-      action.response ?? [],
-    ),
-    outcome:
-      outcome.kind === 'proxy'
-        ? {
-            ...outcome,
-            path: trace.variables['gateway_target'] ?? outcome.path,
-            headers: { ...apply({}, directChanges, request.headers), ...outcome.headers },
-          }
-        : outcome,
+  // The headers that nginx's directives set take precedence over those that Lua has changed.
+  const headers = { ...applyChanges({}, directChanges, request.headers), ...outcome.headers }
+  const path = trace.variables['gateway_target'] ?? outcome.path
+  return { ...trace, responseHeaders, outcome: { ...outcome, path, headers } }
+}
+
+/** Updates and returns `headers`. A change that adds to a header not yet in it starts from `originalHeaders`. */
+function applyChanges(
+  headers: Record<string, string>,
+  changes: readonly HeaderChange[],
+  originalHeaders?: FullRequest['headers'],
+): Record<string, string> {
+  for (const change of changes) {
+    const name = change.name.toLowerCase()
+    headers[name] = changedValue(headers[name] ?? originalHeaders?.get(name), change)
   }
+  return headers
 }
 
 /**
  * Returns the changes to the request headers. The simulated auth service allows the request and returns no headers, so
- * the headers that would be copied from its response are removed.
+ * the headers that would be copied from its response are removed. That happens after the `changesBefore` changes whose
+ * filters precede ExternalAuth.
  */
 function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(
@@ -135,6 +139,7 @@ function isPreflight({ method, headers }: FullRequest): boolean {
   return method === 'OPTIONS' && headers.has('origin') && headers.has('access-control-request-method')
 }
 
+/** Returns the CORS response headers. A value is either fixed text, or `echoes` a header of the request. */
 function corsHeaders(cors: CorsEntry, request: FullRequest): Record<string, string> {
   const origin = request.headers.get('origin')
   if (origin === undefined || !compilePattern(cors.origins, false)?.test(origin)) return { vary: 'Origin' }

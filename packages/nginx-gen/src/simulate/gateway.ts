@@ -1,5 +1,8 @@
 // Simulates a request to a Gateway, using the routing table and nginx.conf that ingress-ts would generate. Called by
 // `simulateController`, and exported from `@kubewire/nginx-gen/gateway`.
+//
+// The routing table is the data in which nginx's Lua router looks up a request. A "target" is one weighted backendRef
+// of a rule, and its "action" has its filters. A "solver" is an Ingress or route that answers ACME HTTP-01 challenges.
 
 import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import {
@@ -75,16 +78,16 @@ const routesByName = oncePerObject(
  */
 export function simulateGateway(model: Model, request: SimulatedRequest, gateway?: string): GatewayTrace | undefined {
   if (!model.gateway?.ports.length) return undefined
-  const full = fullRequest(request)
-  const target = normalizeTarget(full.target)
-  const host = hostName(full.host)
-  const isOnSharedAddress = gateway === undefined && full.port === (full.scheme === 'https' ? 443 : 80)
-  if (target === undefined) return undefined
-  const isIngressHost = isOnSharedAddress && isForIngress(model, host, target.uri)
+  const withDefaults = fullRequest(request)
+  const pathAndQuery = normalizeTarget(withDefaults.target)
+  const host = hostName(withDefaults.host)
+  const isOnSharedAddress = gateway === undefined && withDefaults.port === (withDefaults.scheme === 'https' ? 443 : 80)
+  if (pathAndQuery === undefined) return undefined
+  const isIngressHost = isOnSharedAddress && isForIngress(model, host, pathAndQuery.uri)
   // On the host of an Ingress, a route can serve only ACME challenges.
-  if (isIngressHost && !challengePath.test(target.uri)) return undefined
+  if (isIngressHost && !challengePath.test(pathAndQuery.uri)) return undefined
   const { table } = runningConfig(model)
-  const normalized = { ...full, ...target, host }
+  const normalized = { ...withDefaults, ...pathAndQuery, host }
   const [best, ...otherCandidates] = candidates(model.gateway, table, normalized, gateway, isIngressHost).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
@@ -112,6 +115,7 @@ function isLeftToIngresses(
   const { host } = request
   const hasRoutes = hostnames.length > 0
   const rejectsUnknown = request.scheme === 'https' && model.settings['ssl-reject-handshake']
+  // With `ssl-reject-handshake`, the catch-all server of the Ingresses rejects a name that has no routes.
   if (rejectsUnknown && !hasRoutes) return true
   const isHostNamed = [listener, ...hostnames].some((name) => name !== anyHostname)
   if (hasRoutes && isHostNamed) return false
@@ -209,7 +213,8 @@ function candidates(
   isIngressHost: boolean,
 ): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly gatewayMatch: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
-  // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path.
+  // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path. `names` is ordered most
+  // specific first, so a lower rank is better. A listener without routes for the host comes last.
   const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
     name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
   const acceptsRequest = (port: GatewayPort): boolean => {
@@ -228,7 +233,10 @@ function candidates(
     .sort((a, b) => rank(a.gatewayMatch) - rank(b.gatewayMatch))
 }
 
-/** Simulates the request in nginx.conf, with a model of the Lua router that always chooses `target`. */
+/**
+ * Simulates the request in nginx.conf, with a model of the Lua router that always chooses `target`, or answers 404 if
+ * there is none. `prefix` is the path prefix that the rule matched.
+ */
 function traceTarget(
   model: Model,
   request: SimulatedRequest,
@@ -240,7 +248,7 @@ function traceTarget(
   const identityHeaders: Record<string, string> = {}
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
-    if (port.localPort === undefined && model.settings['use-forwarded-headers']) takeSharedOrigin(state)
+    if (port.localPort === undefined && model.settings['use-forwarded-headers']) applySharedOrigin(state)
     // The schemes differ only for an ACME challenge that arrives over HTTPS.
     const listenerPort = state.request.scheme === port.scheme ? port.port : 443
     const clientPort = Number(state.values.get('gateway_forwarded_port') || listenerPort)
@@ -250,18 +258,20 @@ function traceTarget(
         (target.action && beginAction(target.action, prefix, clientPort, state)) ??
         modelLua(model)('kubewire.rewrite()', state)
       )
-    const set = variablesOf(
+    const routeVariables = variablesOf(
       { name: hostName(request.host) },
       { route: target, lacksSlash: false },
       routedRequest(state),
     )
+    // `earlyResponses` names the variables that trigger a trailing-slash redirect and a 413. Both are off by default.
     const variables = {
       [earlyResponses.slash]: '',
       [earlyResponses.tooLarge]: '',
-      ...set,
+      ...routeVariables,
       pass_port: String(clientPort),
     }
     for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
+    // An empty variable name means that the header is only removed.
     for (const [header, name] of Object.entries(target.identity ?? {}))
       identityHeaders[header] = name && variable(name, state)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
@@ -283,9 +293,9 @@ function traceTarget(
 
 /**
  * On an address shared with Ingresses, takes the client's scheme and port from the `gateway_*_shared` variables. A
- * TypeScript copy of `take_shared_origin` in lua/kubewire/route.lua.
+ * TypeScript copy of `apply_shared_origin` in lua/kubewire/route.lua.
  */
-function takeSharedOrigin(state: RequestState): void {
+function applySharedOrigin(state: RequestState): void {
   const scheme = variable('gateway_scheme_shared', state)
   state.values.set('pass_access_scheme', scheme)
   state.values.set('gateway_forwarded_scheme', scheme)

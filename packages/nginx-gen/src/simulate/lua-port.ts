@@ -12,7 +12,7 @@ import { type RequestState, variable } from './variables.ts'
 
 /**
  * The effect of a Lua block: it sends a response (`answer`), jumps to a named location (`enter`), or only adds a step
- * to the trace (`note`).
+ * to the trace (`note`). `what` is the text of that step, and `fact` its machine-readable tag.
  */
 export type LuaEffect =
   | {
@@ -60,7 +60,6 @@ export interface DataPlaneFacts {
  * for a backend without endpoints. To get one for a model, use `modelLua`.
  */
 export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
-  const hasEndpoints = (backend: string): boolean => (dataPlane.endpointCount(backend) ?? 0) > 0
   return (code, state) => {
     const { values } = state
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
@@ -71,28 +70,36 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
     if (isErrorPage && dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
       values.set('proxy_upstream_name', defaultBackendName)
     if (code.trim() !== 'kubewire.rewrite()') return undefined
-    const redirect = httpsRedirect(dataPlane, state)
-    if (redirect !== undefined) return redirect
-    const qualified = qualifiedBackendName(
-      values.get('proxy_upstream_name') ?? '',
-      values.get('namespace') ?? '',
-      values.get('service_name') ?? '',
-    )
-    if (dataPlane.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
-    const backend = variable('proxy_upstream_name', state)
-    if (backend === '' || hasEndpoints(backend)) return undefined
-    // The substitute is the Service of the `default-backend` annotation.
-    const substitute = values.get('substitute_backend') ?? ''
-    const canaryShare = dataPlane.canaryShare?.(backend, state.request.headers) ?? 0
-    const hasSubstitute = values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)
-    if (canaryShare < 1 && hasSubstitute) {
-      values.set('proxy_upstream_name', substitute)
-      return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
-    }
-    if (canaryShare > 0)
-      return { kind: 'note', what: `backend ${backend} has no endpoints, so only its canary answers` }
-    return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints`, fact: 'no-endpoints' }
+    return httpsRedirect(dataPlane, state) ?? chooseBackend(dataPlane, state)
   }
+}
+
+/**
+ * Leaves the name of the backend that serves the request in `$proxy_upstream_name`. Returns an effect only if the
+ * location's own backend has no endpoints.
+ */
+function chooseBackend(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
+  const { values } = state
+  const hasEndpoints = (backend: string): boolean => (dataPlane.endpointCount(backend) ?? 0) > 0
+  const qualified = qualifiedBackendName(
+    values.get('proxy_upstream_name') ?? '',
+    values.get('namespace') ?? '',
+    values.get('service_name') ?? '',
+  )
+  if (dataPlane.isQualified?.(qualified)) values.set('proxy_upstream_name', qualified)
+  const backend = variable('proxy_upstream_name', state)
+  if (backend === '' || hasEndpoints(backend)) return undefined
+  // The substitute is the Service of the `default-backend` annotation. `$substitute_for` has the unqualified name (the
+  // "label") of the backend that it may replace.
+  const substitute = values.get('substitute_backend') ?? ''
+  const canaryShare = dataPlane.canaryShare?.(backend, state.request.headers) ?? 0
+  const hasSubstitute = values.get('substitute_for') === backendLabel(backend) && hasEndpoints(substitute)
+  if (canaryShare < 1 && hasSubstitute) {
+    values.set('proxy_upstream_name', substitute)
+    return { kind: 'note', what: `backend ${backend} has no endpoints, so ${substitute} answers` }
+  }
+  if (canaryShare > 0) return { kind: 'note', what: `backend ${backend} has no endpoints, so only its canary answers` }
+  return { kind: 'answer', status: 503, what: `backend ${backend} has no endpoints`, fact: 'no-endpoints' }
 }
 
 /**
@@ -113,6 +120,7 @@ export function routedRequest(state: RequestState): RoutedRequest {
   }
 }
 
+/** Models the router: looks the request up in the routing table, sets the route's variables, and jumps. */
 function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   const match = matchRoute(lookup, routedRequest(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
@@ -129,6 +137,7 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   return { kind: 'enter', location: match.class, what: `the route of ${match.set['route_host']} enters ${match.class}` }
 }
 
+/** Models the redirect to HTTPS. `$ssl_redirect` is `always`, `tls` (only if the host has a certificate) or `off`. */
 function httpsRedirect(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
   const redirectMode = variable('ssl_redirect', state)
   if (redirectMode === '' || redirectMode === 'off') return undefined

@@ -26,7 +26,7 @@ export function matchServer(http: readonly SourceNode[], request: FullRequest): 
   if (matched !== undefined) return matched
   const { server, isDefault } = listener.fallback
   const why = isDefault ? 'no name matches; it is the default server' : 'no name matches; it is the first'
-  return { server, why, serverName: firstName(server), captures: new Map() }
+  return matchOf(server, why)
 }
 
 interface NamedServer {
@@ -106,18 +106,31 @@ export function listenPort(listen: SourceNode): number | undefined {
 
 // Returns the longest matching name that starts with an asterisk, or else the longest that ends with one.
 function matchWildcardName(names: readonly NamedServer[], host: string): ServerMatch | undefined {
-  for (const fixedPartOf of [wildcardSuffix, wildcardPrefix]) {
-    let best: NamedServer | undefined
-    for (const candidate of names) {
-      const fixed = fixedPartOf(candidate.name.toLowerCase())
-      const isLonger = best === undefined || candidate.name.length > best.name.length
-      if (fixed === undefined || !isLonger) continue
-      const matches = fixedPartOf === wildcardSuffix ? host.endsWith(fixed) : host.startsWith(fixed)
-      if (matches && host.length > fixed.length) best = candidate
-    }
-    if (best !== undefined) return matchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
+  const best = longestMatch(names, host, matchesLeadingWildcard) ?? longestMatch(names, host, matchesTrailingWildcard)
+  return best && matchOf(best.server, `server_name ${best.name} is the longest wildcard that matches`)
+}
+
+function longestMatch(
+  names: readonly NamedServer[],
+  host: string,
+  matches: (name: string, host: string) => boolean,
+): NamedServer | undefined {
+  let best: NamedServer | undefined
+  for (const candidate of names) {
+    const isLonger = best === undefined || candidate.name.length > best.name.length
+    if (isLonger && matches(candidate.name.toLowerCase(), host)) best = candidate
   }
-  return undefined
+  return best
+}
+
+function matchesLeadingWildcard(name: string, host: string): boolean {
+  const suffix = wildcardSuffix(name)
+  return suffix !== undefined && host.endsWith(suffix) && host.length > suffix.length
+}
+
+function matchesTrailingWildcard(name: string, host: string): boolean {
+  const prefix = wildcardPrefix(name)
+  return prefix !== undefined && host.startsWith(prefix) && host.length > prefix.length
 }
 
 /** Returns the fixed end of a name with a leading wildcard: `*.example.org` gives `.example.org`. */

@@ -36,6 +36,7 @@ export function runRewrite(
   return response === undefined ? { kind: 'continue', ifBlocks, uriChanged } : { ...response, ifBlocks }
 }
 
+/** What the directives of one block have done so far. After `break` or `last`, `stopped` skips the remaining ones. */
 interface Progress {
   uriChanged: boolean
   stopped: boolean

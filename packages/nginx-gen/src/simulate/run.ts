@@ -1,6 +1,9 @@
 // The nginx simulator: it takes a request through a configuration tree, phase by phase, as nginx would. It implements
 // only nginx's own rules, so it works on any parsed nginx.conf. Whatever depends on a running system, such as backend
 // responses and passwords, is reported as unknown.
+//
+// The result is a trace. Each of its steps has a description (`what`), and may have a machine-readable tag (`fact`). In
+// its outcome, `answer` is a response from nginx itself, and `refused` is a connection or handshake that fails.
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
@@ -124,7 +127,7 @@ function runServer(run: Run): RequestOutcome {
 // Runs the rewrite directives of a block. The last `if` whose condition is true acts as a nested location, so its
 // settings apply from then on.
 function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
-  const result = runRewrite(level, run.state, rewriteStepRecorder(run))
+  const result = runRewrite(level, run.state, (node, what) => run.steps.push({ phase: 'rewrite', node, what }))
   run.levels = [...run.levels, ...result.ifBlocks.slice(-1).map((block) => block.children)]
   return result
 }
@@ -143,6 +146,7 @@ function runLocations(run: Run): RequestOutcome {
     enterLocation(run, match.path)
     run.steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
     const internal = childrenNamed(node.children, 'internal')[0]
+    // An `internal` location is reachable only through a rewrite or an error page.
     if (internal !== undefined && !run.state.wasRewritten) {
       run.steps.push({ phase: 'location', node: internal, what: 'answers 404: clients do not reach this location' })
       return { kind: 'answer', status: 404 }
@@ -153,6 +157,7 @@ function runLocations(run: Run): RequestOutcome {
     }
     if (match.captures.size > 0) {
       run.state.captures = match.captures
+      // Named groups also become variables.
       for (const [name, text] of match.captures) if (!/^\d/.test(name)) run.state.values.set(name, text)
     }
     const result = rewriteLevel(run, node.children)
@@ -174,20 +179,22 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const { state, steps, levels } = run
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
   const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
+  // Some responses of Lua, such as the redirect of a protected Gateway API rule, wait for the access checks.
   const deferredResponse = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
   if (effect !== undefined && deferredResponse === undefined) {
     const fact = traceTagOf(effect)
     steps.push({ phase: 'rewrite', node: script, what: effect.what, ...(fact && { fact }) })
-    if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationOf(effect.location) }
+    if (effect.kind === 'answer') return { kind: 'answer', status: effect.status, ...locationHeader(effect.location) }
     if (effect.kind === 'enter') return enterNamedLocation(run, effect.location)
   }
   const access = checkAccess(levels, state)
-  for (const { node, what, result, fact } of access.checks)
-    steps.push({ phase: 'access', node, what: `${result}: ${what}`, ...(fact === access.fact && { fact }) })
+  // Only the check that decides the request keeps its tag.
+  for (const { node, description, result, tag } of access.checks)
+    steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
   if (deferredResponse !== undefined) {
     steps.push({ phase: 'access', node: script, what: deferredResponse.what })
-    return { kind: 'answer', status: deferredResponse.status, ...locationOf(deferredResponse.location) }
+    return { kind: 'answer', status: deferredResponse.status, ...locationHeader(deferredResponse.location) }
   }
   const text = location === undefined ? undefined : readLocation(location).text
   const { node, outcome } = contentOf(levels, text, state)
@@ -227,6 +234,7 @@ function applyErrorPages(run: Run, outcome: RequestOutcome): RequestOutcome {
   return outcome
 }
 
+/** Serves an error page from a named location, a URL (by redirect) or a URI. If the URI gives 404, `outcome` stays. */
 function errorPageOutcome(run: Run, target: string, outcome: RequestOutcome): RequestOutcome {
   if (target.startsWith('@')) return enterNamedLocation(run, target)
   if (!target.startsWith('/')) return { kind: 'answer', status: 302, location: target }
@@ -270,11 +278,7 @@ function absoluteUrl({ state, levels }: Run, target: string): string {
   return `${scheme}://${authority}${target}`
 }
 
-function rewriteStepRecorder(run: Run): (node: SourceNode, what: string) => void {
-  return (node, what) => run.steps.push({ phase: 'rewrite', node, what })
-}
-
-function locationOf(location: string | undefined): { readonly location?: string } {
+function locationHeader(location: string | undefined): { readonly location?: string } {
   return location === undefined ? {} : { location }
 }
 

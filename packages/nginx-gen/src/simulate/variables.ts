@@ -55,11 +55,12 @@ function builtIn(name: string, state: RequestState): string | undefined {
   const simple = simpleVariables[name]
   if (simple !== undefined) return simple(state)
   if (name.startsWith('http_')) return request.headers.get(name.slice('http_'.length).replaceAll('_', '-')) ?? ''
-  if (name.startsWith('arg_')) return argument(name.slice('arg_'.length), state.args)
+  if (name.startsWith('arg_')) return queryParameter(name.slice('arg_'.length), state.args)
   if (name.startsWith('cookie_')) return cookie(name.slice('cookie_'.length), request.headers.get('cookie') ?? '')
   return undefined
 }
 
+/** The built-in variables with a fixed name. Those that the simulator has no input for get a placeholder. */
 const simpleVariables: { readonly [name: string]: (state: RequestState) => string } = {
   args: (state) => state.args,
   binary_remote_addr: (state) => state.request.clientAddress,
@@ -97,7 +98,7 @@ const simpleVariables: { readonly [name: string]: (state: RequestState) => strin
   uri: (state) => state.uri,
 }
 
-function argument(name: string, args: string): string {
+function queryParameter(name: string, args: string): string {
   for (const pair of args.split('&')) {
     const [key = '', ...value] = pair.split('=')
     if (key.toLowerCase() === name.toLowerCase()) return value.join('=')
@@ -128,6 +129,7 @@ function mapOrGeoValue(name: string, state: RequestState): string | undefined {
 function mapValue(map: SourceNode, state: RequestState): string {
   const key = expand(map.args[0] ?? '', state)
   const lowerKey = key.toLowerCase()
+  // Each line of the map is parsed as a directive: its `name` is the key, and its first argument is the value.
   const entries = map.children.filter((entry) => !mapKeywords.has(entry.name))
   const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === lowerKey)
   if (exact !== undefined && exact.name !== 'default') return expand(exact.args[0] ?? '', state)
@@ -144,6 +146,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
     const match = compilePattern(entry.name.slice(ignoresCase ? 2 : 1), ignoresCase)?.exec(key)
     if (!match) continue
     const captures = capturesOf(match)
+    // Named groups become variables.
     for (const [group, text] of captures) if (!/^\d/.test(group)) state.values.set(group, text)
     // The numbered groups of a map's regex are visible only in that entry's value.
     const savedCaptures = state.captures
