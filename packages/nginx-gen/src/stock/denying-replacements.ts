@@ -26,28 +26,30 @@ export interface Replacement {
 export function denyingReplacements(unread: readonly Unread[], context: Context): readonly Replacement[] {
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
-  const isNearOwnClass = nearOwnClass(context)
+  const hasMistypedClass = createMistypedClassTest(context)
+  // Pairs a problem with its Ingress. `[]` makes `flatMap` skip the problem.
   const withSource = (problem: Problem): { source: Ingress; problem: Problem } | [] => {
     const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
     return source === undefined ? [] : { source, problem }
   }
   const mistyped = unselectedProblems(snapshot, options)
     .flatMap(withSource)
-    .filter(({ source }) => isNearOwnClass(source))
+    .filter(({ source }) => hasMistypedClass(source))
   const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...mistyped]
   if (candidates.length === 0) return []
   const usedKeys = new Set(served.map(keyOf))
   const hasOwnClass = ownClass(snapshot, options)
-  const neighbours = neighboursAmong(served)
+  const servedIndex = indexServed(served)
   return candidates.flatMap((candidate): Replacement | [] => {
     const { problem } = candidate
+    // Recovers the annotations, hosts and paths as far as possible. Unknown `hosts` or `paths` are `undefined`.
     const salvaged = salvageIngress(candidate)
     if (salvaged === undefined) return []
     const { ingress } = salvaged
     // Skip an Ingress that clearly belongs to another controller.
-    const mayHaveOwnClass = hasOwnClass(ingress) || isNearOwnClass(ingress)
+    const mayHaveOwnClass = hasOwnClass(ingress) || hasMistypedClass(ingress)
     if (classOf(ingress) && !mayHaveOwnClass) return []
-    const denial = denialFor(withFreeName(salvaged, usedKeys), neighbours, context)
+    const denial = denialFor(withFreeName(salvaged, usedKeys), servedIndex, context)
     if (denial === undefined) return []
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
     const effect = `${effectOfDenial(denial)} (${hosts})`
@@ -59,7 +61,7 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
  * Returns a predicate for Ingresses that were probably meant for this controller. No IngressClass has their class name,
  * and that name either looks like a typo of this controller's class or would be rejected by an API server.
  */
-function nearOwnClass({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
+function createMistypedClassTest({ snapshot: { ingressClasses }, options }: Context): (ingress: Ingress) => boolean {
   const declared = [...ingressClasses].filter(({ spec }) => spec?.controller === options.controllerClass)
   const ownClassNames = [options.ingressClass, ...declared.map(keyOf)]
   return (ingress) => {
@@ -76,7 +78,7 @@ function isInvalidClassField(field: string, ingress: Ingress, ownClassName: stri
   if (!/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field)) return true
   // An Ingress with a uid has already been stored by an API server.
   if (ingress.metadata?.uid) return false
-  // The field must not contradict the class annotation.
+  // The field must not contradict the class annotation, which `classOf` returns if there is no field.
   const annotatedClass = classOf({ ...ingress, spec: {} })
   return annotatedClass === ownClassName && field !== ownClassName
 }
@@ -89,21 +91,23 @@ function isTypo(name: string, own: string): boolean {
   const wordsOf = (text: string): string[] => text.toLowerCase().match(/[a-z]+|\d+/g) ?? []
   const words = wordsOf(name)
   const ownWords = wordsOf(own)
+  // The names differ at most in letter case and punctuation.
   if (words.join('') === ownWords.join('')) return name !== own
   const differing = ownWords.find((word, at) => word !== words[at]) ?? ''
   return /^[a-z]{4}/.test(differing) && isOneEditAway(name.trim().toLowerCase(), own)
 }
 
-/** The Ingresses that are served, by namespace, and their rules by host. */
-interface Neighbours {
+/** The Ingresses that are served, by namespace, and their rules by host. The host `''` is the catch-all. */
+interface ServedIngresses {
   readonly byNamespace: ReadonlyMap<string | undefined, readonly Ingress[]>
   readonly byHost: ReadonlyMap<string, readonly NonNullable<NonNullable<Ingress['spec']>['rules']>[number][]>
 }
 
-function neighboursAmong(served: readonly Ingress[]): Neighbours {
+function indexServed(served: readonly Ingress[]): ServedIngresses {
   return {
     byNamespace: groupBy(served, ({ metadata }) => metadata?.namespace),
     byHost: groupBy(
+      // An Ingress without rules counts as one rule for the catch-all host.
       served.flatMap(({ spec }) => spec?.rules ?? [{}]),
       ({ host }) => host ?? '',
     ),
@@ -114,14 +118,14 @@ function neighboursAmong(served: readonly Ingress[]): Neighbours {
  * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, or if
  * all its annotations were readable and none is an access rule.
  */
-function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): Ingress | undefined {
+function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context): Ingress | undefined {
   const { snapshot, options } = context
   const { ingress, hasAllAnnotations } = salvaged
   const hasOwnClass = ownClass(snapshot, options)(ingress)
-  const neighbours = served.byNamespace.get(ingress.metadata?.namespace) ?? []
+  const inSameNamespace = served.byNamespace.get(ingress.metadata?.namespace) ?? []
   const rules = salvaged.rules.flatMap(({ hosts, paths }) => {
     // If the host is unknown, assume that it is one of those that the namespace already serves.
-    if (hosts === undefined) return guessedRules({ hosts: neighbours.flatMap(hostsOf), paths }, served)
+    if (hosts === undefined) return guessedRules({ hosts: inSameNamespace.flatMap(hostsOf), paths }, served)
     return hasOwnClass
       ? hosts.map((host) => ({ host, http: { paths: paths ?? [] } }))
       : guessedRules({ hosts, paths }, served)
@@ -148,7 +152,7 @@ function denialFor(salvaged: Salvaged, served: Neighbours, context: Context): In
  */
 function guessedRules(
   { hosts = [], paths }: SalvagedRule,
-  { byHost }: Neighbours,
+  { byHost }: ServedIngresses,
 ): readonly { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }[] {
   return [...new Set(hosts)].flatMap((host) => {
     if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []

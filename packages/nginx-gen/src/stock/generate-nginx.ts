@@ -143,19 +143,21 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     if (!isPortNumber(port)) throw new Error(`expected a number from 1 to 65535 as ${name}, got ${quoteFound(port)}`)
   const cached = previous && cachedResults.get(previous)
   // The previous result can be reused only if the options are the same.
-  const before = deepEqual(cached?.flags, flags) ? cached : undefined
+  const reusable = deepEqual(cached?.flags, flags) ? cached : undefined
+  // `findProtections` finds the access rules of each object, so that a mistake in them denies requests.
   const parsed = readObjects(
     objects,
     flags,
     { findProtections: createProtectionFinder(flags.annotationsPrefix) },
-    before?.parsed,
+    reusable?.parsed,
   )
-  const indexed = indexObjects(parsed.objects, before?.indexed)
-  const reused = before && withNewEndpoints(before, parsed, indexed)
-  const { input, translation, warnings } = reused ?? translate(parsed, flags)
-  const renderer = before?.renderer ?? createRenderer()
+  const indexed = indexObjects(parsed.objects, reusable?.indexed)
+  const updated = reusable && withNewEndpoints(reusable, parsed, indexed)
+  const { input, translation, warnings } = updated ?? translate(parsed, flags)
+  const renderer = reusable?.renderer ?? createRenderer()
   const model = translation.value
 
+  // The second argument is the controller's self-signed fallback certificate, which stock nginx does not have.
   const certificate = defaultCertificateFile(model, '')
   const paths = {
     filesDir: '.',
@@ -166,6 +168,7 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
     defaultCertificate: certificate.name,
     resolvers,
   }
+  // Renders the controller's configuration, and then removes what needs the controller and the headers-more module.
   const tree = withoutHeadersMore(standalone(renderer.render(model, paths), model, certificate.name))
   const files: readonly ConfigFile[] = [
     ...model.files,
@@ -199,6 +202,7 @@ function translate(parsed: ReadObjects, flags: Partial<ControllerOptions>): Tran
   return { input, translation, warnings: [...misspeltAnnotations(served, prefix), ...blankAccessRules(served, prefix)] }
 }
 
+/** The kinds for which a change needs a full translation. */
 const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespaces', 'secrets', 'services'] as const
 
 /**
@@ -206,19 +210,19 @@ const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespace
  * needed.
  */
 function withNewEndpoints(
-  before: CachedResult,
+  reusable: CachedResult,
   // `unread` lists the objects that could not be parsed.
   { unread }: ReadObjects,
   indexed: ClusterSnapshot,
 ): Translated | undefined {
-  if (translatedKinds.some((kind) => indexed[kind] !== before.indexed[kind])) return undefined
-  const unreadBefore = before.parsed.unread
+  if (translatedKinds.some((kind) => indexed[kind] !== reusable.indexed[kind])) return undefined
+  const unreadBefore = reusable.parsed.unread
   if (unread.length !== unreadBefore.length || unread.some((object, index) => object !== unreadBefore[index]))
     return undefined
-  const model = followEndpoints(before.translation.value, before.indexed, indexed)
+  const model = followEndpoints(reusable.translation.value, reusable.indexed, indexed)
   if (model === undefined) return undefined
-  const input = { ...before.input, snapshot: { ...before.input.snapshot, endpointSlices: indexed.endpointSlices } }
-  return { input, translation: { ...before.translation, value: model }, warnings: before.warnings }
+  const input = { ...reusable.input, snapshot: { ...reusable.input.snapshot, endpointSlices: indexed.endpointSlices } }
+  return { input, translation: { ...reusable.translation, value: model }, warnings: reusable.warnings }
 }
 
 function toWritable({ name, content, encoding, isSecret }: ConfigFile): GeneratedNginx['files'][number] {

@@ -4,7 +4,7 @@
 
 import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
-import type { ReadObjects } from '@kubewire/kube-model/internal/input'
+import type { ReadObjects, Unread } from '@kubewire/kube-model/internal/input'
 import { parseSettings, settingOf } from '../read/config-map/parse.ts'
 import { entriesOf, isMapping, scalarText } from './unread-values.ts'
 
@@ -38,7 +38,7 @@ export function decidesAccess(key: string): boolean {
 
 /**
  * Returns the main ConfigMap to translate. If the user's ConfigMap has numbers or booleans instead of strings, they are
- * read as text.
+ * read as text. `reference` is the option `configMap`, which should be `namespace/name`.
  */
 export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfigMap {
   const [, namespace = 'default', name] = /^([^/]+)\/([^/]+)$/.exec(String(reference)) ?? []
@@ -52,17 +52,22 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
 
   const parsed = input.objects.find(isMainConfigMap)
   if (parsed !== undefined) return checkValues(object, parsed, [])
-  // Look among the objects that could not be parsed (`unread`), and repair the ConfigMap if no access restriction would
-  // be lost.
+  // Look among the objects that could not be parsed (`unread`).
   const unread = input.unread.findLast(({ source }) => typeof source !== 'string' && isMainConfigMap(source))
   if (unread === undefined)
     return missingConfigMap(object, 'the option configMap names it, but it is not among the objects')
+  return repair(object, unread)
+}
 
+/** Reads what it can of a malformed ConfigMap. If an access restriction would be lost, it denies every request. */
+function repair(object: ObjectRef, unread: Unread): MainConfigMap {
   const { data } = unread.source as ConfigMap
+  // Pairs of key and text. The text is `undefined` if the value is not a scalar.
   const entries = entriesOf(data)
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
   const hasUnreadProtection = entries.some(([key, text]) => text === undefined && decidesAccess(key))
+  // `misplaced` lists the access restrictions that were found outside `data` or under a misspelled field.
   const mayLoseProtection = hasUnreadProtection || Boolean(unread.protections?.misplaced.length)
   if (!isMapping(data) || mayLoseProtection) return denyAllFor(object, [unread.problem])
   const fallback = 'numbers and booleans are read as text, and other values are ignored'
@@ -70,6 +75,7 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
   return checkValues(object, { data: readable }, [{ ...unread.problem, fallback }])
 }
 
+/** Denies every request if one of `failOpenKeys` is invalid, and otherwise warns about blank access restrictions. */
 function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly Problem[]): MainConfigMap {
   const failOpenProblems = parseSettings(data, object).problems.filter(
     ({ code, path }) => code === 'NGX_SETTING_VALUE' && failOpenKeys.some((key) => path === `data["${key}"]`),

@@ -14,17 +14,18 @@ import { defaultExtendedOptions } from '../read/model/extended-options.ts'
  */
 export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   const known = annotations.flatMap(({ names }) => names)
-  const protections = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
+  const accessNames = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
   return ingresses.flatMap((ingress) => {
     const ingressAnnotations = ingress.metadata?.annotations ?? {}
     return Object.keys(ingressAnnotations).flatMap((key): Problem | [] => {
       const name = key.slice(key.lastIndexOf('/') + 1)
       const isKnownName = known.includes(name) || retiredAnnotations.includes(name)
       const isUnknown = key.startsWith(`${prefix}/`) && !isKnownName
-      const isIneffectiveProtection = protections.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
+      const lacksEffectiveAnnotation = accessNames.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
       const keyPrefix = key.slice(0, -name.length - 1)
-      const hasWrongPrefix = isIneffectiveProtection && isLikePrefix(keyPrefix, prefix)
+      const hasWrongPrefix = lacksEffectiveAnnotation && isLikePrefix(keyPrefix, prefix)
       if (!isUnknown && !hasWrongPrefix) return []
+      // The closest known name that is at most three edits away.
       const suggestion = nearestWord(name, known, 3)
       return {
         code: 'NGX_ANNOTATION_UNKNOWN',
@@ -60,23 +61,25 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       object: refOf(ingress, 'Ingress'),
       path: `metadata.annotations["${prefix}/${name}"]`,
       message,
+      // Source ranges and `auth-tls-match-cn` restrict clients. The other access rules ask for credentials.
       fallback: name.endsWith('-range') || name.endsWith('-cn') ? 'it keeps nobody out' : 'it asks nobody to log in',
       effect: 'ignored',
     })
-    const lacksType = Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
+    const hasSecretWithoutType =
+      Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
     // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
     // them. The translation already reports both.
     const alreadyReported = ['allowlist-source-range']
     if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
     // With `auth-secret`, an empty `auth-type` gets its own warning below.
-    if (lacksType) alreadyReported.push('auth-type')
+    if (hasSecretWithoutType) alreadyReported.push('auth-type')
     const blank = Object.keys(ingressAnnotations)
       .filter((key) => key.startsWith(`${prefix}/`) && isAccessRule(key))
       .filter((key) => ingressAnnotations[key]?.trim() === '')
       .map((key) => key.slice(prefix.length + 1))
       .filter((name) => !alreadyReported.includes(name))
       .map((name) => ignored(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank'))
-    return lacksType ? [ignored('auth-secret', 'expected auth-type beside it'), ...blank] : blank
+    return hasSecretWithoutType ? [ignored('auth-secret', 'expected auth-type beside it'), ...blank] : blank
   })
 }
 

@@ -1,8 +1,11 @@
 // Finds the mistakes in an Ingress or ConfigMap that would admit more clients than its author intended, such as an
 // allow list under `labels` or a misspelled `host` field. No API server validates the input of `generateNginx`, so it
 // uses these checks to deny such an object's paths.
+//
+// A "protection" is an access rule, such as an allow list or authentication. Each mistake is reported with a message
+// and `steps`, the path to its field. A field is "lost" if the object lacks it because it is misspelled or misplaced.
 
-import type { ConfigMap, Ingress } from '@kubewire/kube-model'
+import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
 import {
   type DecodedFields,
@@ -27,51 +30,79 @@ export function createProtectionFinder(
 ): FindProtections {
   const prefix = `${annotationsPrefix}/`
   const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
-  const keys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
-  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed
-  // it.
-  return (decoded, rawObject) => {
-    const object: Ingress & ConfigMap = decoded.object
-    const isIngress = object.kind === 'Ingress'
-    if (!isIngress && object.kind !== 'ConfigMap') return undefined
-    // The field where access rules belong. In the results, `steps` is the path to a field.
-    const expectedPath = isIngress ? ['metadata', 'annotations'] : ['data']
-    const entries = (isIngress ? object.metadata?.annotations : object.data) ?? {}
-    const isPrefixedAccessRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
-    const inLabels = Object.keys(object.metadata?.labels ?? {})
+  const accessKeys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
+  const isPrefixedAccessRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
+
+  /** Returns the access rules that are under `labels`, or elsewhere outside the field at `expectedPath`. */
+  const misplacedRules = (
+    decoded: DecodedFields,
+    expectedPath: string[],
+    entries: Texts,
+  ): readonly UnusableObject[] => {
+    const { metadata }: KubeObject = decoded.object
+    const inLabels = Object.keys(metadata?.labels ?? {})
       .filter((key) => isPrefixedAccessRule(key) && !entries[key])
       .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
-    const misplaced = inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, keys)
-    // An access rule whose value is `undefined`, such as an unset variable in the caller's code, would be dropped
-    // silently.
-    const rawEntries = entriesOf(expectedPath.reduce<unknown>(fieldOf, rawObject))
-    const isRuleKey = isIngress ? isPrefixedAccessRule : isAccessRule
-    const undefinedValues = rawEntries
-      .filter(([key, value]) => value === undefined && isRuleKey(key))
-      .map(([key]) => ({ steps: [...expectedPath, key], message: 'expected string, got undefined' }))
-    if (!isIngress)
-      return { isProtected: Object.keys(entries).some(decidesAccess), misplaced, mistakes: undefinedValues }
+    return inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, accessKeys)
+  }
 
+  const checkConfigMap: FindProtections = (decoded, rawObject) => {
+    const data = (decoded.object as ConfigMap).data ?? {}
+    const misplaced = misplacedRules(decoded, ['data'], data)
+    const mistakes = undefinedRules(rawObject, ['data'], isAccessRule)
+    return { isProtected: Object.keys(data).some(decidesAccess), misplaced, mistakes }
+  }
+
+  const checkIngress: FindProtections = (decoded, rawObject) => {
+    const ingress: Ingress = decoded.object
+    const expectedPath = ['metadata', 'annotations']
+    const entries = ingress.metadata?.annotations ?? {}
+    const misplaced = misplacedRules(decoded, expectedPath, entries)
+    const undefinedValues = undefinedRules(rawObject, expectedPath, isPrefixedAccessRule)
     const isProtected =
       undefinedValues.length > 0 ||
       Object.entries(entries).some(
         ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
       )
     const isMeantToBeProtected = isProtected || misplaced.length > 0
-    const lost = lostFields(decoded, object).filter(
+    const lost = lostFields(decoded, ingress).filter(
       ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
     )
-    const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(object) : [])]
+    const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
     // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
     const scopeKeys = [
       `${prefix}use-regex`,
       `${prefix}rewrite-target`,
-      ...(object.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
+      ...(ingress.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
     ]
     const allMisplaced =
       isProtected && misplaced.length === 0 ? lostProtections(decoded, expectedPath, scopeKeys) : misplaced
     return { isProtected, misplaced: allMisplaced, mistakes, lostFields: lost.map(({ field }) => field) }
   }
+
+  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed
+  // it.
+  return (decoded, rawObject) => {
+    const { kind }: KubeObject = decoded.object
+    if (kind === 'Ingress') return checkIngress(decoded, rawObject)
+    return kind === 'ConfigMap' ? checkConfigMap(decoded, rawObject) : undefined
+  }
+}
+
+type Texts = { readonly [key: string]: string }
+
+/**
+ * Returns the access rules under `path` whose value is `undefined`, such as an unset variable in the caller's code.
+ * They would otherwise be dropped silently.
+ */
+function undefinedRules(
+  rawObject: unknown,
+  path: readonly string[],
+  isRuleKey: (key: string) => boolean,
+): readonly UnusableObject[] {
+  return entriesOf(path.reduce<unknown>(fieldOf, rawObject))
+    .filter(([key, value]) => value === undefined && isRuleKey(key))
+    .map(([key]) => ({ steps: [...path, key], message: 'expected string, got undefined' }))
 }
 
 /** Fields that narrow which requests an Ingress matches. Losing one is a mistake even without access rules. */
@@ -102,6 +133,7 @@ function lostFields(
     pathType: paths.some(({ pathType }) => pathType === undefined),
   }
   return unknown.flatMap((unknownField) => {
+    // The unknown field is either a typo of a missing one (`meantField`), or a missing one at the wrong level.
     const field = [meantField(unknownField), unknownField.name].find((name) => isMissing[name ?? ''] === true)
     if (field === undefined || unknownField.value === null) return []
     // A missing `pathType` means Prefix, so only a lost `Exact` matters.

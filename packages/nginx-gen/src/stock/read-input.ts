@@ -32,29 +32,33 @@ export interface StockInput {
  * unusable main ConfigMap and for unreadable Ingresses with access rules.
  */
 export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOptions>): StockInput {
-  const main = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
-  const flags = main === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(main.configMap) }
+  const mainConfig = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
+  // The option must name the ConfigMap that is really used, which may be a replacement for a malformed reference.
+  const flags = mainConfig === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(mainConfig.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
   // `assumeClasses` adds the IngressClass only if there is an Ingress, so pass it an empty Ingress too. The denying
   // replacements need the IngressClass even if no Ingress could be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
   const parsed = indexObjects([...withDefaultClass(input.objects), ...classes])
-  const snapshot = { ...parsed, configMaps: withObjects(parsed.configMaps, main ? [main.configMap] : []).configMaps }
+  const snapshot = {
+    ...parsed,
+    configMaps: indexWithReplacements(parsed.configMaps, mainConfig ? [mainConfig.configMap] : []).configMaps,
+  }
   // `input.unread` lists the objects that could not be parsed.
   const replacements = denyingReplacements(input.unread, {
     snapshot,
     options,
-    settings: parseSettings(main?.configMap.data).value,
+    settings: parseSettings(mainConfig?.configMap.data).value,
   })
 
-  const replacementProblems = [...(main?.problems ?? []), ...replacements.map(({ problem }) => problem)]
-  const { ingresses } = withObjects(
+  const replacementProblems = [...(mainConfig?.problems ?? []), ...replacements.map(({ problem }) => problem)]
+  const { ingresses } = indexWithReplacements(
     snapshot.ingresses,
     replacements.map(({ denial }) => denial),
   )
   const problems = [
-    ...missingClasses(input.objects, classes),
+    ...assumedClassProblems(input.objects, classes),
     // Warnings for Ingresses that are ignored because they name no class, or their IngressClass or Namespace is
     // missing.
     ...unselectedProblems(snapshot, options),
@@ -72,7 +76,7 @@ export function inputProblems(parsed: ReadObjects, { problems }: StockInput): re
 }
 
 /** Indexes objects of one kind. Objects in `added` replace those of the same name. */
-function withObjects(objects: Iterable<KubeObject>, added: readonly KubeObject[]): ClusterSnapshot {
+function indexWithReplacements(objects: Iterable<KubeObject>, added: readonly KubeObject[]): ClusterSnapshot {
   return indexObjects([...new Map([...objects, ...added].map((object) => [keyOf(object), object])).values()])
 }
 
@@ -80,7 +84,7 @@ function withObjects(objects: Iterable<KubeObject>, added: readonly KubeObject[]
  * Warns about an assumed IngressClass, but only if the input has other IngressClasses. If it has none, the user
  * probably omitted that kind on purpose.
  */
-function missingClasses(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
+function assumedClassProblems(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
   if (!objects.some(({ kind }) => kind === 'IngressClass')) return []
   return assumed
     .filter(({ metadata }) => objects.some(({ spec }) => spec?.ingressClassName === metadata?.name))

@@ -22,13 +22,15 @@ interface Header {
   readonly value: string
 }
 
+/** What a block inherits from the blocks that enclose it. */
 interface Inherited {
+  /** The headers that their headers-more directives set or remove. */
   readonly headers: readonly Header[]
   /** The `add_header` and `*_hide_header` directives that the enclosing blocks already had. */
   readonly native: ConfigTree
 }
 
-const moduleDirectives = ['more_set_headers', 'more_clear_headers']
+const headersMoreDirectives = ['more_set_headers', 'more_clear_headers']
 const hideDirectives = ['proxy_hide_header', 'grpc_hide_header', 'fastcgi_hide_header']
 const nativeDirectives = ['add_header', ...hideDirectives]
 /** nginx writes these headers itself, so `add_header` would duplicate them. */
@@ -38,7 +40,7 @@ const writtenByNginx = /^(?:server|date|content-length|connection|transfer-encod
  * Reports whether `withoutHeadersMore` can replace a directive. The module's options and wildcards have no equivalent.
  */
 export function hasStockForm({ name, args }: PlainNode): boolean {
-  return moduleDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
+  return headersMoreDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
 }
 
 /**
@@ -46,14 +48,15 @@ export function hasStockForm({ name, args }: PlainNode): boolean {
  * nginx writes itself, such as `Server`, are dropped.
  */
 export function withoutHeadersMore(tree: ConfigTree): ConfigTree {
-  return tree.map((node) => (isScope(node) ? rewrite(node, { headers: [], native: [] }) : node))
+  return tree.map((node) => (isScope(node) ? rewriteBlock(node, { headers: [], native: [] }) : node))
 }
 
 /** Caches the result for each server block, as long as what it inherits is the same. */
-const rewriteServer = oncePerObjectAndInput(rewrite)
+const rewriteServer = oncePerObjectAndInput(rewriteBlock)
 
 /** Rewrites one block and the blocks inside it. */
-function rewrite(scope: Block, inherited: Inherited): Block {
+function rewriteBlock(scope: Block, inherited: Inherited): Block {
+  // A `raw` node is the text of a snippet, which may contain headers-more directives too.
   const children = scope.children.flatMap((node) => (node.kind === 'raw' ? parseConfig(node.text).value : node))
   const ownHeaders = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
@@ -64,10 +67,10 @@ function rewrite(scope: Block, inherited: Inherited): Block {
   const repeated = directivesNamed(inherited.native, inheritedNames)
   const forChildren = { headers, native: [...repeated, ...ownNative] }
   const otherChildren = children
-    .filter((node) => !isNamed(node, moduleDirectives))
+    .filter((node) => !isNamed(node, headersMoreDirectives))
     .map((node) => {
       if (!isScope(node)) return node
-      return node.name === 'server' ? rewriteServer(node, forChildren) : rewrite(node, forChildren)
+      return node.name === 'server' ? rewriteServer(node, forChildren) : rewriteBlock(node, forChildren)
     })
 
   // An `if` block cannot hide headers, so its location does that for it. An `if` with `return` reaches no backend and
@@ -80,22 +83,32 @@ function rewrite(scope: Block, inherited: Inherited): Block {
   if (ownHeaders.length + ownNative.length + headersOfIfBlocks.length === 0)
     return { ...scope, children: otherChildren }
 
-  const added = headers
-    .filter(({ value }) => value !== '')
-    .map(({ name, value }) => directive('add_header', literal(name), interpolated(value), 'always'))
-  const hidden = lastOfEachName([...headers, ...headersOfIfBlocks]).flatMap(({ name }) =>
-    hideDirectives.map((hide) => directive(hide, literal(name))),
-  )
-  // An empty `add_header` sends nothing, but stops this block from inheriting a header that it removes.
-  const inheritanceStops =
-    added.length === 0 ? ownHeaders.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
-  const generated = [...repeated, ...added, ...inheritanceStops, ...hidden]
+  const generated = [...repeated, ...nativeDirectivesFor(headers, ownHeaders, headersOfIfBlocks)]
   const allowedHere = scope.name === 'if' ? directivesNamed(generated, ['add_header']) : generated
   return { ...scope, children: [...allowedHere, ...otherChildren] }
 }
 
+/** Returns the directives that replace the backend's values of `headers`, which include the block's `ownHeaders`. */
+function nativeDirectivesFor(
+  headers: readonly Header[],
+  ownHeaders: readonly Header[],
+  headersOfIfBlocks: readonly Header[],
+): ConfigTree {
+  const addNodes = headers
+    .filter(({ value }) => value !== '')
+    .map(({ name, value }) => directive('add_header', literal(name), interpolated(value), 'always'))
+  const hideNodes = lastOfEachName([...headers, ...headersOfIfBlocks]).flatMap(({ name }) =>
+    hideDirectives.map((hide) => directive(hide, literal(name))),
+  )
+  // An empty `add_header` sends nothing, but stops this block from inheriting a header that it removes.
+  const inheritanceStops =
+    addNodes.length === 0 ? ownHeaders.map(({ name }) => directive('add_header', literal(name), literal(''))) : []
+  return [...addNodes, ...inheritanceStops, ...hideNodes]
+}
+
+/** Returns the headers that the headers-more directives among `nodes` set or remove. */
 function headersIn(nodes: ConfigTree): readonly Header[] {
-  return plainTree(directivesNamed(nodes, moduleDirectives))
+  return plainTree(directivesNamed(nodes, headersMoreDirectives))
     .flatMap(({ name: action, args }) =>
       args.map((text) => {
         const [name = '', ...value] = text.split(':')

@@ -35,10 +35,12 @@ export function salvageIngress({ source, kind: intendedKind, protections }: Unre
   const metadata = fieldOf(source, 'metadata')
   const spec = fieldOf(source, 'spec')
   const kind = intendedKind ?? (typeof source.kind === 'string' ? source.kind : '')
+  // Without a kind, an object with `spec.rules` counts as an Ingress. An Ingress of another API group does not.
   const isIngress = kind === '' ? fieldOf(spec, 'rules') !== undefined : kind === 'Ingress'
   if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
 
   const annotations = fieldOf(metadata, 'annotations') ?? {}
+  // Every value becomes text. An access rule is kept even if its value is `undefined`, so that it still counts as one.
   const texts = entriesOf(annotations)
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, scalarText(value ?? '') ?? jsonText(value)])
@@ -74,7 +76,8 @@ function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly s
   const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
   if (!hasLost('spec', 'rules', 'host'))
     return hasLost('http', 'paths', 'path') ? rules.map(({ hosts }) => ({ hosts, paths: undefined })) : rules
-  // The structure is broken, so host names are searched for in the whole object.
+  // The structure is broken, so host names are searched for in the whole object. `apiVersion` and these parts of the
+  // metadata are left out, because they contain domain names that are not hosts.
   const hosts = hostsIn({ ...source, metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] } })
   return [{ hosts: hosts.length > 0 ? hosts : undefined, paths: undefined }]
 }
@@ -114,6 +117,7 @@ function salvageDocument(text: string): Salvaged | undefined {
   }
 }
 
+/** Reports whether a snippet annotation is not a string, so that its access rules cannot be found. */
 function hasUnreadSnippet(annotations: unknown): boolean {
   return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof (value ?? '') !== 'string')
 }
@@ -125,6 +129,7 @@ function hostsIn(value: unknown): readonly string[] {
   return text.match(/(?:\*\.)?(?:[a-z0-9][\w-]*\.)+[a-z](?:[\w-]*[a-z0-9])?/gi) ?? []
 }
 
+/** Returns the first part of a value that looks like an object name. */
 function nameIn(value: unknown): string | undefined {
   return jsonText(value).match(/[a-z0-9][a-z0-9.-]{0,252}/i)?.[0]
 }

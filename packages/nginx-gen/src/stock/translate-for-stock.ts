@@ -21,6 +21,7 @@ import { denialOf, effectOfDenial, hostGuardOf, strictDenialOf } from '../read/t
 import { allDenied, denyAllConfigMap } from './main-config-map.ts'
 import { hasStockForm } from './response-headers.ts'
 
+/** Matches the names of directives that add-on modules define. */
 const addedModuleDirective =
   /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
 const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|global-auth)-snippet$/
@@ -37,15 +38,18 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   for (const objectErrors of groupBy(errors, ({ object }) => printRef(object)).values()) {
     const { object } = objectErrors[0] as Problem
     const ingress = object.kind === 'Ingress' ? snapshot.ingresses.get(object.name, object.namespace) : undefined
-    const denial = ingress && denyingReplacement(ingress, objectErrors, translation.value)
-    // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
-    if (ingress === undefined) configMaps.push(denyAllConfigMap(object))
-    else if (denial === undefined) ingresses.delete(keyOf(ingress))
+    if (ingress === undefined) {
+      // A faulty snippet in the main ConfigMap may be what protects all hosts, so every request is denied.
+      configMaps.push(denyAllConfigMap(object))
+      problems.push(...objectErrors.map((error) => ({ ...error, fallback: allDenied })))
+      continue
+    }
+    const denial = denyingReplacement(ingress, objectErrors, translation.value)
+    if (denial === undefined) ingresses.delete(keyOf(ingress))
     else ingresses.set(keyOf(ingress), denial)
-    problems.push(
-      ...objectErrors.map((error) => ({ ...error, fallback: ingress === undefined ? allDenied : effectOf(denial) })),
-    )
+    problems.push(...objectErrors.map((error) => ({ ...error, fallback: effectOf(denial) })))
   }
+  // Of two ConfigMaps with the same name, the later one wins, so the replacement takes effect.
   const remaining = snapshotOf([...ingresses.values(), ...configMaps])
   // Translates again, because another snippet may use a variable that a removed one defined. Each round has fewer
   // snippets, so this ends.
@@ -56,6 +60,7 @@ export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<Cont
   return { ...retranslated, problems: [...problems, ...retranslated.problems] }
 }
 
+/** Returns an error for each snippet or setting that needs an add-on module. The caller fills in its `fallback`. */
 function missingModuleErrors(
   snapshot: ClusterSnapshot,
   { value: { options, settings }, accepted }: Translation,

@@ -57,6 +57,7 @@ function backendProblems(backend: Backend): readonly Problem[] {
   if (balancing.kind === 'ewma') problems.push(needsModule(service, 'load-balance: ewma', 'round robin is used'))
   if (balancing.kind === 'hash' && balancing.subsetSize !== undefined)
     problems.push(needsModule(service, 'upstream-hash-by-subset', 'each key has one endpoint'))
+  // `staticEndpoints` leaves out the DNS names, which only ExternalName Services have.
   if (staticEndpoints(backend).length < endpoints.length)
     problems.push(needsModule(service, 'resolving an ExternalName', 'requests get 503'))
   return problems
@@ -84,6 +85,7 @@ function settingProblems(
   return [warning('NGX_NEEDS_OPTION', object, `the host name in ${key} needs the option resolvers`, fallback)]
 }
 
+/** Warns about hosts that need the default certificate, if there is none. */
 function certificateProblems({ servers, tls }: Model): readonly Problem[] {
   if (tls.defaultCertificate !== undefined) return []
   return servers
@@ -107,6 +109,7 @@ function redirectProblems({ host, aliases, certificate, locations }: Server, { t
     const wildcard = name.replace(/^[^.]+/, '*')
     return Object.hasOwn(tls.hosts, name) || Object.hasOwn(tls.hosts, wildcard)
   }
+  // Without Lua, the server block redirects if its own host has a certificate.
   const serverRedirects = certificate !== undefined
   const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
   if (ingress === undefined) return []
