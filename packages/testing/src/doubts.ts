@@ -56,6 +56,7 @@ export async function answerDoubt(
 ): Promise<string | undefined> {
   const [name = '', type = 'A'] = queryText.trim().split(/\s+/)
   const [, service = '', namespace = ''] = /([^.]+)\.([^.]+)\.svc\./.exec(name) ?? []
+  // Among the names of Services, only those of headless ones depend on Pods, which the files may lack.
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
     if (!isHeadless) return undefined
@@ -65,6 +66,7 @@ export async function answerDoubt(
   // A forwarded query certainly does not resolve to a Service or Pod, because their addresses come from the cluster's
   // own zone.
   if (outcome === 'forwarded') return namesObject ? undefined : 'the query is forwarded to a server outside the cluster'
+  // The CoreDNS plugin k8s_gateway finds no address for an object without a status.
   return steps.some(isDeniedByGateway) && lacksStatus(input)
     ? 'k8s_gateway takes addresses from the status of objects, which the files lack'
     : undefined
@@ -96,6 +98,7 @@ function missingPodsDoubt({ problems }: Input, service: ObjectRef): string | und
 async function traceQuery({ snapshot }: Input, text: string, name: string, type: string): Promise<QueryExplanation> {
   const { server } = startClusterDns(snapshot, { text, fileName: 'Corefile' })
   try {
+    // The name gets a final dot, and an unknown type counts as A (1).
     return await explainQuery(plainListener(server), queryOf(name.replace(/\.?$/, '.'), typeNumber(type) ?? 1))
   } finally {
     server.close()

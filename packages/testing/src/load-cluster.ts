@@ -143,13 +143,10 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
   const objects = input.objects.filter(isReadKind)
   const { corefile = corefileOf(snapshot).text } = options
-  // Builds the simulated ingress controller for an input, and caches it per input.
+  const isClassGiven = options.ingress?.ingressClass !== undefined
+  // Builds and caches the simulated ingress controller for `input`, or for a variant with other creation times.
   const controllerOf = oncePer((variant: Input) =>
-    ingressOf(
-      variant.objects.filter(isReadKind),
-      findController(input, options.ingress).options,
-      options.ingress?.ingressClass !== undefined,
-    ),
+    ingressOf(variant.objects.filter(isReadKind), findController(input, options.ingress).options, isClassGiven),
   )
   const controller = controllerOf(input)
   const isComplete = options.isComplete === true

@@ -31,6 +31,7 @@ export async function toReach(
     )
   const diagnosis = await explain(cluster.input, { ...options, from, to }, cluster.explainOptions)
   const { verdict, cause, hops } = diagnosis
+  // The message lists the steps of the connection (`hops`) only if it succeeds. A failure is explained by its cause.
   const message = (): string =>
     printDiagnosis({ ...diagnosis, hops: verdict === 'reaches' ? hops : [], notes: [], assumptions: [] }).trimEnd()
   // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. An empty `field` means

@@ -1,5 +1,8 @@
 // Implements the `toServe` matcher, which compares one simulated request with an expected result. The expectation is
 // validated first, so a typo in it always throws, even under `.not`.
+//
+// Both sides are compared as text, such as `backend shop/api:80 /cups` or `404`. A simulation has one "branch" for each
+// weighted backend of a Gateway API rule, and the matcher passes if any of them gives the expected result.
 
 import { type Problem, printExplanation, printProblem, printRef, quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
@@ -25,13 +28,15 @@ function toServe(
   const request = readRequest(requestInput)
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
-  const wanted = readAnswer(controller, answer)
+  const wanted = normalizeExpectation(controller, answer)
   const { gateway: gatewayTrace, branches } = simulateController(controller.model, request, undefined, () =>
     controller.request(request),
   )
   const [{ trace: first, decision }] = branches
+  // Whether a route or an Ingress has a rule for the request.
   const isServed = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(first.variables['ingress_name'])
   const hasUnevaluatedRegex = gatewayTrace?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
+  // `doubt` says why the manifests may not determine the result, for example because they lack the Pods.
   const uncertainty = hasUnevaluatedRegex
     ? 'a regular expression could not be evaluated'
     : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
@@ -85,7 +90,7 @@ function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
  * Validates an expectation and converts it to the format of `matchingExpectations`. Throws if it is malformed or names
  * an unknown Service.
  */
-function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: ExpectedAnswer): string {
+function normalizeExpectation(controller: IngressUnderTest, answer: ExpectedAnswer): string {
   if (
     typeof answer === 'string' &&
     /^(?:refused|[1-5]\d\d(?: \S+)?|static files|try_files|stub_status|content_by_lua\w*)$/.test(answer)
@@ -97,13 +102,21 @@ function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: Expe
     throw new Error(
       `expected svc/NAMESPACE/NAME[:PORT] [/PATH], a status such as '404', '301 URL' or 'refused', found ${quoteFound(answer)}`,
     )
+  return `backend ${resolveService(controller, name, port)}${path}`
+}
+
+/**
+ * Returns the full name of a Service or backend, followed by `port`, which is empty or starts with a colon. Throws,
+ * with suggestions, if there is no such name.
+ */
+function resolveService({ model, servicePorts = [] }: IngressUnderTest, name: string, port: string): string {
   const withoutPort = (servicePort: string): string => servicePort.replace(/:.*/, '')
   const serviceNames = servicePorts.flat().flatMap((servicePort) => [servicePort, withoutPort(servicePort)])
   const known = [...serviceNames, ...model.backends.flatMap(namesOf)]
-  if (known.includes(`${name}${port}`)) return `backend ${name}${port}${path}`
+  if (known.includes(`${name}${port}`)) return `${name}${port}`
   // A name without a namespace is accepted if only one namespace has it.
   const inAnyNamespace = [...new Set(known)].filter((knownName) => knownName.endsWith(`/${name}${port}`))
-  if (inAnyNamespace.length === 1) return `backend ${inAnyNamespace[0]}${path}`
+  if (inAnyNamespace.length === 1) return inAnyNamespace[0] as string
   const portsOfService = known.filter((knownName) => knownName.startsWith(`${name}:`))
   const allServices = known.filter((knownName) => /^[^:]+\/[^:]+$/.test(knownName))
   const suggestions = [...new Set(portsOfService.length > 0 ? portsOfService : allServices)].sort()
@@ -112,6 +125,7 @@ function readAnswer({ model, servicePorts = [] }: IngressUnderTest, answer: Expe
   )
 }
 
+/** Returns the names by which a test may refer to a backend: `namespace/service`, that with `:port`, and its own. */
 function namesOf({ name, service, port, servicePort }: Backend): readonly string[] {
   if (service === undefined) return [name]
   const key = `${service.namespace}/${service.name}`
@@ -128,8 +142,8 @@ function matchingExpectations(
   if (outcome.kind !== 'proxy' || serving.length === 0) return [expectationTextsOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
-
-    const [_service, servicePort = ''] = names
+    const [, servicePort = ''] = names
+    // Each item of `servicePorts` lists the names of one Service port: by number and by name.
     const portAliases = controller.servicePorts?.find((aliases) => aliases.includes(servicePort)) ?? []
     const expectations = [...names, ...portAliases, outcome.upstream].flatMap((name) => [
       `backend ${name}`,

@@ -1,5 +1,8 @@
 // Helpers with which the tests of control/ inspect a simulated cluster, its pipeline and its nginx. Not exported from
 // the package.
+//
+// The pipeline computes nginx.conf and the data in nginx's shared memory from the cluster's objects. nginx.conf has
+// a base configuration (its `frame`) and settings `classes`: named locations that routes with equal settings share.
 
 import { printProblem } from '@kubewire/kube-model'
 import { defaultCertificateFile } from '../control/quarantine/state-options.ts'
@@ -28,6 +31,7 @@ export function wantedBy(cluster: SimulatedCluster): Running {
 export function accept(cluster: SimulatedCluster): ReturnType<ReturnType<typeof checkpoint>> {
   const pipeline = cluster.updated()
   for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
+  // `checkpoint` notes the current state, and the function that it returns marks that state as accepted.
   return checkpoint(pipeline)()
 }
 
@@ -57,6 +61,7 @@ export function hostsIn({ nginx }: Running): readonly string[] {
 export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
   const match = matchRoute(lookupIn(nginx?.data.routes ?? {}), { host, uri, args: '', variable: () => '' })
   if (match.kind !== 'class') return match.kind
+  // The text of the route's named location, up to the next one.
   const body = nginx?.text.split(`location ${match.class} {`)[1]?.split('location @')[0] ?? ''
   if (body.includes('return 503')) return '503'
   const { namespace, ingress_name: name, proxy_upstream_name: backend } = match.set

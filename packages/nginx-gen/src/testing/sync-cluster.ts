@@ -35,11 +35,12 @@ const collections: { readonly [kind: string]: PipelineChange['kind'] } = {
   EndpointSlice: 'endpointSlices',
 }
 
+/** An empty collection for each Gateway API kind, as in a cluster that has the CRDs but no such objects. */
 const emptyGatewayCollections = Object.fromEntries(
   Object.values(gatewayKinds).map((name) => [name, snapshotOf([]).ingresses]),
 )
 
-function serviceOf({ metadata }: KubeObject): string {
+function serviceKeyOfSlice({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.labels?.['kubernetes.io/service-name']}`
 }
 
@@ -84,6 +85,7 @@ export class SimulatedCluster {
     return this.#changed(objects)
   }
 
+  /** Tells the pipeline that an object has changed. */
   note(change: PipelineChange): this {
     this.pipeline.note(change)
     return this
@@ -118,7 +120,7 @@ export class SimulatedCluster {
     const snapshot = { ...this.snapshot() }
     for (const name of Object.keys(snapshot)) Object.assign(snapshot, { [name]: live(name) })
     const slicesOf = (service: string): readonly EndpointSlice[] =>
-      [...snapshot.endpointSlices].filter((slice) => serviceOf(slice) === service)
+      [...snapshot.endpointSlices].filter((slice) => serviceKeyOfSlice(slice) === service)
     const view = {
       snapshot: () => snapshot,
       slicesOf,
@@ -135,7 +137,7 @@ export class SimulatedCluster {
     for (const object of objects)
       this.note({
         kind: collections[object.kind ?? ''] ?? 'kinds',
-        key: object.kind === 'EndpointSlice' ? serviceOf(object) : keyOf(object),
+        key: object.kind === 'EndpointSlice' ? serviceKeyOfSlice(object) : keyOf(object),
       })
     return this
   }

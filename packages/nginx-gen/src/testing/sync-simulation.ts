@@ -34,22 +34,24 @@ export function rejectionOf({ text, files }: CandidateConfig): Rejection | undef
   return usesBadFile ? { message: 'a file is rejected' } : undefined
 }
 
-function apply(entries: Record<string, string>, change: DataChange['routes']): void {
+function applyChange(entries: Record<string, string>, change: DataChange['routes']): void {
   for (const [key, text] of Object.entries(change))
     if (text === null) delete entries[key]
     else entries[key] = text
 }
 
-/** Lets all promises settle, except those that are blocked on a call to nginx. */
+/** Yields for 60 microtasks, which lets all promises settle except those that are blocked on a call to nginx. */
 async function flush(): Promise<void> {
   for (let turn = 0; turn < 60; turn++) await undefined
 }
 
 /** A `SimulatedCluster` with a `Synchronizer` and a fake nginx, which checks invariants after every call. */
 export class SyncSimulation extends SimulatedCluster {
+  /** The nginx.conf and shared memory of the running nginx, or `undefined` if it is not running. */
   nginx: { text: string; data: Data } | undefined
   /** The invariants that were broken: states in which a real nginx would answer wrongly, and false reports. */
   readonly violations: string[] = []
+  /** The names of the calls to nginx that have run, such as `test`, `reload` or `push routes:2`. */
   readonly calls: string[] = []
   readonly reports: SyncReport[] = []
   /** The names of the files on disk. */
@@ -64,7 +66,9 @@ export class SyncSimulation extends SimulatedCluster {
   #blockedCalls: { readonly name: string; readonly resolve: () => void }[] = []
   /** The routes for the reload in progress, which `amendReload` can still change. */
   #reloadRoutes: Record<string, string> | undefined
+  /** The worker crash that fails the next call. */
   #fault: string | undefined
+  /** When the synchronizer has asked to be woken. */
   #wakeMs = 0
 
   constructor(
@@ -145,11 +149,13 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   #start(): void {
+    // A restarted controller finds the nginx of its predecessor still running.
     const found = this.nginx && { config: this.nginx.text }
     this.synchronizer = new Synchronizer(this.pipeline, this.port, { reloadsPerSecond: 1, parallelTests: 2, found })
     this.synchronizer.dispatch({ kind: 'changed' })
   }
 
+  /** Blocks until the test lets this call run, and then applies its effect and any injected crash. */
   async #call<T>(name: string, effect: () => T): Promise<T> {
     await new Promise<void>((resolve) => this.#blockedCalls.push({ name, resolve }))
     const fault = this.#fault
@@ -202,7 +208,7 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   #createPort(): SyncPort {
-    const sizes = (change: DataChange): readonly string[] =>
+    const describeSizes = (change: DataChange): readonly string[] =>
       Object.entries(change).flatMap(([kind, part]) =>
         Object.keys(part).length ? `${kind}:${Object.keys(part).length}` : [],
       )
@@ -222,6 +228,7 @@ export class SyncSimulation extends SimulatedCluster {
       hasOldWorkers: () => this.hasOldWorkers,
       report: (report) => {
         this.reports.push(report)
+        // Any error other than an injected one or a rejected configuration is a bug.
         if (report.kind === 'failed' && !/failed$|^Error: nginx rejects/.test(String(report.error)))
           this.violations.push(String((report.error as Error).stack))
         if (report.kind === 'accepted' && this.nginx !== undefined && this.nginx.text !== this.synchronizer.text)
@@ -242,11 +249,11 @@ export class SyncSimulation extends SimulatedCluster {
           for (const [kind, part] of Object.entries(all)) data[kind as keyof Data] = { ...part }
         }),
       pushChange: (change) =>
-        this.#callWorker(`push ${sizes(change)}`, (data) => {
-          for (const [kind, part] of Object.entries(change)) apply(data[kind as keyof Data], part)
+        this.#callWorker(`push ${describeSizes(change)}`, (data) => {
+          for (const [kind, part] of Object.entries(change)) applyChange(data[kind as keyof Data], part)
         }),
       reload: (request) => this.#reload(request),
-      amendReload: (routes) => apply(this.#reloadRoutes ?? {}, routes),
+      amendReload: (routes) => applyChange(this.#reloadRoutes ?? {}, routes),
     }
   }
 }
