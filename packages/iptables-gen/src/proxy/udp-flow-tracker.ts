@@ -3,6 +3,7 @@
 // destinations until their entries have been deleted.
 //
 // A destination is an `address:port` or a NodePort number, and its "front ends" are the Service ports reachable there.
+// An entry is stale if it sends a destination's packets to anything other than a serving endpoint of those ports.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
@@ -12,7 +13,7 @@ import {
   type AddressTest,
   frontEndsAt,
   frontEndsOf,
-  isServed,
+  isServed as repliesFromEndpoint,
   type TrackedFlow,
   type UdpFrontEnd,
 } from './stale-flows.ts'
@@ -21,7 +22,7 @@ import {
 export interface UdpFlowTracker {
   /**
    * Records the UDP destinations in the rules of a previous run, given as the output of `iptables-save` or `nft list
-   * table`.
+   * table`. They count as removed unless the installed rules have them too.
    */
   inherit(listing: string): void
   /**
@@ -41,6 +42,9 @@ export interface UdpFlowTracker {
   beginCleanUp(): () => void
 }
 
+/** An `address:port`, or a NodePort number. */
+type Destination = string | number
+
 // Limits the number of remembered destinations, in case cleanups keep failing.
 const maxRemoved = 10_000
 
@@ -48,9 +52,9 @@ const maxRemoved = 10_000
 export function createUdpFlowTracker(): UdpFlowTracker {
   // Maps each destination that earlier rules had to its former Service ports. If the installed rules contain the
   // destination again, they take precedence over this map.
-  const removedDestinations = new Map<string | number, readonly UdpFrontEnd[]>()
+  const removedDestinations = new Map<Destination, readonly UdpFrontEnd[]>()
   let lastInstalled: BuiltRuleset | undefined
-  const remember = (key: string | number, frontEnds: readonly UdpFrontEnd[]): void => {
+  const remember = (key: Destination, frontEnds: readonly UdpFrontEnd[]): void => {
     removedDestinations.set(key, frontEnds)
     for (const oldest of removedDestinations.keys()) {
       if (removedDestinations.size <= maxRemoved) break
@@ -80,12 +84,12 @@ export function createUdpFlowTracker(): UdpFlowTracker {
     staleFinder(isNodePortAddress) {
       const ports = lastInstalled?.ports.filter(isUdp) ?? []
       const current = frontEndsOf(ports)
-
+      // Unlike `current`, this includes the NodePorts without a serving endpoint.
       const nodePorts = new Set(ports.map(({ facts: portInfo }) => portInfo.nodePort))
       return (flow) => {
         const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
         if (currentFrontEnds.length > 0)
-          return isServed(flow, currentFrontEnds) ? undefined : currentFrontEnds[0]?.servicePort
+          return repliesFromEndpoint(flow, currentFrontEnds) ? undefined : currentFrontEnds[0]?.servicePort
         // The rest handles destinations that the installed rules lack. An entry whose replies come from its original
         // destination was never translated, so it is not stale.
         const destination = joinHostPort(flow.destination, flow.destinationPort)
@@ -93,11 +97,11 @@ export function createUdpFlowTracker(): UdpFlowTracker {
           return undefined
         const byAddress = removedDestinations.get(destination)
         if (byAddress !== undefined) return byAddress[0]?.servicePort
-        // COMPAT: the entries of a NodePort that still exists but has lost its endpoints are kept.
+        // As in kube-proxy, keep the entries of a NodePort that still exists but has lost its endpoints.
         if (nodePorts.has(flow.destinationPort)) return undefined
         // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
         const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
-        return byNodePort.find((frontEnd) => isServed(flow, [frontEnd]))?.servicePort
+        return byNodePort.find((frontEnd) => repliesFromEndpoint(flow, [frontEnd]))?.servicePort
       }
     },
     beginCleanUp() {

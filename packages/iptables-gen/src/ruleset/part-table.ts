@@ -61,19 +61,18 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   readonly parts: readonly P[]
   // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
   // them again.
-  #ownCounts: WeakMap<P, number>
+  #ownCounts = new WeakMap<P, number>()
   #ruleCount: number | undefined
   /** The number of rules in each static chain, recorded when it is generated. */
   readonly #staticCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
-  // The changes from the previous table. `from` identifies that table's list of parts without retaining it.
-  #change: { readonly from: symbol; readonly parts: readonly PartChange<P>[] } | undefined
+  /** Set by `with`: the changes from the previous table, and the identity token of that table's list of parts. */
+  #sincePrevious: { readonly partsToken: symbol; readonly changes: readonly PartChange<P>[] } | undefined
 
   constructor(maker: PartMaker<P>, staticChains: StaticChains, parts: readonly P[]) {
     this.maker = maker
     this.staticChains = staticChains
     this.parts = parts
-    this.#ownCounts = new WeakMap<P, number>()
   }
 
   /**
@@ -81,25 +80,25 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
    * the two lists of parts.
    */
   with(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
-    const after = new PartTable(this.maker, staticChains, parts)
-    after.#ownCounts = this.#ownCounts
-    after.#change = { from: identityTokenOf(this.parts), parts: changes }
+    const next = new PartTable(this.maker, staticChains, parts)
+    next.#ownCounts = this.#ownCounts
+    next.#sincePrevious = { partsToken: identityTokenOf(this.parts), changes }
     // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
-    if (this.#ruleCount === undefined) return after
+    if (this.#ruleCount === undefined) return next
     let count = this.#ruleCount + countStaticRules(staticChains) - countStaticRules(this.staticChains)
     for (const change of changes) {
       if (change.after !== undefined) count += this.#countPart(change.after)
       if (change.before !== undefined) count -= this.#countPart(change.before)
     }
-    after.#ruleCount = count
-    return after
+    next.#ruleCount = count
+    return next
   }
 
   /** Returns the parts that were added, removed or replaced since `before`, comparing by identity. */
   changesSince(before: PartTable<P>): readonly PartChange<P>[] {
     if (before.parts === this.parts) return []
-    return this.#change?.from === identityTokenOf(before.parts)
-      ? this.#change.parts
+    return this.#sincePrevious?.partsToken === identityTokenOf(before.parts)
+      ? this.#sincePrevious.changes
       : diffParts(before.parts, this.parts)
   }
 
@@ -110,8 +109,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     const missing = new Set(names.filter((name) => !this.#staticCounts.has(name)))
     // Called for its side effect: generating the chains records their rule counts.
     if (missing.size > 0) this.generateStaticChains(missing)
-    const shared = names.reduce((sum, name) => sum + (this.#staticCounts.get(name) ?? 0), 0)
-    this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwn(part), shared)
+    const staticCount = names.reduce((sum, name) => sum + (this.#staticCounts.get(name) ?? 0), 0)
+    this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwnChainRules(part), staticCount)
     return this.#ruleCount
   }
 
@@ -145,8 +144,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   /**
-   * Like `generateStaticChains`, but yields the rules in pieces. The pieces of one chain are in order, and those of
-   * different chains are interleaved.
+   * Like `generateStaticChains`, but yields the rules in pieces: every chain's `first` rules, then the rules of each
+   * part, then every chain's `last` rules. Running it to the end records the chains' rule counts.
    */
   *generateStaticPieces(names: ReadonlySet<string>): Generator<Chain> {
     const counts = new Map<string, number>()
@@ -213,12 +212,14 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     for (const [name, chain] of this) visit(chain, name, this)
   }
 
-  #countOwn(part: P): number {
+  #countOwnChainRules(part: P): number {
     return this.#ownCounts.get(part) ?? countRulesOf(this.ownChains(part))
   }
 
+  // Counts the rules in the part's own chains and those that it adds to the static chains. Unlike `ruleCount`, it does
+  // not exclude built-in chains, so a part must not add rules to them.
   #countPart(part: P): number {
-    let count = this.#countOwn(part)
+    let count = this.#countOwnChainRules(part)
     for (const { rules } of this.maker.shared(part)) count += rules.length
     return count
   }
@@ -260,6 +261,7 @@ function countRulesOf(chains: readonly Chain[]): number {
   return chains.reduce((sum, chain) => sum + chain.rules.length, 0)
 }
 
+/** Counts the `first` and `last` rules of the static chains that are not built in. */
 function countStaticRules(staticChains: StaticChains): number {
   let count = 0
   for (const { policy, first, last } of staticChains.values())

@@ -1,6 +1,9 @@
 // `simulatePacket`, the entry point of the iptables simulator, used by `kubewire proxy explain` and the test matchers.
 // It takes a packet through the netfilter hooks of one host, and walk-chain.ts evaluates each chain. It models only
 // netfilter, and knows nothing about Services or kube-proxy's chain names.
+//
+// A rule that may or may not match, such as a random one, forks the simulation. Each `PacketBranch` is one of the
+// resulting paths through the rules, and ends as one `Outcome`.
 
 import { parseIp } from '@kubewire/kube-model'
 import { initialPacketState, isForThisMachine, type Machine, type Packet, type PacketState } from '../packet.ts'
@@ -26,7 +29,7 @@ const maxForks = 2000
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
-  const limits: WalkLimits = { branchesLeft: maxForks, isCut: false, matches: 0 }
+  const limits: WalkLimits = { forksLeft: maxForks, isCut: false, matchCount: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
   const start: PacketBranch = {
     packet: initialPacketState(packet, machine),
@@ -46,11 +49,13 @@ interface Run {
 }
 
 function runArriving(run: Run, start: PacketBranch): void {
+  // A packet that is denied in PREROUTING has not been routed yet, and is reported as forwarded.
   for (const branch of runStages(run, prerouting, [start], 'forward')) {
     if (isForThisMachine(branch.packet)) {
-      for (const end of runStages(run, input, [branch], 'input')) finish(run, end, 'input')
+      for (const end of runStages(run, input, [branch], 'input')) finishAccepted(run, end, 'input')
     } else {
-      for (const end of runStages(run, [...forward, ...postrouting], [branch], 'forward')) finish(run, end, 'forward')
+      for (const end of runStages(run, [...forward, ...postrouting], [branch], 'forward'))
+        finishAccepted(run, end, 'forward')
     }
   }
 }
@@ -61,13 +66,13 @@ function runOutgoing(run: Run, start: PacketBranch): void {
   )
   for (const branch of runStages(run, postrouting, afterOutput, 'output')) {
     if (!isForThisMachine(branch.packet)) {
-      finish(run, branch, 'output')
+      finishAccepted(run, branch, 'output')
       continue
     }
     // A packet that the host sends to itself comes back in on `lo`, with its source as SNAT left it.
     const source = parseIp(branch.packet.snatSource ?? '') ?? branch.packet.source
     const back = { ...branch, packet: { ...branch.packet, source, inInterface: 'lo' } }
-    for (const end of runStages(run, loopback, [back], 'input')) finish(run, end, 'input')
+    for (const end of runStages(run, loopback, [back], 'input')) finishAccepted(run, end, 'input')
   }
 }
 
@@ -80,7 +85,7 @@ function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBran
 
 /**
  * Runs the stages, each of which is one table at one hook, in order. Records dropped and rejected paths as outcomes,
- * and returns the paths that continue.
+ * and returns the paths that continue. `path` is the route through the host that those outcomes report.
  */
 function runStages(
   run: Run,
@@ -109,6 +114,7 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
   const startsConnection = branch.packet.connection === 'NEW' && !branch.packet.isUntracked
   const isSkipped = stage.table === 'nat' && !startsConnection
   if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'fall-through' }]
+  // Drop the previous stage's `isBeforeTracking`, which each stage sets for itself.
   const { isBeforeTracking: _, ...rest } = branch.packet
   // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
   const precedesConntrack = stage.table === 'raw' && !loopback.includes(stage)
@@ -119,6 +125,7 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
       table: stage.table,
       hook: stage.hook,
       chain: chain.name,
+      // A step without a rule, at position 0, represents the chain's policy.
       position: 0,
       before: result.branch.packet,
     }
@@ -131,7 +138,7 @@ function finishDenied(run: Run, { branch, end, rejectsWith }: ChainResult, path:
   run.outcomes.push({ ...outcome(branch, path, verdict), ...(rejectsWith === undefined ? {} : { rejectsWith }) })
 }
 
-function finish(run: Run, branch: PacketBranch, path: Outcome['path']): void {
+function finishAccepted(run: Run, branch: PacketBranch, path: Outcome['path']): void {
   run.outcomes.push(outcome(branch, path, 'accept'))
 }
 

@@ -43,11 +43,11 @@ export interface ChainResult {
 /** The limits of one simulation, shared by all chains that the packet traverses. */
 export interface WalkLimits {
   /** How many more times a path may fork at a match that cannot be evaluated. */
-  branchesLeft: number
-  /** Set once `branchesLeft` is used up and a path has been omitted. */
+  forksLeft: number
+  /** Set once `forksLeft` is used up and a path has been omitted. */
   isCut: boolean
   /** The number of rule matches so far, over all paths. */
-  matches: number
+  matchCount: number
 }
 
 const maxDepth = 64
@@ -76,9 +76,9 @@ export function walkChain(
         next.push(branch)
         continue
       }
-      if (++limits.matches > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
-      const location = { chain, position: i + 1, stage, match }
-      for (const result of runRule(rule, branch, location, { table, stage, limits, depth })) {
+      if (++limits.matchCount > maxMatches) throw new LimitError(`the packet matches more than ${maxMatches} rules`)
+      const matched = { rule, chain, position: i + 1, match }
+      for (const result of runRule(matched, branch, { table, stage, limits, depth })) {
         if (result.end === 'fall-through') next.push(result.branch)
         else results.push(result)
       }
@@ -98,13 +98,15 @@ interface RuleMatch {
   readonly unknown: readonly Match[]
 }
 
-interface RuleLocation {
+/** A rule that may match the packet, with its 1-based position in its chain. */
+interface MatchedRule {
+  readonly rule: Rule
   readonly chain: Chain
   readonly position: number
-  readonly stage: HookStage
   readonly match: RuleMatch
 }
 
+/** The arguments of `walkChain` that a jump passes on to the next chain. */
 interface Walk {
   readonly table: Table
   readonly stage: HookStage
@@ -113,8 +115,9 @@ interface Walk {
 }
 
 // Returns the paths through a rule that may match. The path on which it does not match comes first.
-function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk: Walk): readonly ChainResult[] {
-  const { match, stage } = location
+function runRule(matched: MatchedRule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
+  const { rule, chain, position, match } = matched
+  const { stage } = walk
   const skipped = (changes: Partial<PacketBranch>): ChainResult => ({
     branch: { ...branch, ...changes },
     end: 'fall-through',
@@ -122,10 +125,10 @@ function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk:
   // Returns the paths on which the matches that cannot be evaluated succeed. A random match may still skip the rule.
   const pathsIfMatched = (assumed: Assumed): readonly ChainResult[] => [
     ...(match.probability < 1 ? [skipped({ assumed, probability: branch.probability * (1 - match.probability) })] : []),
-    ...applyTarget(rule, enterRule({ ...branch, assumed }, rule, location), walk),
+    ...applyTarget(rule, enterRule({ ...branch, assumed }, matched, stage), walk),
   ]
   if (match.unknown.length === 0) return pathsIfMatched(branch.assumed)
-  const ruleId = `${stage.table} ${stage.hook} ${location.chain.name} ${location.position}`
+  const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
   const assumptions = match.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
   // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
   // that case out.
@@ -133,9 +136,9 @@ function runRule(rule: Rule, branch: PacketBranch, location: RuleLocation, walk:
   const assumedIfMissed = assumeNotAll(branch.assumed, assumptions)
   if (assumedIfMatched === undefined) return [skipped({})]
   if (assumedIfMissed === undefined) return pathsIfMatched(assumedIfMatched)
-  const results = mayBranch(walk.limits) ? pathsIfMatched(assumedIfMatched) : []
-  // Do not fork the path for a rule without an effect, such as one that only logs or counts. `results` is empty past
-  // the fork limit, which also skips the rule.
+  if (!takeFork(walk.limits)) return [skipped({})]
+  const results = pathsIfMatched(assumedIfMatched)
+  // Do not fork the path for a rule without an effect, such as one that only logs or counts.
   if (results.every((result) => result.end === 'fall-through' && result.branch.packet === branch.packet))
     return [skipped({})]
   return [skipped({ assumed: assumedIfMissed }), ...results]
@@ -146,6 +149,7 @@ function matchRule(rule: Rule, packet: PacketState): RuleMatch {
   let unknown: Match[] | undefined
   for (const match of rule.matches) {
     const definition = matchDefinition(match)
+    // The result is a boolean, `unknown`, or the probability of a random match.
     const result = definition.evaluate(match, packet)
     if (result === false) return { probability: 0, unknown: [] }
     if (result === 'unknown') unknown = [...(unknown ?? []), match]
@@ -154,18 +158,21 @@ function matchRule(rule: Rule, packet: PacketState): RuleMatch {
   return { probability, unknown: unknown ?? [] }
 }
 
-// Each rule that cannot be evaluated may double the number of paths. Past the limit, such rules are assumed not to
-// match.
-function mayBranch(limits: WalkLimits): boolean {
-  limits.branchesLeft--
-  if (limits.branchesLeft >= 0) return true
+// Uses up one fork, and returns false if none is left. Each rule that cannot be evaluated may double the number of
+// paths, so past the limit such rules are assumed not to match.
+function takeFork(limits: WalkLimits): boolean {
+  limits.forksLeft--
+  if (limits.forksLeft >= 0) return true
   limits.isCut = true
   return false
 }
 
 /** Returns the branch after the rule has matched, with the rule recorded as a step. The target is not applied yet. */
-function enterRule(branch: PacketBranch, rule: Rule, location: RuleLocation): PacketBranch {
-  const { chain, position, stage, match } = location
+function enterRule(
+  branch: PacketBranch,
+  { rule, chain, position, match }: MatchedRule,
+  stage: HookStage,
+): PacketBranch {
   const step: TraceStep = {
     table: stage.table,
     hook: stage.hook,
@@ -245,7 +252,7 @@ function withRecentLists(packet: PacketState, rule: Rule): PacketState {
   return { ...packet, machine: { ...machine, recentLists: new Set([...(machine.recentLists ?? []), ...names]) } }
 }
 
-/** Replaces the branch's packet, and records the change in the last step. */
+/** Replaces the branch's packet, and records the change in the last step. The first DNAT also saves `original`. */
 function withPacket(branch: PacketBranch, after: PacketState): PacketBranch {
   const { destination, destinationPort, isDnat } = branch.packet
   const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after

@@ -20,8 +20,8 @@ const leaveUnchanged: TargetSimulation = (_, packet) => ({ kind: 'continue', pac
 /** The simulation of each target, by name. */
 export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<string, TargetSimulation>([
   ...passiveTargets.map((name) => [name, leaveUnchanged] as const),
-  ['NOTRACK', (_, packet) => decideTracking(packet, false)],
-  ['CT', (args, packet) => decideTracking(packet, !args.includes('--notrack'))],
+  ['NOTRACK', (_, packet) => conntrackTarget(['--notrack'], packet)],
+  ['CT', conntrackTarget],
   ['MASQUERADE', (_, packet) => ({ kind: 'accept', packet: { ...packet, isSnat: true } })],
   ['SNAT', snat],
   ['REDIRECT', redirect],
@@ -34,9 +34,10 @@ export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<str
 
 // The first NOTRACK or CT rule decides whether conntrack tracks the packet, and later ones have no effect. A packet
 // that comes back over loopback is already tracked (xt_CT.c).
-function decideTracking(packet: PacketState, tracks: boolean): TargetEffect {
+function conntrackTarget(args: readonly string[], packet: PacketState): TargetEffect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
-  return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...(tracks ? {} : { isUntracked: true }) } }
+  const untracked = args.includes('--notrack') ? { isUntracked: true } : {}
+  return { kind: 'continue', packet: { ...packet, isBeforeTracking: false, ...untracked } }
 }
 
 /** Simulates SET by treating the modified ipset's contents as unknown from then on. */
@@ -52,6 +53,8 @@ function forgetSet(args: readonly string[], packet: PacketState): TargetEffect {
  */
 function dnatWithOptions(args: readonly string[], packet: PacketState): TargetEffect {
   const to = valueAfter(args, '--to-destination') ?? valueAfter(args, '--to') ?? ''
+  // The form is `ADDRESS[:FIRST[-LAST]]`, with brackets around an IPv6 address. Without a port, the brackets are
+  // optional: the pattern then fails, and all of `to` is the address.
   const [, v6, v4, first, last = first] = /^(?:\[(.+)\]|([\d.]*))(?::(\d+)(?:-(\d+))?)?$/.exec(to) ?? []
   // An empty address, as in `--to-destination :8080`, changes only the port.
   const destination = v4 === '' ? packet.destination : parseIp(v6 ?? v4 ?? to)
@@ -115,20 +118,23 @@ function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   return { kind: 'accept', packet: { ...packet, ...address, destinationPort, isDnat: true, isRedirected: true } }
 }
 
+/** Simulates CONNMARK, which sets the connection's mark or copies bits between it and the packet's mark. */
 function connmark(args: readonly string[], packet: PacketState): TargetEffect {
+  // Without a conntrack entry there is no connection mark.
   if (packet.isUntracked || packet.isBeforeTracking) return { kind: 'continue', packet }
   const { mark, connectionMark = 0 } = packet
-
   const maskOf = (option: string): number =>
     Number(valueAfter(args, option) ?? valueAfter(args, '--mask') ?? 0xffffffff)
-  const set = (field: 'mark' | 'connectionMark', cleared: number, bits: number): TargetEffect => {
+  // Like `--set-xmark`, this clears the bits of `mask` and then XORs `bits` in.
+  const set = (field: 'mark' | 'connectionMark', mask: number, bits: number): TargetEffect => {
     const old = packet[field] ?? 0
-    const value = ((old & ~cleared) ^ bits) >>> 0
+    const value = ((old & ~mask) ^ bits) >>> 0
     return { kind: 'continue', packet: value === old ? packet : { ...packet, [field]: value } }
   }
   if (args.includes('--save-mark')) return set('connectionMark', maskOf('--ctmask'), mark & maskOf('--nfmask'))
   if (args.includes('--restore-mark')) return set('mark', maskOf('--nfmask'), connectionMark & maskOf('--ctmask'))
   // The remaining options, such as `--set-xmark`, have the same syntax as those of MARK.
   const bits = markTarget.parse([{ name: args[0] ?? '', negated: false, values: args.slice(1) }], 'MARK')
-  return bits === undefined || args.length > 2 ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
+  const hasFurtherOptions = args.length > 2
+  return bits === undefined || hasFurtherOptions ? { kind: 'unknown' } : set('connectionMark', bits.mask, bits.value)
 }

@@ -1,6 +1,9 @@
 // Implements the `toDeliver` matcher, and the check behind each row of a table-driven test (describe-packets.ts). It
 // generates rules from the objects, simulates one packet, and compares the result with the expectation. All arguments
-// are validated before the comparison, so a typo throws even under `.not`.
+// are validated before the comparison, so a typo throws even under `.not`. It also throws if the result is
+// inconclusive, that is, if it depends on something that the objects do not say.
+//
+//   expect(setup).toDeliver('pod/shop/client', 'svc/shop/api:80', 'deploy/shop/api:8080')
 
 import {
   type ClusterSnapshot,
@@ -49,12 +52,14 @@ interface Client {
   readonly source: Ip
   readonly isPod: boolean
   /** If true, the client reaches a Service that has source ranges through its load balancer IP. */
-  readonly usesBalancer: boolean
+  readonly usesLoadBalancer: boolean
 }
 
-interface Objects {
+interface TestInput {
   readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
+  /** The problems found while building the snapshot. */
+  readonly problems: readonly Problem[]
 }
 
 const serviceReference = /^(?:svc|services?)\//i
@@ -88,40 +93,42 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     throw new Error(`expected true or false for isSourceRewritten, found ${quoteFound(isSourceRewritten)}`)
   const objects = withNode(objectsUnderTest(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
-  const input = { objects, snapshot }
+  const input = { objects, snapshot, problems }
   // `from` may be `node` or `node ADDRESS`, for a packet that the node itself sends.
   const nodeAddress = setup.nodeAddresses?.[0] ?? defaultNodeAddress
-  const source = endpointOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
+  const source = connectionEndOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
   if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
-  const match = (client: Client): MatchResult => matchFrom(client, setup, { ...input, problems }, expectation, rules)
-  if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesBalancer: false })
+  const match = (client: Client): MatchResult => matchFrom(client, setup, input, expectation, rules)
+  if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
-  if (isPod !== undefined) return match({ source, isPod, usesBalancer: !isPod })
+  if (isPod !== undefined) return match({ source, isPod, usesLoadBalancer: !isPod })
   // It is not known whether the address is a Pod's. First simulate a client that is not a Pod and uses the cluster IP.
   // If that fails, try a Pod, and an external client that uses the load balancer. If either passes, the result is
   // inconclusive, so throw.
-  const result = match({ source, isPod: false, usesBalancer: false })
+  const result = match({ source, isPod: false, usesLoadBalancer: false })
   if (result.pass) return result
-  const passesAsPod = match({ source, isPod: true, usesBalancer: false }).pass
-  if (passesAsPod || match({ source, isPod: false, usesBalancer: true }).pass)
+  const passesAsPod = match({ source, isPod: true, usesLoadBalancer: false }).pass
+  if (passesAsPod || match({ source, isPod: false, usesLoadBalancer: true }).pass)
     throw new Error(`where ${from} → ${to} lands is not known: it depends on whether ${from} is a Pod; pass podCidr`)
   return result
 }
 
 /** Simulates the packet for a client that is known to be, or not to be, a Pod, and compares the result. */
 function matchFrom(
-  { source, isPod, usesBalancer }: Client,
+  { source, isPod, usesLoadBalancer }: Client,
   setup: PacketSetup,
-  input: Objects & { readonly problems: readonly Problem[] },
+  input: TestInput,
   { from, to, landsOn, isSourceRewritten }: Expectation,
   rules: Ruleset | undefined,
 ): MatchResult {
   const { snapshot, problems } = input
+  // `to` may end in a protocol, as in `svc/dns:53/udp`.
   const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
-  const endpoint = endpointOf(target, input)
+  const endpoint = connectionEndOf(target, input)
   const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(endpoint.ip.text))
+  // Source ranges apply only at a load balancer IP, which manifests lack, so such a Service gets a placeholder.
   const viaLoadBalancer =
-    serviceReference.test(target) && usesBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
+    serviceReference.test(target) && usesLoadBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
   const destination = viaLoadBalancer ? { ...endpoint, ip: viaLoadBalancer.ip } : endpoint
   const { services } = viaLoadBalancer ? snapshotOf([...snapshot.services, viaLoadBalancer.service]) : snapshot
   if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
@@ -131,12 +138,9 @@ function matchFrom(
     .trim()
     .split(/\s+/)
     .map((token) => parseExpectedResult(token, input))
-  // A client that is known to be a Pod is treated as inside the Pod network, whatever its address.
-  const isPodOutsidePodCidr =
-    isPod && setup.podCidr !== '' && !podNetworks(setup).some((network) => contains(network, source))
-  const podCidr = isPodOutsidePodCidr ? { podCidr: `${source.text}/${familyBits(source.family)}` } : {}
+  const clientSetup = isPod ? withPodNetworkOf(source, setup) : setup
   const trace = simulatePacket(
-    rules ?? buildRuleset({ ...snapshot, services }, optionsOf({ ...setup, ...podCidr }, source.family)).ruleset,
+    rules ?? buildRuleset({ ...snapshot, services }, optionsOf(clientSetup, source.family)).ruleset,
     {
       entry: from.startsWith('node') ? 'local' : 'arriving',
       protocol: protocol?.toLowerCase() ?? destination.protocol ?? 'tcp',
@@ -165,20 +169,30 @@ function matchFrom(
   if (inconclusiveReason !== undefined)
     throw new Error(`where ${from} → ${to} lands is not known: ${inconclusiveReason}`)
   const message = (): string => {
-    const steps = serviceSteps(explainPacket(trace))
-    const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
     const named = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
-    return [
-      `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}\n`,
-      ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),
-      ...problems
-        .filter(({ code, object }) => code === 'CLI_NO_PODS' && tracedServices.has(printRef(object)))
-        .map((problem) => `  ${printProblem(problem)}\n`),
-    ]
-      .join('')
-      .trimEnd()
+    const summary = `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}`
+    return `${summary}\n${printServiceSteps(explainPacket(trace), problems)}`.trimEnd()
   }
   return { pass, message }
+}
+
+/** If a Pod's address is outside the Pod network, makes that address the Pod network, so that the rules see a Pod. */
+function withPodNetworkOf(podIp: Ip, setup: PacketSetup): PacketSetup {
+  // An empty `podCidr` asks for rules without a Pod network.
+  if (setup.podCidr === '' || podNetworks(setup).some((network) => contains(network, podIp))) return setup
+  return { ...setup, podCidr: `${podIp.text}/${familyBits(podIp.family)}` }
+}
+
+/** Prints the last two steps that belong to a Service, and the warning of each traversed Service that has no Pods. */
+function printServiceSteps(explanation: Explanation, problems: readonly Problem[]): string {
+  const steps = serviceSteps(explanation)
+  const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
+  return [
+    ...steps.slice(-2).map((step) => printExplanation({ ...step, steps: [] }, 1)),
+    ...problems
+      .filter(({ code, object }) => code === 'CLI_NO_PODS' && tracedServices.has(printRef(object)))
+      .map((problem) => `  ${printProblem(problem)}\n`),
+  ].join('')
 }
 
 /** Returns where a path ends: `ip:port`, `untouched`, `rejected` or `dropped`. */
@@ -188,7 +202,7 @@ function resultOf({ verdict, packet }: Outcome): string {
 }
 
 /** Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. */
-function endpointOf(text: string, input: Objects): ConnectionEnd {
+function connectionEndOf(text: string, input: TestInput): ConnectionEnd {
   const resolved = resolveConnectionEnd(text, input)
   return parsePlace(resolved.text, resolved.snapshot)
 }
@@ -199,7 +213,7 @@ function withNodeAddresses(setup: PacketSetup, { nodes }: ClusterSnapshot): Pack
 }
 
 /** Parses one item of `landsOn` into a predicate on the text that `resultOf` returns. */
-function parseExpectedResult(token: string, input: Objects): (result: string) => boolean {
+function parseExpectedResult(token: string, input: TestInput): (result: string) => boolean {
   if (['untouched', 'rejected', 'dropped'].includes(token)) return (result) => result === token
   const resolved = resolveConnectionEnd(token, input)
   const isAddress = /^[^/]+:\d+$/.test(token)

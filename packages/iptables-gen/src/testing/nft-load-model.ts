@@ -42,6 +42,7 @@ export function printNftLoadModel({ chains, containers }: NftLoadModel): string 
 }
 
 function applyLine(model: NftLoadModel, line: string): void {
+  // A line is `VERB KIND FAMILY kube-proxy NAME BODY`, such as `add rule ip kube-proxy services jump x`.
   const [, verb = '', kind = '', rest = ''] = /^(add|delete|flush) (\w+) ip6? kube-proxy ?(.*)$/.exec(line) ?? []
   const [, name = '', body = ''] = /^(\S+) ?(.*)$/.exec(rest) ?? []
   const command = `${verb} ${kind}`
@@ -62,6 +63,7 @@ function withoutBraces(text: string): string {
 }
 
 function addChain(model: NftLoadModel, name: string, body: string): void {
+  // The body is `{ RULE; RULE; }`. That of a base chain starts with its hook: `type nat hook output priority -100; `.
   const [, hook = '', rules = ''] = /^\{ (type \w+ hook \w+ priority -?\d+; )?(.*)\}$/.exec(body) ?? []
   if (!model.chains.has(name)) model.chains.set(name, { hook, rules: [] })
   if (rules.trim() !== '') addRules(model, name, rules.trim().replace(/;$/, '').split('; '))
@@ -84,11 +86,12 @@ function deleteChain(model: NftLoadModel, name: string): void {
 }
 
 function addContainer(model: NftLoadModel, name: string, body: string): void {
-  const [, type = '', elements] = /^\{ (.*?;) ?(?:elements = \{ (.*) \}; )?\}$/.exec(body) ?? []
+  // The body is `{ DEFINITION; elements = { A, B }; }`, in which the elements are optional.
+  const [, head = '', elements] = /^\{ (.*?;) ?(?:elements = \{ (.*) \}; )?\}$/.exec(body) ?? []
   const existing = model.containers.get(name)
-  if (existing !== undefined && withoutTimeout(existing.head) !== withoutTimeout(type))
+  if (existing !== undefined && withoutTimeout(existing.head) !== withoutTimeout(head))
     throw new Error(`${name} is another one`)
-  model.containers.set(name, { head: type, elements: existing?.elements ?? new Map() })
+  model.containers.set(name, { head, elements: existing?.elements ?? new Map() })
   if (elements !== undefined) addElements(model, name, elements)
 }
 
@@ -112,10 +115,12 @@ function deleteElement(model: NftLoadModel, name: string, key: string): void {
   if (model.containers.get(name)?.elements.delete(key) !== true) throw new Error(`${key} is not in ${name}`)
 }
 
+/** Returns the key of an element, which is written `KEY [comment "…"] [: VALUE]`. */
 function keyOf(element: string): string {
   return element.replace(/ (?:comment "|: ).*$/, '')
 }
 
+/** Returns the chains (`jump NAME`, `goto NAME`), sets and maps (`@NAME`) that a rule or element refers to. */
 function namesIn(text: string): readonly string[] {
   return [...text.matchAll(/(?:goto|jump|@)\s?([^\s,}]+)/g)].map(([, name = '']) => name)
 }

@@ -25,6 +25,7 @@ function withNegationsFirst(given: readonly string[]): readonly string[] {
   return args
 }
 
+/** A `-m` module whose options are still being read. `definition` is absent if the module is unsupported. */
 interface Module {
   readonly name: string
   readonly definition: MatchDefinition<Match> | undefined
@@ -86,23 +87,30 @@ function readOption(
     return start + 2
   }
   const header = matchOfHeaderOption(name)
+  // The second argument is the module name, which a header match does not have.
   const match = header?.parse([{ name, negated, values: [args[start + 1] ?? ''] }], '')
   if (match !== undefined) {
     state.header.push(match)
     return start + 2
   }
-  return readModuleOption(args, start, negated, state, isChain)
+  const { options, arity } = ownerOfOption(arg, state, isChain)
+  let end = start + 1
+  if (arity !== undefined) end += arity
+  else while (end < args.length && !startsOption(args[end] ?? '')) end++
+  options.push({ name: arg, negated, values: args.slice(start + 1, end) })
+  return end
 }
 
-/** Assigns an option to the module or target that it belongs to, and returns the index of the next option. */
-function readModuleOption(
-  args: readonly string[],
-  start: number,
-  negated: boolean,
-  state: ParserState,
-  isChain: (name: string) => boolean,
-): number {
-  const name = args[start] ?? ''
+/** The module or target that an option belongs to. */
+interface OptionOwner {
+  /** The list to append the option to. */
+  readonly options: RuleOption[]
+  /** The number of values that the option takes. If it is unknown, the values extend to the next option. */
+  readonly arity: number | undefined
+}
+
+/** Finds the module or target that an option belongs to. It may add a module to `state`. */
+function ownerOfOption(name: string, state: ParserState, isChain: (name: string) => boolean): OptionOwner {
   const knownModule =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
@@ -113,15 +121,12 @@ function readModuleOption(
   const isMatchOption = knownModule !== undefined && name !== '--mask'
   if (followsTarget && !isMatchOption) {
     const arity = isChain(target.name) ? undefined : targetOfName(target.name)?.options[name]
-    return takeOption(args, start, negated, arity, target.options)
+    return { options: target.options, arity }
   }
-  const owner = knownModule ?? state.modules.at(-1)
-  if (owner === undefined) {
-    const unknown: Module = { name: '', definition: undefined, options: [] }
-    state.modules.push(unknown)
-    return takeOption(args, start, negated, undefined, unknown.options)
-  }
-  return takeOption(args, start, negated, owner.definition?.options[name], owner.options)
+  // An option before any `-m`, such as `-f`, is kept in a module without a name.
+  if (state.modules.length === 0) state.modules.push({ name: '', definition: undefined, options: [] })
+  const { options, definition } = knownModule ?? (state.modules.at(-1) as Module)
+  return { options, arity: definition?.options[name] }
 }
 
 const transportOptions = new Set(['--dport', '--sport', '--destination-port', '--source-port', '--syn', '--tcp-flags'])
@@ -138,21 +143,6 @@ function transportModule(option: string, { header, modules }: ParserState): Modu
   if (definition?.kind !== 'ports') return undefined
   if (!modules.some((module) => module.name === name)) modules.push({ name, definition, options: [] })
   return modules.findLast((module) => module.name === name)
-}
-
-// If the number of values is unknown, the option takes all arguments up to the next one that looks like an option.
-function takeOption(
-  args: readonly string[],
-  start: number,
-  negated: boolean,
-  arity: number | undefined,
-  options: RuleOption[],
-): number {
-  let end = start + 1
-  if (arity !== undefined) end += arity
-  else while (end < args.length && !startsOption(args[end] ?? '')) end++
-  options.push({ name: args[start] ?? '', negated, values: args.slice(start + 1, end) })
-  return end
 }
 
 function startsOption(arg: string): boolean {

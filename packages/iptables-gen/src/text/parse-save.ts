@@ -33,6 +33,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   const { family = 4, fileName = 'iptables-save' } = options
   const problems: Problem[] = []
   const tables: { [name in TableName]?: Map<string, ChainDraft> } = {}
+  // The chains of the current table. Before the first table and in an unknown one, lines are skipped silently.
   let chains: Map<string, ChainDraft> | undefined
   const lines = text.split('\n').map((line) => line.trim())
   const declared = declaredChains(lines)
@@ -63,7 +64,7 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   return withProblems({ family, tables: finishTables(tables) }, problems)
 }
 
-// Collects all chain names first, because a rule may jump to a chain that is declared later in the text.
+// Collects the chain names of all tables first, because a rule may jump to a chain that is declared later in the text.
 function declaredChains(lines: readonly string[]): ReadonlySet<string> {
   const names = lines.flatMap((line) => /^(?::|-N )(\S+)/.exec(line)?.[1] ?? [])
   return new Set(names)
@@ -77,6 +78,7 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
     chains.set(name, { policy: policy === 'ACCEPT' || policy === 'DROP' ? policy : undefined, rules: [] })
     return true
   }
+  // `iptables-save -c` puts the counters, `[PACKETS:BYTES]`, before each rule.
   const args = splitWords(line.replace(/^\[[0-9]+:[0-9]+\] /, ''))
   const [command, name = ''] = args
   // These commands are accepted, but do not create, flush or delete a chain in the result.

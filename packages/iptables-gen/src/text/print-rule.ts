@@ -1,5 +1,9 @@
 // Prints one iptables rule, either as kube-proxy writes it or as iptables-save prints it. The two forms put the
 // "header" matches (`-s`, `-d`, `-i`, `-o` and `-p`) in different positions, and only this file decides where they go.
+// In `Rule.matches`, the header matches always come first.
+//
+//   kube-proxy:     -m comment --comment "x" -m tcp -p tcp -d 10.96.0.1 --dport 80 -j CHAIN
+//   iptables-save:  -d 10.96.0.1/32 -p tcp -m comment --comment x -m tcp --dport 80 -j CHAIN
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { MatchDefinition, PrintStyle } from '../match/define.ts'
@@ -87,7 +91,8 @@ function headerLength(matches: readonly Match[]): number {
 }
 
 /**
- * Returns the index of the module with which the protocol and addresses are printed, if there is one.
+ * Returns the index of the module with which the protocol and addresses are printed: the first port match, or else the
+ * last comment or addrtype match, if there is one.
  */
 function headerModuleIndex(matches: readonly Match[], headerCount: number): number | undefined {
   let headerModule: number | undefined
@@ -107,12 +112,14 @@ function printMatch(match: Match, style: PrintStyle): string {
   return module === '' ? text : joinArguments(`-m ${module}`, text)
 }
 
+/** Returns the name that follows `-m`. It is empty for options that the parser found outside any module. */
 function moduleName(match: Match, { modules }: MatchDefinition<Match>): string {
   if (match.kind === 'ports') return match.protocol
   if (match.kind === 'opaque') return match.module
   return modules[0] ?? ''
 }
 
+/** Prints `-j` or `-g` and the target, with a leading space. */
 function printTarget(target: Target, style: PrintStyle): string {
   return ` ${target.kind === 'jump' && target.isGoto ? '-g' : '-j'} ${targetDefinition(target).print(target, style)}`
 }
