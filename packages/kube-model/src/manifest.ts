@@ -44,6 +44,7 @@ export function parseManifests(text: string, fileName: string): Manifests {
   const placed: ManifestObject[] = []
   const problems: Problem[] = []
   const source = text.startsWith('\ufeff') ? text.slice(1) : text
+  // A suffix for syntax errors that names a likely cause, or the empty string. It is computed at the first error.
   let hint: string | undefined
   const positionAt = positionFinder(source, fileName)
   for (const document of decodeDocuments(source)) {
@@ -114,6 +115,7 @@ function flattenLists(
 ): readonly { readonly item: unknown; readonly listPath: FieldPath }[] {
   const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
   if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, listPath }]
+  // Go writes an empty list as `items: null`. Without `items`, it is an ordinary object whose kind ends in "List".
   if (!Array.isArray(items)) return items === null ? [] : [{ item: value, listPath }]
   // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
   const withListType = (item: unknown): unknown => {
@@ -134,6 +136,7 @@ function groupByItem(
   const groups = new Map<string, RepeatedKey[]>()
   const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ listPath }) => listPath.join()))
   for (const key of keys) {
+    // The length of the shortest proper prefix of the key's path that is the path of an item.
     const prefixLength = key.path.findIndex((_, length) => itemPaths.has(key.path.slice(0, length).join()))
     const isInItem = prefixLength >= 0
     const itemPath = isInItem ? key.path.slice(0, prefixLength).join() : (items[0]?.listPath.join() ?? '')

@@ -6,8 +6,8 @@ import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
 
 /**
- * Removes `null` fields recursively, which the API server sends for empty lists and unset times. Only the parts that
- * change are copied, so a value without nulls is returned as it is.
+ * Removes `null` fields recursively, which the API server sends for empty lists and unset times. Null list items stay.
+ * Only the parts that change are copied, so a value without nulls is returned as it is.
  */
 export function withoutNulls<T>(value: T, depth = 0): T {
   // Stop at the manifest depth limit, because no code reads deeper fields.
@@ -22,6 +22,7 @@ export function withoutNulls<T>(value: T, depth = 0): T {
     }
     return (items ?? value) as T
   }
+  // The new value of each field that changes, or null for a field to remove.
   let changed: Map<string, unknown> | undefined
   for (const key in value) {
     const field = value[key]
@@ -36,7 +37,7 @@ export function withoutNulls<T>(value: T, depth = 0): T {
   return Object.fromEntries(fields.filter(([, field]) => field !== null)) as T
 }
 
-const maxDepth = 10_000
+const maxTraversalDepth = 10_000
 const maxValues = 20_000_000
 
 /** Returns an error message if a value is circular, too deep or too large to traverse safely. */
@@ -49,7 +50,8 @@ export function whyTooLarge(root: object): string | undefined {
     ancestors[depth] = value
     // Cycle detection: on a circular path, some value eventually equals the one at half its depth.
     const isCircular = depth > 0 && ancestors[Math.floor(depth / 2)] === value
-    if (isCircular || depth > maxDepth) return `it contains itself, or is nested more than ${maxDepth} levels deep`
+    if (isCircular || depth > maxTraversalDepth)
+      return `it contains itself, or is nested more than ${maxTraversalDepth} levels deep`
     for (const part of Object.values(value)) {
       if (++count > maxValues) return `it has more than ${maxValues} values`
       if (typeof part === 'object' && part !== null) stack.push({ value: part, depth: depth + 1 })
@@ -66,15 +68,15 @@ export function isAccessRule(key: string): boolean {
 }
 
 /**
- * Returns an object's kind. An item of a client-node list has no `kind`, so it is taken from the class name, such as
- * `V1Service`.
+ * Returns an object's kind. An item of a list from @kubernetes/client-node has no `kind`, so it is taken from the class
+ * name, such as `V1Service`.
  */
 export function kindOf(object: AnyObject): string | undefined {
   const kind = object.kind || /^V1([A-Z]\w+)$/.exec(object.constructor?.name ?? '')?.[1]
   return typeof kind === 'string' ? kind : undefined
 }
 
-/** Returns the object with its `kind` set and its null fields removed. */
+/** Returns the object with its `kind` set, its string maps normalized and its null fields removed. */
 export function receivedObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }

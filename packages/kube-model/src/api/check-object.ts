@@ -28,6 +28,7 @@ export function checkObject(object: KubeObject): readonly ObjectFault[] {
   return validateByKind(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
 }
 
+// The validators take the object, a context that they do not use, and the stored version if it is an update.
 function validateByKind(object: ApiObject): readonly FieldError[] {
   switch (object.kind) {
     case 'EndpointSlice': {
@@ -73,6 +74,7 @@ export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObje
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem
   // The API server would generate a name, so use a valid placeholder.
   const named = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
+  // The Gateway API kinds are custom resources, whose finalizer names need no domain prefix.
   const errors = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)
   if (problem !== undefined) errors.push(invalidValue('metadata.namespace', namespace, problem))

@@ -29,12 +29,11 @@ export interface UndeclaredField {
   readonly known: ReadonlyMap<string, FieldSchema>
 }
 
-/**
- * The result of decoding. `object` is a copy without null fields, in which unknown fields are kept. `misfits` are the
- * type errors.
- */
+/** The result of decoding. */
 export interface DecodedFields {
+  /** A copy of the object without null fields. Unknown fields are kept. */
   readonly object: JsonObject
+  /** The values of the wrong type. */
   readonly misfits: WrongValue[]
   readonly unknown: UndeclaredField[]
 }
@@ -43,15 +42,18 @@ interface DecodeOptions {
   /** Looks up the schema of an API type (a "message", as in protobuf) by its name. */
   readonly messageOf: MessageOf
   /**
-   * Normalizes the copy to the stored form: an empty optional field is dropped, and a null list item becomes an empty
-   * item.
+   * Normalizes the copy to the form that an API server would store: an empty optional field is dropped, and a null list
+   * item becomes an empty item. A value of the wrong type is replaced (see `replaceWrongValue`).
    */
   readonly toStoredForm: boolean
 }
 
-/** The state of one run. `steps` is the path to the current value, and is pushed and popped during the descent. */
-interface DecodeState extends DecodeOptions, Omit<DecodedFields, 'object'> {
-  readonly steps: (string | number)[]
+/** The state of one run. */
+interface DecodeState extends DecodeOptions {
+  /** The path to the current value, which is pushed and popped during the descent. */
+  readonly path: (string | number)[]
+  readonly typeErrors: WrongValue[]
+  readonly unknownFields: UndeclaredField[]
 }
 
 /** The API type name of each kind that the DNS, proxy and ingress controllers decode. */
@@ -90,15 +92,15 @@ export function decodeFields(
   typeName: string,
   { messageOf, toStoredForm }: DecodeOptions,
 ): DecodedFields {
-  const state: DecodeState = { messageOf, toStoredForm, steps: [], misfits: [], unknown: [] }
-  return { object: decodeMessage(value, typeName, state), misfits: state.misfits, unknown: state.unknown }
+  const state: DecodeState = { messageOf, toStoredForm, path: [], typeErrors: [], unknownFields: [] }
+  return { object: decodeMessage(value, typeName, state), misfits: state.typeErrors, unknown: state.unknownFields }
 }
 
 function decodeMessage(given: JsonObject, typeName: string, state: DecodeState): JsonObject {
-  const { steps } = state
+  const { path } = state
   const known = state.messageOf(typeName).byName
   // `apiVersion` and `kind` are allowed at the top level, and in the PersistentVolumeClaim templates of a StatefulSet.
-  const allowsTypeMeta = steps.length === 0 || typeName === 'core.PersistentVolumeClaim'
+  const allowsTypeMeta = path.length === 0 || typeName === 'core.PersistentVolumeClaim'
   const result: JsonObject = {}
   for (const name of Object.keys(given)) {
     const value = given[name]
@@ -107,11 +109,11 @@ function decodeMessage(given: JsonObject, typeName: string, state: DecodeState):
     if (field === undefined) {
       if (value !== null) setKey(result, name, value)
       const isTypeMeta = allowsTypeMeta && (name === 'apiVersion' || name === 'kind')
-      if (!isTypeMeta) state.unknown.push({ steps: [...steps], name, value, known })
+      if (!isTypeMeta) state.unknownFields.push({ steps: [...path], name, value, known })
     } else if (value !== null) {
-      steps.push(name)
+      path.push(name)
       const decoded = decodeValue(value, field.type, state)
-      steps.pop()
+      path.pop()
       if (state.toStoredForm && isOmitted(decoded, field)) continue
       result[name] = decoded
     }
@@ -121,11 +123,11 @@ function decodeMessage(given: JsonObject, typeName: string, state: DecodeState):
 
 /** @param key - the value's key, if it is an entry of a map */
 function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: string): Json {
-  // COMPAT: Go also accepts a list of numbers for a byte slice.
+  // Bytes are normally a base64 string, but Go also accepts a list of numbers.
   if (type.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
     return btoa(value.map((byte) => String.fromCharCode(Number(byte))).join(''))
   if (!matchesType(value, type)) {
-    state.misfits.push({ steps: [...state.steps], key, type, value })
+    state.typeErrors.push({ steps: [...state.path], key, type, value })
     return state.toStoredForm ? replaceWrongValue(value, type) : value
   }
   if (type.kind === 'message') return decodeMessage(value as JsonObject, type.name, state)
@@ -144,6 +146,7 @@ function isByte(value: Json): boolean {
  * in place of another scalar, such as a number for a string, is kept.
  */
 function replaceWrongValue(value: Json, type: FieldType): Json {
+  // The types without an empty value, such as `int`, `bool` and `Time`, are all replaced with 0.
   const empty = zeroOf(type) ?? 0
   const areBothScalars = typeof value !== 'object' && typeof empty !== 'object'
   return areBothScalars ? value : empty
@@ -152,9 +155,9 @@ function replaceWrongValue(value: Json, type: FieldType): Json {
 function decodeList(list: readonly Json[], itemType: FieldType, state: DecodeState): Json[] {
   const items: Json[] = []
   for (const item of list) {
-    state.steps.push(items.length)
+    state.path.push(items.length)
     items.push(decodeValue(state.toStoredForm ? nullToZero(item, itemType) : item, itemType, state))
-    state.steps.pop()
+    state.path.pop()
   }
   return items
 }

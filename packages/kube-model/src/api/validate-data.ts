@@ -14,11 +14,12 @@ const dataKeyRule =
 
 function dataKeyErrors(data: object, field: string): FieldError[] {
   return Object.keys(data)
-    .filter((key) => !isValidFileName(key))
+    .filter((key) => !isValidDataKey(key))
     .map((key) => invalidValue(`${field}[${key}]`, key, dataKeyRule))
 }
 
-function isValidFileName(key: string): boolean {
+// A key becomes a file name when the object is mounted as a volume.
+function isValidDataKey(key: string): boolean {
   if (key === '.' || key.startsWith('..')) return false
   return /^[-._a-zA-Z0-9]{1,253}$/.test(key)
 }
@@ -55,6 +56,7 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
     (sum, value) => sum + new TextEncoder().encode(String(value)).length,
     0,
   )
+  // The limit is on both maps together, so the error has an empty field path.
   if (textBytes + decodedSize(binary) > maxDataBytes) errors.push(tooLong('', maxDataBytes))
   return old ? [...errors, ...immutableErrors(object, old, ['data', 'binaryData'])] : errors
 }

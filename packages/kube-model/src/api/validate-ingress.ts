@@ -70,11 +70,8 @@ function ruleErrors(rule: JsonObject, path: string): FieldError[] {
   const host = textAt(rule, 'host')
   const errors: FieldError[] = []
   if (host !== '') {
-    if (parseIp(host)) errors.push(invalidValue(`${path}.host`, host, 'must be a DNS name, not an IP address'))
-    else {
-      const problem = hostProblem(host)
-      if (problem !== undefined) errors.push(invalidValue(`${path}.host`, host, problem))
-    }
+    const problem = parseIp(host) ? 'must be a DNS name, not an IP address' : hostProblem(host)
+    if (problem !== undefined) errors.push(invalidValue(`${path}.host`, host, problem))
   }
   if (rule['http'] === undefined) return errors
   const paths = objectsAt(objectAt(rule, 'http'), 'paths')
@@ -146,14 +143,11 @@ function backendErrors(backend: JsonObject, path: string): FieldError[] {
 export function validateIngressClass(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(object, 'spec')
   const controller = textAt(spec, 'controller')
-  const errors: FieldError[] = []
   if (old) {
-    const before = objectAt(old, 'spec')
-    if (controller !== textAt(before, 'controller')) {
-      return [invalidValue('spec.controller', controller, 'field is immutable')]
-    }
-    return errors
+    const isUnchanged = controller === textAt(objectAt(old, 'spec'), 'controller')
+    return isUnchanged ? [] : [invalidValue('spec.controller', controller, 'field is immutable')]
   }
+  const errors: FieldError[] = []
   if (controller === '') errors.push(required('spec.controller'))
   else if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[^\s]+$/.test(controller)) {
     errors.push(invalidValue('spec.controller', controller, 'must be a domain-prefixed path (such as "acme.io/foo")'))

@@ -88,8 +88,8 @@ function externalNameErrors(spec: JsonObject): FieldError[] {
 }
 
 function portListErrors(ports: readonly JsonObject[]): FieldError[] {
-  const seenNames = new Set<string>()
-  const errors = ports.flatMap((port, i) => portErrors(port, `spec.ports[${i}]`, ports.length > 1, seenNames))
+  const naming = { needsName: ports.length > 1, seenNames: new Set<string>() }
+  const errors = ports.flatMap((port, i) => portErrors(port, `spec.ports[${i}]`, naming))
   const seenPortKeys = new Set<string>()
   for (const [i, { port = 0, protocol = '' }] of ports.entries()) {
     const portKey = `${port}/${protocol}`
@@ -101,7 +101,12 @@ function portListErrors(ports: readonly JsonObject[]): FieldError[] {
   return errors
 }
 
-function portErrors(port: JsonObject, path: string, needsName: boolean, seenNames: Set<string>): FieldError[] {
+/** Validates one port, and adds its name to `seenNames`, which has the names of the earlier ports. */
+function portErrors(
+  port: JsonObject,
+  path: string,
+  { needsName, seenNames }: { readonly needsName: boolean; readonly seenNames: Set<string> },
+): FieldError[] {
   const name = textAt(port, 'name')
   const errors: FieldError[] = []
   if (needsName && name === '') errors.push(required(`${path}.name`))
@@ -151,6 +156,7 @@ function affinityErrors(spec: JsonObject): FieldError[] {
   }
   if (affinity === 'None') return []
   const timeout = numberAt(objectAt(objectAt(spec, 'sessionAffinityConfig'), 'clientIP'), 'timeoutSeconds') ?? 0
+  // One day is allowed, although the message says "less than".
   if (timeout > 0 && timeout <= 86400) return []
   const field = 'spec.sessionAffinityConfig.clientIP.timeoutSeconds'
   return [invalidValue(field, timeout, 'must be greater than 0 and less than 86400')]
@@ -258,6 +264,7 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
   }
   const distribution = spec['trafficDistribution']
   if (typeof distribution === 'string' && !distributions.includes(distribution)) {
+    // Not `notSupported`, which would sort the choices.
     const list = distributions.map((choice) => JSON.stringify(choice)).join(', ')
     const message = `Unsupported value: ${JSON.stringify(distribution)}: supported values: ${list}`
     errors.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
@@ -265,6 +272,7 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
   return errors
 }
 
+/** Forbids changing a cluster IP in an update. Adding or removing one is allowed here. */
 function changedClusterIpErrors(spec: JsonObject, old: JsonObject): FieldError[] {
   if (textAt(old, 'type') === 'ExternalName' || textAt(spec, 'type') === 'ExternalName') return []
   const before = textsAt(old, 'clusterIPs')

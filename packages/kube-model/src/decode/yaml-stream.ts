@@ -54,6 +54,7 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
     // An alias bomb may have exhausted the shared budget, so restore some of it for the following documents.
     budget.nodes = Math.max(budget.nodes, 10_000)
     if (!(error instanceof YAMLException)) return { error: (error as Error).message, offset }
+    // Keep the position within this document's content, instead of on the blank lines or separator after it.
     const position = Math.min(error.mark?.position ?? 0, text.trimEnd().length)
     return { error: error.reason.includes('maxDepth') ? tooDeep : error.reason, offset: start + position }
   }
@@ -91,11 +92,14 @@ export function repeatedYamlKeys(text: string, start: number, budget: Budget = {
   return findRepeatedKeys(parseTree(text, options), text, start, isEqual)
 }
 
-/** Converts a parsed value to JSON, expanding aliases and merge keys. */
+/** Converts a parsed value to JSON, expanding aliases and merge keys. Each value takes one from `budget`. */
 function toJson(value: unknown, depth: number, budget: Budget): unknown {
   if (--budget.nodes < 0) throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
   if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeep}, or an anchor contains itself`)
+  // The schema reads every plain `<<` as a unique string that starts with `mergeKeyPrefix`, so that repeated merge keys
+  // survive parsing. As a value, it is ordinary text.
   if (typeof value === 'string') return value.startsWith(mergeKeyPrefix) ? '<<' : value
+  // The schema reads `.inf` as NaN too.
   if (Number.isNaN(value)) throw new TypeError('.inf and .nan cannot be converted to JSON')
   if (typeof value !== 'object' || value === null) return value ?? null
   if (Array.isArray(value)) return value.map((item) => toJson(item, depth + 1, budget))

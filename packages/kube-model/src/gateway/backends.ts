@@ -1,5 +1,5 @@
 // Resolves a route's backendRefs to Service ports, and the BackendTLSPolicies that apply to them. Part of the Gateway
-// API resolver (resolve.ts).
+// API resolver (resolve.ts). Errors are returned as a `Fault`, which is the reason and message of a status condition.
 
 import type { BackendTlsPolicy, GatewayReference } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -23,12 +23,13 @@ export interface TlsPolicy extends Resolved<BackendTlsPolicy> {
   readonly services: readonly string[]
 }
 
-/**
- * All BackendTLSPolicies, and the TLS settings or error of the oldest policy for each `namespace/service/portName`. The
- * port name is empty for a policy on the whole Service.
- */
+/** The resolved BackendTLSPolicies. */
 export interface TlsPolicies {
   readonly all: readonly TlsPolicy[]
+  /**
+   * The TLS settings, or the error, of the oldest policy for each `namespace/service/portName`. The port name is empty
+   * for a policy on the whole Service.
+   */
   readonly byTarget: ReadonlyMap<string, BackendTls | Fault>
 }
 
@@ -36,19 +37,21 @@ export interface TlsPolicies {
  * Resolves all BackendTLSPolicies. An invalid policy still applies to its targets, as an error, so that they are never
  * contacted in plain text.
  */
-export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
+export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
   const byTarget = new Map<string, BackendTls | Fault>()
-  const all = wellFormed('BackendTLSPolicy', scope.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
+  const all = wellFormed('BackendTLSPolicy', context.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
     const ref = refOf(object, 'BackendTLSPolicy')
     const { targetRefs = [], validation } = object.spec ?? {}
     const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
     const { caBundles, fault: caError } = resolveCaBundles(
-      scope,
+      context,
       ref,
       validation?.caCertificateRefs ?? [],
       'InvalidKind',
     )
     const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
+    // `rejection` makes the `Accepted` condition false. A `caError` alone, with other CAs usable, only makes
+    // `ResolvedRefs` false. Either one makes the targets unusable as backends.
     let rejection: Fault | undefined
     if (validation?.subjectAltNames?.length)
       rejection = { reason: 'Invalid', message: 'subjectAltNames is not supported' }
@@ -74,7 +77,7 @@ export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
       conditions: [
         condition(
           'Accepted',
-          conflict ?? rejection ?? targets.map((target) => checkTarget(scope, ref, target)).find(isFault),
+          conflict ?? rejection ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
         ),
         condition('ResolvedRefs', caError),
         ...ignoredOptions('spec.options', object.spec?.options),
@@ -84,6 +87,7 @@ export function resolveTlsPolicies(scope: ReferenceContext): TlsPolicies {
   return { all, byTarget }
 }
 
+/** Returns an error if the Service or port that a policy targets does not exist. */
 function checkTarget({ snapshot }: ReferenceContext, policy: ObjectRef, target: GatewayReference): Fault | undefined {
   const service = snapshot.services.get(target.name, policy.namespace)
   if (service === undefined) return missing('TargetNotFound', referent(policy, target, 'Service'))
@@ -99,7 +103,7 @@ const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true
  * BackendTLSPolicy applies; it never weakens a policy.
  */
 export function resolveBackend(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   { byTarget }: TlsPolicies,
   route: ObjectRef,
   reference: GatewayReference,
@@ -108,9 +112,9 @@ export function resolveBackend(
   const serviceRef = referent(route, reference, 'Service')
   if (!isCoreKind(reference, 'Service'))
     return { reason: 'InvalidKind', message: `${printRef(serviceRef)} is not a core Service` }
-  const grantError = checkReferenceGrant(scope, route, serviceRef)
+  const grantError = checkReferenceGrant(context, route, serviceRef)
   if (grantError !== undefined) return grantError
-  const service = scope.snapshot.services.get(serviceRef.name, serviceRef.namespace)
+  const service = context.snapshot.services.get(serviceRef.name, serviceRef.namespace)
   if (service === undefined) return missing('BackendNotFound', serviceRef)
 
   if (reference.port === undefined)
@@ -122,6 +126,7 @@ export function resolveBackend(
     (service.spec?.type === 'ExternalName' ? { port: reference.port } : undefined)
   if (port === undefined)
     return { reason: 'BackendNotFound', message: `${printRef(serviceRef)} has no ${transport} port ${reference.port}` }
+  // A policy for this port takes precedence over one for the whole Service.
   const tls =
     byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
     byTarget.get(`${keyOf(service)}/`) ??

@@ -39,6 +39,7 @@ export function validateFilters(
     const why = whyInvalid(filter, matches, options)
     if (why !== undefined) return unsupported(`${field}[${at}]`, why)
   }
+  // Each filter has exactly one of its fields by now, so this counts the filters of these two types.
   const redirectsAndRewrites = filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite)
   if (redirectsAndRewrites.length <= 1) return undefined
   return {
@@ -64,9 +65,14 @@ function whyInvalid(
   for (const { name, value = '' } of changesOf(filter.requestHeaderModifier ?? filter.responseHeaderModifier)) {
     if (!httpToken.test(name)) return `${quoteFound(name)} is not a valid header name`
     if (/^(content-length|transfer-encoding)$/i.test(name)) return `${name} frames the message and cannot be changed`
-    if (hasControl(value)) return `the value of header ${name} contains a line break or another control character`
+    if (hasControlCharacter(value))
+      return `the value of header ${name} contains a line break or another control character`
   }
-  if (hasControl(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
+  if (hasControlCharacter(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
+  return whyInvalidRedirectOrRewrite(filter, matches)
+}
+
+function whyInvalidRedirectOrRewrite(filter: RouteFilter, matches: readonly ResolvedMatch[]): string | undefined {
   // The defaults are only valid placeholders, so that an absent field passes the checks below.
   const { scheme = 'http', statusCode = 302, port = 80 } = filter.requestRedirect ?? {}
   if (scheme !== 'http' && scheme !== 'https') return `unknown scheme ${quoteFound(scheme)}`
@@ -84,20 +90,21 @@ function whyInvalidPath(
   const expectedType = replaceFullPath === undefined ? 'ReplacePrefixMatch' : 'ReplaceFullPath'
   if (value === undefined || type !== expectedType)
     return 'path needs type ReplaceFullPath with replaceFullPath, or ReplacePrefixMatch with replacePrefixMatch'
-  if (hasControl(value)) return 'the path contains a line break or another control character'
+  if (hasControlCharacter(value)) return 'the path contains a line break or another control character'
   return replaceFullPath === undefined && matches.some(({ pathType }) => pathType !== 'PathPrefix')
     ? 'ReplacePrefixMatch needs a PathPrefix match'
     : undefined
 }
 
 /** Reports whether text has a control character other than a tab, or an unpaired surrogate. */
-function hasControl(text: string): boolean {
+function hasControlCharacter(text: string): boolean {
   return /[\0-\x08\n-\x1f\x7f\p{Surrogate}]/u.test(text)
 }
 
 /**
  * Combines valid filters in order, except ExternalAuth, which the caller resolves. A mirror whose backend does not
- * resolve is dropped.
+ * resolve is dropped. Header changes and mirrors accumulate. Of several redirects the first applies, and of several
+ * CORS filters the last. Rewrites are merged field by field, and later ones win.
  */
 export function combineFilters(
   filters: readonly RouteFilter[],

@@ -1,5 +1,6 @@
 // Resolves GatewayClasses, Gateways and their ListenerSets, and computes their conditions. This is the first step of
-// the Gateway API resolver (resolve.ts), before routes are attached.
+// the Gateway API resolver (resolve.ts), before routes are attached. A `Fault` is the reason and message of a failed
+// condition, and a listener's `fault` is the one that keeps it from serving traffic.
 
 import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
@@ -19,9 +20,9 @@ import type { GatewayResolution, Resolved, ResolvedGateway, ResolvedListener } f
 import { wellFormed } from './schema.ts'
 
 /** Returns the controller's GatewayClasses and their Gateways. The listeners have no routes yet. */
-export function resolveParents(scope: ReferenceContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
-  const classes = resolveClasses(scope)
-  return { classes, gateways: resolveGatewayObjects(scope, classes) }
+export function resolveParents(context: ReferenceContext): Pick<GatewayResolution, 'classes' | 'gateways'> {
+  const classes = resolveClasses(context)
+  return { classes, gateways: resolveGatewayObjects(context, classes) }
 }
 
 function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resolved<GatewayClass>[] {
@@ -39,10 +40,10 @@ function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resol
  * option `checkParameters` accepts the parameters that apply to that Gateway.
  */
 function resolveGatewayObjects(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   classes: readonly Resolved<GatewayClass>[],
 ): readonly ResolvedGateway[] {
-  const { snapshot, options } = scope
+  const { snapshot, options } = context
   const classNames = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
   const rejectionOf = (gateway: Gateway): Fault | undefined => {
     const resolvedClass = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
@@ -53,6 +54,7 @@ function resolveGatewayObjects(
     return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
   }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
+  // `assumedClasses` may contain `*`, for all classes.
   const hasOwnClass = ({ spec }: Gateway): boolean =>
     classNames.has('*') || classNames.has(spec?.gatewayClassName ?? '')
   const setsByParent = groupBy(
@@ -61,12 +63,12 @@ function resolveGatewayObjects(
   )
   // Shared by all Gateways, so that the sockets (address and port) and hostnames that an older one takes are
   // unavailable to newer ones.
-  const reservations: SocketReservations = { sockets: new Map(), holders: new Map() }
+  const reservations: SocketReservations = { acceptedBySocket: new Map(), hostnameOwners: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && hasOwnClass(gateway))
     .map((gateway) =>
       resolveGateway(
-        scope,
+        context,
         gateway,
         setsByParent.get(printRef(refOf(gateway, 'Gateway'))) ?? [],
         reservations,
@@ -75,8 +77,13 @@ function resolveGatewayObjects(
     )
 }
 
+/**
+ * Resolves one Gateway with its ListenerSets, and adds their listeners to `reservations`.
+ *
+ * @param rejection - the error in the Gateway's parameters or addresses, if any
+ */
 function resolveGateway(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   object: Gateway,
   sets: readonly ListenerSet[],
   reservations: SocketReservations,
@@ -84,11 +91,14 @@ function resolveGateway(
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
   const { spec } = object
-  // The listeners of a rejected Gateway do not occupy ports, but they still reserve their hostnames. They therefore get
-  // a throwaway `sockets` map, but the shared `holders`, which records who reserved each hostname.
-  const hostnameReservationsOnly = (): SocketReservations => ({ sockets: new Map(), holders: reservations.holders })
+  // The listeners of a rejected Gateway do not occupy ports, so they get a throwaway `acceptedBySocket`. They still
+  // reserve their hostnames, so that a mistake does not let another namespace take over a host.
+  const hostnameReservationsOnly = (): SocketReservations => ({
+    acceptedBySocket: new Map(),
+    hostnameOwners: reservations.hostnameOwners,
+  })
   const gatewayListeners = resolveListeners(
-    scope,
+    context,
     object,
     ref,
     spec?.listeners ?? [],
@@ -101,31 +111,27 @@ function resolveGateway(
   const listeners = gatewayListeners.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
   // The ListenerSet listeners that serve no traffic because this Gateway is not accepted, but reserve their hostnames.
   const waitingListeners: ResolvedListener[] = []
-  const listenerSets = sets.map((set): Resolved<ListenerSet> => {
+  const listenerSets: Resolved<ListenerSet>[] = []
+  for (const set of sets) {
     const setRef = refOf(set, 'ListenerSet')
-    const result = (setAccepted: Condition): Resolved<ListenerSet> => ({
-      ref: setRef,
-      object: set,
-      conditions: [setAccepted],
-    })
-    const reject = (reason: string, message: string): Resolved<ListenerSet> =>
-      result(condition('Accepted', { reason, message, path: 'spec.parentRef' }))
-    if (!allowsNamespace(scope, spec?.allowedListeners?.namespaces ?? {}, ref, setRef.namespace))
-      return reject(
-        'NotAllowed',
-        `spec.allowedListeners of ${printRef(ref)} does not admit namespace ${setRef.namespace}`,
-      )
-    if (accepted.status === 'False') {
+    const setListeners = set.spec?.listeners ?? []
+    let setAccepted: Condition
+    if (!allowsNamespace(context, spec?.allowedListeners?.namespaces ?? {}, ref, setRef.namespace)) {
+      const message = `spec.allowedListeners of ${printRef(ref)} does not admit namespace ${setRef.namespace}`
+      setAccepted = condition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
+    } else if (accepted.status === 'False') {
       const fault = { reason: 'ParentNotAccepted', message: `${printRef(ref)} is not accepted` }
-      const waiting = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], hostnameReservationsOnly())
+      const waiting = resolveListeners(context, object, setRef, setListeners, hostnameReservationsOnly())
       waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
-      return reject(fault.reason, fault.message)
+      setAccepted = condition('Accepted', { ...fault, path: 'spec.parentRef' })
+    } else {
+      const added = resolveListeners(context, object, setRef, setListeners, reservations)
+      listeners.push(...added)
+      setAccepted = acceptedCondition(added, ({ fault }) => fault === undefined)
     }
-    const added = resolveListeners(scope, object, setRef, set.spec?.listeners ?? [], reservations)
-    listeners.push(...added)
-    return result(acceptedCondition(added, ({ fault }) => fault === undefined))
-  })
-  const { clientCertificate, certificateError } = resolveClientCertificate(scope, object)
+    listenerSets.push({ ref: setRef, object: set, conditions: [setAccepted] })
+  }
+  const { clientCertificate, certificateError } = resolveClientCertificate(context, object)
   const unresolved = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
@@ -154,17 +160,20 @@ function resolveGateway(
   }
 }
 
-/** Resolves the certificate that a Gateway presents to its backends. */
+/**
+ * Resolves the certificate that a Gateway presents to its backends. Both fields are set if the Secret's latest version
+ * is invalid and an earlier one is still in use.
+ */
 function resolveClientCertificate(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   gateway: Gateway,
 ): { readonly clientCertificate?: Secret; readonly certificateError?: Fault | undefined } {
   const reference = gateway.spec?.tls?.backend?.clientCertificateRef
   if (!reference) return {}
   const reason = 'InvalidClientCertificateRef'
-  const secret = resolveCertificate(scope, refOf(gateway, 'Gateway'), reference, reason)
+  const secret = resolveCertificate(context, refOf(gateway, 'Gateway'), reference, reason)
   if (isFault(secret)) return { certificateError: secret }
-  return { clientCertificate: secret, certificateError: checkLatestVersion(scope, secret, reason) }
+  return { clientCertificate: secret, certificateError: checkLatestVersion(context, secret, reason) }
 }
 
 /**

@@ -1,6 +1,6 @@
 // Resolves the listeners of a Gateway or ListenerSet: their protocols, allowed route kinds, certificates and conflicts.
 // Called by gateways.ts, in order of precedence. A "socket" is a string that identifies the address and port on which a
-// listener receives traffic; several Gateways may share one.
+// listener receives traffic; several Gateways may share one. A `Fault` is the reason and message of a failed condition.
 
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -16,16 +16,17 @@ import { isStreamListener } from './route-kinds.ts'
 /** The sockets and hostnames that listeners of higher precedence have already taken. */
 export interface SocketReservations {
   /** The protocol and hostnames of the accepted listeners, by socket. */
-  readonly sockets: Map<string, SocketReservation>
+  readonly acceptedBySocket: Map<string, SocketReservation>
   /**
    * Maps `SOCKET HOSTNAME` to the Gateway or ListenerSet that has reserved the hostname on that socket. Even a rejected
    * listener reserves its hostname.
    */
-  readonly holders: Map<string, ObjectRef>
+  readonly hostnameOwners: Map<string, ObjectRef>
 }
 
 interface SocketReservation {
   readonly protocol: string
+  /** The Gateway or ListenerSet that serves each hostname. */
   readonly hostnames: Map<string, ObjectRef>
 }
 
@@ -36,7 +37,7 @@ const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || proto
  * `reservations`.
  */
 export function resolveListeners(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   gateway: Gateway,
   owner: ObjectRef,
   listeners: readonly Listener[],
@@ -46,31 +47,32 @@ export function resolveListeners(
     const withListenerPath = (fault: Fault | undefined): Fault | undefined =>
       fault && { ...fault, path: `spec.listeners[${index}]` }
     const hostname = listener.hostname ?? anyHostname
-    const socketOrError = scope.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
-    // A listener that the data plane cannot serve has no socket. It still reserves its hostname, on the socket at which
-    // its clients arrive.
+    const socketOrError = context.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
+    // A listener that the data plane cannot serve has the empty string as its socket. It still reserves its hostname,
+    // on the socket at which its clients arrive.
     const socket = isFault(socketOrError) ? '' : socketOrError
     const arrivalSocket = isFault(socketOrError)
-      ? (scope.options.reachedSocketOf ?? ownSocket)(gateway, listener)
+      ? (context.options.reachedSocketOf ?? ownSocket)(gateway, listener)
       : socketOrError
     const hostConflict =
-      olderRouteConflict(scope, owner, listener) ?? reservedHostConflict(reservations, arrivalSocket, owner, listener)
+      takenHostConflict(context, owner, listener) ?? reservedHostConflict(reservations, arrivalSocket, owner, listener)
     const conflict = withListenerPath(
-      conflictOf(scope, listener, listeners, reservations.sockets.get(socket)) ?? hostConflict,
+      conflictOf(context, listener, listeners, reservations.acceptedBySocket.get(socket)) ?? hostConflict,
     )
-    const kinds = kindsOf(scope, listener)
-    const certificates = resolveListenerCertificates(scope, owner, listener)
+    const kinds = kindsOf(context, listener)
+    const certificates = resolveListenerCertificates(context, owner, listener)
     const validation = frontendValidation(gateway, listener)
     const clientCas =
       validation &&
-      resolveCaBundles(scope, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
+      resolveCaBundles(context, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
     const rejection = withListenerPath(
       conflict ??
-        validateProtocol(scope, listener) ??
+        validateProtocol(context, listener) ??
         (isFault(socketOrError) ? socketOrError : undefined) ??
         (clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined),
     )
-    const isHostTaken = hostConflict !== undefined || reservations.sockets.get(socket)?.hostnames.has(hostname) === true
+    const isHostTaken =
+      hostConflict !== undefined || reservations.acceptedBySocket.get(socket)?.hostnames.has(hostname) === true
     return {
       ref: owner,
       object: listener,
@@ -82,6 +84,7 @@ export function resolveListeners(
         caBundles: clientCas.caBundles,
         isOptional: validation?.mode === 'AllowInsecureFallback',
       },
+      // The error that keeps the listener from serving traffic. An accepted listener may still lack a certificate.
       fault: rejection ?? (certificates.canServe ? undefined : withListenerPath(certificates.fault)),
       // The socket on which this listener reserves its hostname, unless another object already has it.
       heldSocket: isHostTaken ? undefined : arrivalSocket,
@@ -98,17 +101,21 @@ export function resolveListeners(
       routes: [],
     }
   })
-  // Record the reservations only now. They are for the listeners of later objects; `conflictOf` compares those of this
-  // object with each other directly.
-  for (const { socket, heldSocket, hostname, object, conditions } of resolved) {
-    if (heldSocket !== undefined && hostname !== anyHostname)
-      reservations.holders.set(`${heldSocket} ${hostname}`, owner)
-    if (!isTrue(conditions, 'Accepted')) continue
-    const reservation = reservations.sockets.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
-    reservation.hostnames.set(hostname, owner)
-    reservations.sockets.set(socket, reservation)
-  }
+  // Reserve only now, for the listeners of later objects. `conflictOf` compares those of this object directly.
+  for (const listener of resolved) reserve(reservations, listener)
   return resolved
+}
+
+/** Records a listener's hostname and, if the listener is accepted, its use of the socket. */
+function reserve(
+  { acceptedBySocket, hostnameOwners }: SocketReservations,
+  { ref: owner, socket, heldSocket, hostname, object, conditions }: ResolvedListener,
+): void {
+  if (heldSocket !== undefined && hostname !== anyHostname) hostnameOwners.set(`${heldSocket} ${hostname}`, owner)
+  if (!isTrue(conditions, 'Accepted')) return
+  const reservation = acceptedBySocket.get(socket) ?? { protocol: object.protocol, hostnames: new Map() }
+  reservation.hostnames.set(hostname, owner)
+  acceptedBySocket.set(socket, reservation)
 }
 
 /** Returns the default socket of a listener, which assumes that each Gateway has its own address. */
@@ -125,6 +132,7 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
       message: `protocol ${quoteFound(protocol)} is not supported: use HTTP${options.servesStreams ? ', HTTPS, TLS, TCP or UDP' : ' or HTTPS'}`,
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
+  // A TLS listener must pass TLS through, unless the data plane can also terminate it.
   const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
   const allowsAnyMode = protocol === 'TLS' && options.terminatesTls
   if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== mode)
@@ -174,8 +182,9 @@ function conflictOf(
 
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
+ * The caller finds these conflicts after attaching the routes, and supplies them as `taken` in a second pass.
  */
-function olderRouteConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
+function takenHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
   // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((conflict) => conflict.message)
@@ -188,12 +197,12 @@ function olderRouteConflict({ taken }: ReferenceContext, ref: ObjectRef, object:
  * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
  */
 function reservedHostConflict(
-  { holders }: SocketReservations,
+  { hostnameOwners }: SocketReservations,
   socket: string | undefined,
   { namespace }: ObjectRef,
   { hostname, port }: Listener,
 ): Fault | undefined {
-  const holder = holders.get(`${socket} ${hostname}`)
+  const holder = hostnameOwners.get(`${socket} ${hostname}`)
   if (holder === undefined || holder.namespace === namespace) return undefined
   return {
     reason: 'HostnameConflict',
@@ -231,10 +240,10 @@ function servableKinds({ options }: ReferenceContext, listener: Listener): reado
  * cannot serve.
  */
 function kindsOf(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   listener: Listener,
 ): { readonly supported: readonly string[]; readonly fault?: Fault } {
-  const possible = servableKinds(scope, listener)
+  const possible = servableKinds(context, listener)
   const wanted = (listener.allowedRoutes?.kinds ?? []).map(({ group = gatewayGroup, kind }) =>
     group === gatewayGroup ? kind : `${group}/${kind}`,
   )

@@ -3,22 +3,21 @@
 
 import type { RuleMatch, ValueMatch } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
-import { type Fault, unsupported } from './conditions.ts'
+import { type Fault, isFault, unsupported } from './conditions.ts'
 import type { ResolvedMatch, ResolveOptions } from './resolution.ts'
 
 /** An HTTP token, such as a header name (RFC 9110, section 5.6.2). */
 export const httpToken: RegExp = /^[\w!#$%&'*+.^`|~-]+$/
 
-/** Applies the defaults to a match and validates it. */
+/** Applies the defaults to a match and validates it. An error is returned as a `Fault` for the field path `field`. */
 export function resolveMatch(
   match: RuleMatch,
   field: string,
   checkRegex: ResolveOptions['checkRegex'],
 ): ResolvedMatch | Fault {
-  // `method` is an object in a GRPCRoute, and a string in an HTTPRoute. If `grpcPath` or `httpPath` returns a string,
-  // it is an error message.
-  const path = typeof match.method === 'object' ? grpcPath(match.method) : httpPath(match.path)
-  if (typeof path === 'string') return unsupported(field, path)
+  // `method` is an object in a GRPCRoute, and a string in an HTTPRoute.
+  const path = typeof match.method === 'object' ? grpcPath(field, match.method) : httpPath(field, match.path)
+  if (isFault(path)) return path
   const method = typeof match.method === 'string' ? match.method : undefined
   if (method !== undefined && !/^(GET|HEAD|POST|PUT|DELETE|CONNECT|OPTIONS|TRACE|PATCH)$/.test(method))
     return unsupported(field, `unknown method ${quoteFound(method)}`)
@@ -40,27 +39,34 @@ export function resolveMatch(
 
 type PathMatch = Pick<ResolvedMatch, 'pathType' | 'path' | 'pathSuffix'>
 
-function httpPath({ type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}): PathMatch | string {
+function httpPath(field: string, { type = 'PathPrefix', value = '/' }: RuleMatch['path'] = {}): PathMatch | Fault {
   if (type === 'RegularExpression') return { pathType: type, path: value }
   if (type !== 'Exact' && type !== 'PathPrefix')
-    return `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`
+    return unsupported(field, `unknown path type ${quoteFound(type)}: use Exact, PathPrefix or RegularExpression`)
   const invalidMessage = `${quoteFound(value)} is not a normalized absolute path`
   // Reject characters that a path cannot contain, `//`, the segments `.` and `..`, and encoded slashes.
-  if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value)) return invalidMessage
+  if (!/^\/[\w/.~!$&'()*+,;=:@%-]*$/.test(value) || /\/\/|\/\.\.?(\/|$)|%2f/i.test(value))
+    return unsupported(field, invalidMessage)
   try {
+    // A prefix is stored without its trailing slash, so `/` becomes the empty string.
     return { pathType: type, path: decodeURIComponent(type === 'Exact' ? value : value.replace(/\/$/, '')) }
   } catch {
-    return invalidMessage
+    return unsupported(field, invalidMessage)
   }
 }
 
-/** Converts a gRPC service and method match to a match on the path `/service/method`, or returns an error message. */
-function grpcPath({ type = 'Exact', service, method }: Extract<RuleMatch['method'], object>): PathMatch | string {
+/** Converts a gRPC service and method match to a match on the path `/service/method`. */
+function grpcPath(
+  field: string,
+  { type = 'Exact', service, method }: Extract<RuleMatch['method'], object>,
+): PathMatch | Fault {
   if (type === 'RegularExpression') {
     return { pathType: type, path: segmentPattern(service) + segmentPattern(method) }
   }
-  if (type !== 'Exact') return `unknown match type ${quoteFound(type)}`
+  if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
+  // Without a service, any path that ends in the method matches.
   if (!service) return { pathType: 'PathPrefix', path: '', pathSuffix: method ? `/${method}` : undefined }
+  // The API allows a leading dot, as in a fully qualified protobuf name, but request paths have none.
   const path = `/${service.replace(/^\./, '')}`
   return method ? { pathType: 'Exact', path: `${path}/${method}` } : { pathType: 'PathPrefix', path }
 }

@@ -41,7 +41,7 @@ export function withWaitingListeners({
   return [...listeners, ...waitingListeners]
 }
 
-/** Returns the listeners of each Gateway and ListenerSet, by `parentKey`. */
+/** Returns the listeners of each Gateway and ListenerSet, by its `Kind namespace/name`. */
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
@@ -79,6 +79,7 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
       validatesClients: frontendValidation(gateway.object, object) !== undefined,
       shadowedBy: [] as ShadowingListener[],
     }
+    // An object without a creation time, as in a manifest, counts as the newest.
     const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
     return {
       gatewayIndex,
@@ -95,7 +96,7 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
  * `*.example.org` on the same address and port, if their Gateways are in different namespaces.
  */
 function recordShadowing(entries: readonly ListenerEntry[]): void {
-  // The listeners that reserve their hostname on a socket (an address and port).
+  // `heldSocket` is the address and port on which a listener reserves its hostname, even if it has an error (`fault`).
   const reserving = entries.filter(({ listener }) => listener.heldSocket !== undefined)
   // If two listeners have the same socket and hostname, prefer the valid one. Putting it last makes it win in the map.
   const validLast = [
@@ -105,6 +106,7 @@ function recordShadowing(entries: readonly ListenerEntry[]): void {
   const bySocketAndHostname = new Map(
     validLast.map((entry) => [`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry]),
   )
+  // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
   for (const { gatewayIndex, listener, parent, createdMs } of reserving)
     for (const name of new Set(coveringHostnames(listener.hostname))) {
       const broader = bySocketAndHostname.get(`${listener.heldSocket} ${name}`)

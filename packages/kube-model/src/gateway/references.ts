@@ -1,5 +1,5 @@
 // Resolves references between objects for the Gateway API resolver: ReferenceGrants, allowed namespaces, certificate
-// Secrets and CA bundles.
+// Secrets and CA bundles. Errors are returned as a `Fault`, which is the reason and message of a status condition.
 
 import { matchesSelector, selectorOf } from '../labels.ts'
 import type { ConfigMap } from '../objects/config-map.ts'
@@ -94,18 +94,18 @@ export function missing(reason: string, object: ObjectRef): Fault {
  * a missing ReferenceGrant is always `RefNotPermitted`.
  */
 export function resolveCertificate(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   from: ObjectRef,
   reference: GatewayReference,
   reason: string,
 ): Secret | Fault {
   const to = referent(from, reference, 'Secret')
   if (!isCoreKind(reference, 'Secret')) return { reason, message: `${printRef(to)} is not a core Secret` }
-  const grantError = checkReferenceGrant(scope, from, to)
+  const grantError = checkReferenceGrant(context, from, to)
   if (grantError !== undefined) return grantError
-  const secret = scope.snapshot.secrets.get(to.name, to.namespace)
+  const secret = context.snapshot.secrets.get(to.name, to.namespace)
   if (secret === undefined) return missing(reason, to)
-  const errorDetail = scope.options.checkCertificate?.(secret)
+  const errorDetail = context.options.checkCertificate?.(secret)
   return errorDetail === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
 }
 
@@ -121,32 +121,32 @@ export function checkLatestVersion({ options }: ReferenceContext, secret: Secret
 }
 
 /**
- * Resolves references to CA ConfigMaps, and returns the usable ones and the first error. `wrongKind` is the reason to
- * report for a reference to another kind.
+ * Resolves references to CA ConfigMaps, and returns the usable ones and the first error. `wrongKindReason` is the
+ * reason to report for a reference to another kind.
  */
 export function resolveCaBundles(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   from: ObjectRef,
   references: readonly GatewayReference[],
-  wrongKind: string,
+  wrongKindReason: string,
 ): { readonly caBundles: readonly ConfigMap[]; readonly fault: Fault | undefined } {
   const reason = 'InvalidCACertificateRef'
   const results = references.map((reference): ConfigMap | Fault => {
     const to = referent(from, reference, 'ConfigMap')
     if (!isCoreKind(reference, 'ConfigMap'))
-      return { reason: wrongKind, message: `${printRef(to)} is not a core ConfigMap` }
+      return { reason: wrongKindReason, message: `${printRef(to)} is not a core ConfigMap` }
     const found =
-      checkReferenceGrant(scope, from, to) ??
-      scope.snapshot.configMaps.get(to.name, to.namespace) ??
+      checkReferenceGrant(context, from, to) ??
+      context.snapshot.configMaps.get(to.name, to.namespace) ??
       missing(reason, to)
     if (isFault(found)) return found
-    const errorDetail = found.data?.['ca.crt'] ? scope.options.checkCaBundle?.(found) : 'it has no ca.crt'
+    const errorDetail = found.data?.['ca.crt'] ? context.options.checkCaBundle?.(found) : 'it has no ca.crt'
     return errorDetail === undefined ? found : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
   })
   return { caBundles: results.filter((result): result is ConfigMap => !isFault(result)), fault: results.find(isFault) }
 }
 
-/** Builds the error for a list of CA references of which none is usable. */
+/** Builds the error for a list of CA references of which none is usable. It keeps the message of `cause`, if any. */
 export function noValidCa(cause: Fault | undefined): Fault {
   return { message: 'no CA certificate is given', ...cause, reason: 'NoValidCACertificate' }
 }

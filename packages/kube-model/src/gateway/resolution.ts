@@ -1,5 +1,8 @@
 // The options and result types of the Gateway API resolver, `resolveGateways`. A data plane such as nginx-gen generates
 // its configuration from the result.
+//
+// A `Fault` is the reason and message of a failed status condition. A "socket" is a string that identifies the address
+// and port on which a listener receives traffic; several Gateways may share one.
 
 import type { ConfigMap } from '../objects/config-map.ts'
 import type {
@@ -109,7 +112,9 @@ export interface ResolvedGateway extends Resolved<Gateway> {
 
 /** A listener with its certificates and attached routes. `ref` is the Gateway or ListenerSet that defines it. */
 export interface ResolvedListener extends Resolved<Listener> {
+  /** The listener's hostname, or `*` if it has none. */
   readonly hostname: string
+  /** The result of the option `socketOf`, or the empty string if that is an error. */
   readonly socket: string
   readonly supportedKinds: readonly string[]
   readonly certificates: readonly Secret[]
@@ -150,8 +155,9 @@ export interface ResolvedRule {
   readonly matches: readonly ResolvedMatch[]
   /** The weighted destinations. There is at least one, and all weights are positive. */
   readonly targets: readonly RuleTarget[]
-  /** A value of 0 disables this timeout, and likewise `backendTimeoutMs`. */
+  /** From `timeouts.request`. 0 disables the timeout. */
   readonly requestTimeoutMs?: number | undefined
+  /** From `timeouts.backendRequest`. 0 disables the timeout. */
   readonly backendTimeoutMs?: number | undefined
   readonly retry?: { readonly attempts: number; readonly codes: readonly number[] } | undefined
 }
@@ -191,6 +197,7 @@ export interface ResolvedFilters {
   readonly rewrite: UrlRewrite | undefined
   readonly cors: CorsFilter | undefined
   readonly mirrors: readonly { readonly backend: ServiceBackend; readonly fraction: number }[]
+  /** The objects that ExtensionRef filters refer to. */
   readonly extensions: readonly GatewayReference[]
   readonly externalAuth?: ResolvedAuth
 }

@@ -10,7 +10,7 @@ import { resolveParents } from './gateways.ts'
 import { listenersByParent, withRoutes } from './parent-listeners.ts'
 import type { TakenListener } from './references.ts'
 import type { GatewayResolution, ResolvedPolicy, ResolvedRoute, ResolveOptions } from './resolution.ts'
-import { type RouteScope, resolveRoute, routeServices } from './route.ts'
+import { type AttachedRoute, type RouteScope, resolveRoute, routeServices } from './route.ts'
 import { routeKinds } from './route-kinds.ts'
 import { wellFormed } from './schema.ts'
 import { takenListeners, withLostHosts } from './shared-hosts.ts'
@@ -44,29 +44,30 @@ export function createGatewayResolver(): GatewayResolver {
  */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
   let previousRules = new Map<string, ResolvedRoute['rules']>()
+  // Reuses the previous call's `rules` array if the route's rules are unchanged.
+  const withPreviousRules = ({ route, listeners }: AttachedRoute): AttachedRoute => {
+    const rules = previousRules.get(printRef(route.ref))
+    return { listeners, route: rules !== undefined && deepEqual(rules, route.rules) ? { ...route, rules } : route }
+  }
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
+    // The parents are the objects that routes attach to: Gateways and their ListenerSets.
     const firstPass = resolveParents(scope)
     const byParent = listenersByParent(firstPass.gateways)
     const attached = routeKinds.flatMap((kind) =>
       wellFormed(kind, snapshot[gatewayKinds[kind]])
         .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
-        .map((object) => {
-          const { route, listeners } = resolveRoute(scope, kind, object, (key) => byParent.get(key))
-          const rules = previousRules.get(printRef(route.ref))
-          return {
-            listeners,
-            route: rules !== undefined && deepEqual(rules, route.rules) ? { ...route, rules } : route,
-          }
-        }),
+        .map((object) => withPreviousRules(resolveRoute(scope, kind, object, (key) => byParent.get(key)))),
     )
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
     // A newer listener must not take over a host that a route of an older Gateway serves. Such listeners are known only
     // after the routes are attached. If there are any, resolve the Gateways a second time with those listeners
     // rejected.
-    const taken = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
+    const conflictsByListener = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
-      taken.size === 0 ? firstPass : resolveParents({ ...scope, taken: (id) => taken.get(id) ?? [] })
+      conflictsByListener.size === 0
+        ? firstPass
+        : resolveParents({ ...scope, taken: (id) => conflictsByListener.get(id) ?? [] })
     const allListeners = [...listenersByParent(gateways).values()].flat()
     const finalListeners = new Map(allListeners.map((listener) => [listener.id, listener]))
     const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
@@ -103,6 +104,7 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
 /** Indexes the ReferenceGrants and BackendTLSPolicies of a snapshot, which `resolveRoute` needs for every route. */
 export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): RouteScope {
   const grants = groupBy(wellFormed('ReferenceGrant', snapshot.referenceGrants), ({ metadata }) => metadata?.namespace)
+  // `taken` returns a listener's hostname conflicts, of which none are known before the routes are attached.
   const scope = { snapshot, options, grants, taken: () => [] }
   return { ...scope, policies: resolveTlsPolicies(scope) }
 }

@@ -1,5 +1,5 @@
 // Resolves one Gateway API route: the listeners that it attaches to, its rules, and its conditions for each parent.
-// Called by resolve.ts and by incremental controllers.
+// Called by resolve.ts and by incremental controllers. A `Fault` is the reason and message of a failed condition.
 
 import type { GatewayRoute } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
@@ -46,8 +46,8 @@ export function routeServices(route: GatewayRoute): readonly (ObjectRef & { read
 }
 
 /**
- * Resolves a well-formed route. `listenersOf` returns the listeners for a `parentKey`, or `undefined` if the parent
- * does not belong to this controller.
+ * Resolves a route that has passed the schema check. `listenersOf` returns the listeners of a parent, given as
+ * `Kind namespace/name`, or `undefined` if the parent does not belong to this controller.
  */
 export function resolveRoute(
   scope: RouteScope,
@@ -79,22 +79,20 @@ export function resolveRoute(
   // pairs.
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
-  // `rejection`, `dropped` and `unresolved` are the errors for the conditions Accepted, PartiallyInvalid and
-  // ResolvedRefs.
-  const { rules, rejection, dropped, unresolved } =
+  const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } =
     sizeError === undefined
       ? resolved
-      : { ...resolved, rules: [], rejection: { ...unsupported('spec', sizeError), isTooLarge: true } }
+      : { ...resolved, rules: [], acceptedError: { ...unsupported('spec', sizeError), isTooLarge: true } }
   const parents = parentRefs.flatMap((parentRef, index) => {
     const attachment = attachments[index]
     if (attachment === undefined) return []
-    const error = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${index}]` } : rejection
+    const error = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${index}]` } : acceptedError
     return {
       parentRef,
       conditions: [
         condition('Accepted', error),
-        condition('ResolvedRefs', unresolved),
-        ...conditionIfPresent('PartiallyInvalid', error ? undefined : dropped),
+        condition('ResolvedRefs', resolvedRefsError),
+        ...conditionIfPresent('PartiallyInvalid', error ? undefined : partiallyInvalidError),
       ],
     }
   })
@@ -103,7 +101,7 @@ export function resolveRoute(
     route: { ref, object, hostnames, rules, parents, ...(hasClientValidation && { hasClientValidation }) },
     // An invalid rule that may restrict access is kept, and fails its requests. A rejected route stays attached only if
     // it has such rules.
-    listeners: rejection === undefined || rules.length > 0 ? listeners : [],
+    listeners: acceptedError === undefined || rules.length > 0 ? listeners : [],
   }
 }
 

@@ -30,11 +30,11 @@ export interface RuleLookups {
 export interface RouteRules {
   readonly rules: readonly ResolvedRule[]
   /** The error for `Accepted`, if no rule is valid or one sets `retry.backoff`. */
-  readonly rejection: Fault | undefined
+  readonly acceptedError: Fault | undefined
   /** The error for `PartiallyInvalid`, if only some rules are invalid. */
-  readonly dropped: Fault | undefined
+  readonly partiallyInvalidError: Fault | undefined
   /** The error for `ResolvedRefs`, if a reference cannot be resolved. */
-  readonly unresolved: Fault | undefined
+  readonly resolvedRefsError: Fault | undefined
 }
 
 const noFilters = combineFilters([], () => undefined)
@@ -46,9 +46,10 @@ export function resolveRules(
   options: ResolveOptions,
 ): RouteRules {
   const ruleErrors: Fault[] = []
-  const unresolved: Fault[] = []
+  const referenceErrors: Fault[] = []
   const rules = specRules.flatMap((rule, index): readonly ResolvedRule[] => {
     const field = `spec.rules[${index}]`
+    // A rule without matches matches every request, as the empty match does.
     const results = (rule.matches?.length ? rule.matches : [{}]).map((match, at) =>
       resolveMatch(match, `${field}.matches[${at}]`, options.checkRegex),
     )
@@ -68,7 +69,8 @@ export function resolveRules(
       {
         index,
         matches,
-        targets: targetsOf(rule, field, lookups, unresolved),
+        targets: targetsOf(rule, field, lookups, referenceErrors),
+        // An absent timeout does not parse, and so stays `undefined`.
         requestTimeoutMs: parseGoDuration(timeouts?.request ?? ''),
         backendTimeoutMs: parseGoDuration(timeouts?.backendRequest ?? ''),
         retry: retry && { attempts: retry.attempts ?? 1, codes: [...new Set(retry.codes)].sort() },
@@ -76,15 +78,20 @@ export function resolveRules(
     ]
   })
   // The API requires that a route with an unsupported backoff is not accepted.
-  const backoff = ruleErrors.find(({ path }) => path?.endsWith('.retry.backoff'))
+  const backoffError = ruleErrors.find(({ path }) => path?.endsWith('.retry.backoff'))
   // Report a missing object only if there is no other kind of error.
-  const referenceError = unresolved.find(({ isMissing }) => !isMissing) ?? unresolved[0]
-  const isRejected = ruleErrors.length === specRules.length || backoff !== undefined
+  const resolvedRefsError = referenceErrors.find(({ isMissing }) => !isMissing) ?? referenceErrors[0]
+  const isRejected = ruleErrors.length === specRules.length || backoffError !== undefined
   if (!isRejected)
-    return { rules, rejection: undefined, dropped: droppedRulesError(ruleErrors), unresolved: referenceError }
+    return { rules, acceptedError: undefined, partiallyInvalidError: droppedRulesError(ruleErrors), resolvedRefsError }
   // A rejected route keeps only the rules that fail all their requests, such as those that must deny access.
   const failingRules = rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined))
-  return { rules: failingRules, rejection: backoff ?? ruleErrors[0], dropped: undefined, unresolved: referenceError }
+  return {
+    rules: failingRules,
+    acceptedError: backoffError ?? ruleErrors[0],
+    partiallyInvalidError: undefined,
+    resolvedRefsError,
+  }
 }
 
 function droppedRulesError(ruleErrors: readonly Fault[]): Fault | undefined {
@@ -100,12 +107,12 @@ function droppedRulesError(ruleErrors: readonly Fault[]): Fault | undefined {
  * one rule.
  */
 export function resolveStreamRules(specRules: readonly RouteRule[], lookups: RuleLookups): RouteRules {
-  const unresolved: Fault[] = []
+  const referenceErrors: Fault[] = []
   const rules = specRules.map(({ backendRefs = [] }, index) => {
     const withoutFilters = { backendRefs: backendRefs.map(({ filters: _, ...reference }) => reference) }
-    return { index, matches: [], targets: targetsOf(withoutFilters, `spec.rules[${index}]`, lookups, unresolved) }
+    return { index, matches: [], targets: targetsOf(withoutFilters, `spec.rules[${index}]`, lookups, referenceErrors) }
   })
-  return { rules, rejection: undefined, dropped: undefined, unresolved: unresolved[0] }
+  return { rules, acceptedError: undefined, partiallyInvalidError: undefined, resolvedRefsError: referenceErrors[0] }
 }
 
 function validateRule(
@@ -184,11 +191,17 @@ function resolveFilters(
 
 /**
  * Resolves a rule's backendRefs and filters into weighted targets. Appends the errors of unresolved references to
- * `unresolved`.
+ * `referenceErrors`.
  */
-function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresolved: Fault[]): readonly RuleTarget[] {
+function targetsOf(
+  rule: RouteRule,
+  field: string,
+  lookups: RuleLookups,
+  referenceErrors: Fault[],
+): readonly RuleTarget[] {
+  // Records the error at the path `part` within the rule, and returns the fields of a target that fails with it.
   const recordFailure = (error: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
-    unresolved.push({ ...error, path: `${field}.${part}` })
+    referenceErrors.push({ ...error, path: `${field}.${part}` })
     return {
       failure: error.message,
       isUnsupported: error.reason === 'InvalidKind',
@@ -197,7 +210,7 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
   }
   const filtersOf = (specFilters: readonly RouteFilter[]): ResolvedFilters | Fault =>
     resolveFilters(specFilters, lookups, (error) => recordFailure(error, 'filters'))
-  // The rule's own filters are resolved once, for all backendRefs that add none.
+  // The rule's own filters are resolved at most once, for all backendRefs that add none.
   let cachedRuleFilters: ResolvedFilters | Fault | undefined
   const ruleFilters = (): ResolvedFilters | Fault => {
     cachedRuleFilters ??= rule.filters?.length ? filtersOf(rule.filters) : noFilters
@@ -206,13 +219,13 @@ function targetsOf(rule: RouteRule, field: string, lookups: RuleLookups, unresol
   const buildTarget = (
     weight: number,
     backendFilters: readonly RouteFilter[],
-    outcome: Omit<RuleTarget, 'weight' | 'filters'>,
+    backendOrFailure: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
     const filters =
       backendFilters.length === 0 ? ruleFilters() : filtersOf([...(rule.filters ?? []), ...backendFilters])
     if (isFault(filters)) return { weight, filters: noFilters, ...recordFailure(filters, 'filters') }
     // A redirect answers the request itself, so the backend or its failure does not matter.
-    return filters.redirect === undefined ? { weight, filters, ...outcome } : { weight, filters }
+    return filters.redirect === undefined ? { weight, filters, ...backendOrFailure } : { weight, filters }
   }
   const targets = (rule.backendRefs ?? [])
     .map((reference, at) => {

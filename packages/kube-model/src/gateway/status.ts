@@ -1,5 +1,6 @@
 // Computes the `status` of each Gateway API object from the resolver's result, for the controller to write. Conditions
-// and entries that belong to other controllers are preserved.
+// and entries that belong to other controllers are preserved. A `Fault` is the reason and message of a failed
+// condition, and "stored" means the status that the API server has now.
 
 import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
@@ -70,7 +71,7 @@ interface StoredStatus extends StoredConditions {
  * Combines the stored conditions with the wanted ones. It keeps other controllers' conditions, and the
  * `lastTransitionTime` of those whose status is unchanged.
  */
-type Merge = (
+type MergeConditions = (
   stored: StoredConditions | undefined,
   wanted: readonly Condition[],
 ) => NonNullable<StoredConditions['conditions']>
@@ -143,7 +144,7 @@ interface UpdateContext {
 function updateIfChanged(
   { current, options }: UpdateContext,
   { ref, object }: Pick<Resolved<KubeObject>, 'ref' | 'object'>,
-  build: (stored: StoredStatus, merge: Merge) => object,
+  build: (stored: StoredStatus, merge: MergeConditions) => object,
 ): readonly StatusUpdate[] {
   const kind = ref.kind as GatewayKind
   const collection = current[gatewayKinds[kind]]
@@ -187,11 +188,12 @@ function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Gene
   const progress = context.options.progressOf(gateway)
   if (progress === undefined) return
   const { addresses, fault: dataPlaneError, notices = [] } = progress
-  const statusOf = (
+  // Returns the `conditions` and `listeners` of the Gateway or of one of its ListenerSets.
+  const parentStatus = (
     { ref, conditions }: Resolved<KubeObject>,
     specError: Fault | undefined,
     stored: StoredStatus,
-    merge: Merge,
+    merge: MergeConditions,
   ): object => {
     const error = specError ?? dataPlaneError
     const programmed = error ? condition('Programmed', error) : programmedCondition(context.options)
@@ -204,20 +206,22 @@ function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Gene
   }
   const acceptedSets = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted'))
   yield* updateIfChanged(context, gateway, (stored, merge) => ({
-    ...statusOf(gateway, invalidGatewayError(gateway), stored, merge),
+    ...parentStatus(gateway, invalidGatewayError(gateway), stored, merge),
     // The CRD allows at most 16 addresses.
     addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
+    // The field is omitted if the snapshot has no ListenerSet collection.
     attachedListenerSets: context.current.listenerSets && acceptedSets.length,
   }))
   for (const set of gateway.listenerSets) {
     const setError = set.conditions.find(({ status }) => status === 'False')
-    yield* updateIfChanged(context, set, (stored, merge) => statusOf(set, setError, stored, merge))
+    yield* updateIfChanged(context, set, (stored, merge) => parentStatus(set, setError, stored, merge))
   }
 }
 
 /** Returns an error if none of the Gateway's listeners can serve traffic. */
 function invalidGatewayError({ conditions, listeners }: ResolvedGateway): Fault | undefined {
   if (listeners.some((listener) => !listener.fault)) return undefined
+  // Prefer the message of an error in the Gateway itself, such as invalid parameters.
   const rejection = conditions.find(
     ({ type, status, reason }) => type === 'Accepted' && status === 'False' && reason !== 'ListenersNotValid',
   )
@@ -228,7 +232,7 @@ function listenerStatus(
   { object: { name }, supportedKinds, routes, conditions, fault }: ResolvedListener,
   dataPlaneError: Fault | undefined,
   stored: StoredStatus,
-  merge: Merge,
+  merge: MergeConditions,
 ): object {
   let notProgrammed: Fault | undefined
   if (fault) notProgrammed = isTrue(conditions, 'Conflicted') ? fault : { ...fault, reason: 'Invalid' }
@@ -243,7 +247,7 @@ function listenerStatus(
   }
 }
 
-function conditionMerger(observedGeneration: number | undefined, now: string): Merge {
+function conditionMerger(observedGeneration: number | undefined, now: string): MergeConditions {
   return ({ conditions: stored = [] } = {}, wanted) => {
     const own = wanted.map(({ type, status, reason, message }) => ({
       type,
@@ -268,7 +272,7 @@ function mergeEntries(
   stored: readonly StoredEntry[] | undefined,
   wanted: readonly (Omit<StoredEntry, 'conditions'> & { readonly conditions: readonly Condition[] })[],
   { controllerName }: StatusOptions,
-  merge: Merge,
+  merge: MergeConditions,
 ): readonly StoredEntry[] | undefined {
   if (stored === undefined && wanted.length === 0) return undefined
   const isOwn = (entry: StoredEntry): boolean => entry.controllerName === controllerName

@@ -54,6 +54,7 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
   const allocateAddressIndex = (key: string): number => {
     // Finding a free address in a nearly full range is slow, so very large inputs get consecutive addresses beyond it.
+    // Otherwise `stableNumber` hashes the key to an unused index, so that a Pod's address rarely depends on other Pods.
     const isNearlyFull = usedIps.size > addressCount * 0.75
     const index = isNearlyFull
       ? addressCount + usedIps.size
@@ -106,13 +107,14 @@ const ipv6Of = (n: number): string => `fd00:10:244:${(0x8000 + (n >> 16)).toStri
 function workloadPods(workload: Workload, context: PodContext): AssumedPod[] {
   const { replicas = 1, template = {}, serviceName, ordinals } = workload.spec ?? {}
   const { name = '', namespace } = workload.metadata ?? {}
-  const nodeNames = workload.kind === 'DaemonSet' ? [...context.nodes.keys()].sort() : []
-  const count = workload.kind === 'DaemonSet' ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
+  const isDaemonSet = workload.kind === 'DaemonSet'
+  const isStatefulSet = workload.kind === 'StatefulSet'
+  const nodeNames = isDaemonSet ? [...context.nodes.keys()].sort() : []
+  const count = isDaemonSet ? Math.max(nodeNames.length, 1) : Math.min(replicas, maxReplicas)
   return Array.from({ length: count }, (_, replica) => {
-    const index = workload.kind === 'StatefulSet' ? replica + (ordinals?.start ?? 0) : replica
+    const index = isStatefulSet ? replica + (ordinals?.start ?? 0) : replica
     const podName = `${name}-${index}`
     const nodeName = nodeNames[replica] ?? hostNetworkNode(template, context.nodes, replica)
-    const isStatefulSet = workload.kind === 'StatefulSet'
     const spec = {
       ...template.spec,
       ...(isStatefulSet ? { hostname: podName } : {}),
@@ -135,6 +137,7 @@ function statefulSetLabels(podName: string, index: number): { readonly [key: str
   return { 'statefulset.kubernetes.io/pod-name': podName, 'apps.kubernetes.io/pod-index': String(index) }
 }
 
+/** @param origin - the workload that would create the Pod, or the Pod itself if it is in the input */
 function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
   const { spec = {}, metadata = {} } = pod
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')

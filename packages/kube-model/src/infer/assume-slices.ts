@@ -17,6 +17,7 @@ export function assumeSlices(objects: readonly KubeObject[]): {
   readonly objects: readonly EndpointSlice[]
   readonly problems: readonly Problem[]
 } {
+  // `labelIndex` returns a function that finds the items of a namespace that match a selector.
   const selectPods = labelIndex(assumedPods(objects))
   // Index all Pod templates, including those of workloads with no replicas and of completed Pods. The warning can then
   // distinguish "nothing is running" from a wrong selector.
@@ -27,9 +28,10 @@ export function assumeSlices(objects: readonly KubeObject[]): {
       labels: podTemplateOf(object)?.metadata?.labels ?? {},
     })),
   )
+  // The slices converted from v1 Endpoints objects, by the `namespace/name` of their Service.
   const mirrored = mirrorEndpoints(objects)
   // The Services that already have an EndpointSlice in the input.
-  const servicesWithSlices = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(sliceOwner))
+  const servicesWithSlices = new Set(objects.filter(({ kind }) => kind === 'EndpointSlice').map(serviceKeyOfSlice))
   const slices: EndpointSlice[] = []
   const problems: Problem[] = []
   const services = objects.filter((object): object is Service => object.kind === 'Service')
@@ -55,7 +57,7 @@ export function assumeSlices(objects: readonly KubeObject[]): {
   return { objects: slices, problems }
 }
 
-function sliceOwner({ metadata }: KubeObject): string {
+function serviceKeyOfSlice({ metadata }: KubeObject): string {
   return `${metadata?.namespace}/${metadata?.labels?.[serviceNameLabel]}`
 }
 
@@ -72,6 +74,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
   const slices: EndpointSlice[] = []
   for (const family of familiesOf(service.spec ?? {})) {
+    // The key of a group is the JSON of its slice's `ports`.
     const groups = groupBy(
       pods.filter((pod) => addressOf(pod, family) !== undefined),
       (pod) => JSON.stringify(portsOf(service.spec?.ports ?? [], pod)),

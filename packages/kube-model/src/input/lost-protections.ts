@@ -11,13 +11,15 @@ import { isLabelKey, isLabelValue } from '../labels.ts'
 import { nearestWord } from '../nearest-word.ts'
 import type { UnusableObject } from './why-unusable.ts'
 
-interface Part {
+/** A field that an API server would reject, or a value nested in one. `steps` is its path of keys and indexes. */
+interface RejectedField {
   readonly steps: FieldPath
   readonly value: unknown
 }
 
 /**
- * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place.
+ * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place. For
+ * example, `spec.ports[0].loadBalancerSourceRanges` gives "expected it under spec".
  *
  * @param parentPath - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
@@ -26,15 +28,17 @@ export function lostProtections(
   parentPath: readonly string[],
   keys: readonly string[],
 ): readonly UnusableObject[] {
-  const rightMapping = mappingAt(decoded.object, parentPath)
+  const intendedParent = mappingAt(decoded.object, parentPath)
   const errors: UnusableObject[] = []
-  // A work queue: the loop appends the children of each part, and so visits them too.
-  const queue = rejectedParts(decoded, parentPath)
+  // A work queue: the loop appends the children of each field, and so visits them too.
+  const queue = rejectedFields(decoded, parentPath)
+  // Guards against circular and shared values.
   const seen = new Set<unknown>()
   for (const { steps, value } of queue) {
+    // The protection that this field seems to be meant as, if the object does not set it properly.
     const key = candidateNames({ steps, value }, parentPath)
       .map((name) => resembledKey(name, keys))
-      .find((match) => match !== undefined && !rightMapping[match])
+      .find((match) => match !== undefined && !intendedParent[match])
     const hasRightParent = steps.slice(0, -1).join() === parentPath.join()
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
@@ -42,15 +46,15 @@ export function lostProtections(
       else if (key !== steps.at(-1)) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
       seen.add(value)
-      for (const [name, part] of Object.entries(value))
-        queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: part })
+      for (const [name, child] of Object.entries(value))
+        queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: child })
     }
   }
   return errors
 }
 
-/** Returns the names under which a part might have been meant to set a protection. */
-function candidateNames({ steps, value }: Part, parentPath: readonly string[]): readonly string[] {
+/** Returns the names under which a field might have been meant to set a protection. */
+function candidateNames({ steps, value }: RejectedField, parentPath: readonly string[]): readonly string[] {
   // A YAML mistake can turn a mapping into a string, so also try the first word of each of its lines.
   const firstWords = typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : []
   const names = [String(steps.at(-1)), ...firstWords]
@@ -80,22 +84,25 @@ const textMaps = [['metadata', 'annotations'], ['data']]
  * Returns the parts of an object that an API server would reject: unknown fields, values of the wrong type, and invalid
  * map entries.
  */
-function rejectedParts({ object, unknown, misfits: wrongTypes }: DecodedFields, parentPath: readonly string[]): Part[] {
-  const parts: Part[] = []
-  for (const { steps, name, value } of unknown) parts.push({ steps: [...steps, name], value })
+function rejectedFields(
+  { object, unknown, misfits: wrongTypes }: DecodedFields,
+  parentPath: readonly string[],
+): RejectedField[] {
+  const fields: RejectedField[] = []
+  for (const { steps, name, value } of unknown) fields.push({ steps: [...steps, name], value })
   for (const { steps, key, value } of wrongTypes) {
     // A number or boolean directly under `parentPath` is in the right place, and cannot contain another setting.
     const isNumberOrBoolean = typeof value === 'number' || typeof value === 'boolean'
     if (isNumberOrBoolean && steps.join() === parentPath.join()) continue
-    parts.push({ steps: key === undefined ? steps : [...steps, key], value })
+    fields.push({ steps: key === undefined ? steps : [...steps, key], value })
   }
   for (const path of [...labelMaps, ...textMaps])
     for (const [key, value] of Object.entries(mappingAt(object, path))) {
       const isValid = isLabelKey(key.toLowerCase()) && (textMaps.includes(path) || isLabelValue(String(value)))
       // The value is replaced with null, so that only the key is examined.
-      if (!isValid && typeof value === 'string') parts.push({ steps: [...path, key], value: null })
+      if (!isValid && typeof value === 'string') fields.push({ steps: [...path, key], value: null })
     }
-  return parts
+  return fields
 }
 
 function mappingAt(object: JsonObject, path: readonly string[]): JsonObject {

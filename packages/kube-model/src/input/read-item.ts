@@ -19,7 +19,10 @@ import { validationWarnings } from './invalid-values.ts'
 import { type Item, typedObject } from './source-items.ts'
 import { meantField, type UnusableObject, whyUnusable } from './why-unusable.ts'
 
-/** A generator's findings about one object's access restrictions. */
+/**
+ * A generator's findings about one object's access restrictions. Each `UnusableObject` is an error message with the
+ * path (`steps`) of its field.
+ */
 export interface ProtectionCheck {
   /** True if the object has a setting that restricts access. */
   readonly isProtected: boolean
@@ -72,6 +75,7 @@ export interface ItemResult {
 export function readItem(item: Item, index: number, { findProtections }: Checks): ItemResult {
   const given = typedObject(item)
   const kind = kindOf(given)
+  // The kind to decode the object as, with a typo corrected, or `undefined` if it is not one of `networkTypes`.
   const correctedKind = intendedKind(kind, given.apiVersion)
   const corrected = correctedKind === given.kind ? given : { ...given, kind: correctedKind ?? '' }
   const isBuiltIn = correctedKind !== undefined && !isOtherGroup(corrected)
@@ -84,25 +88,27 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
 
   decoded.object['kind'] = correctedKind
   const object = withGeneratedName(decoded.object as KubeObject)
+  const isKindMisspelt = kind !== correctedKind
   // Problems name the object by its kind as written, even if that is misspelt.
-  const asWritten = kind === correctedKind ? object : { ...object, kind: kind ?? '' }
+  const asWritten = isKindMisspelt ? { ...object, kind: kind ?? '' } : object
   const protections = findProtections?.(decoded, given)
   const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
-  const unusable =
-    kind === correctedKind
-      ? whyUnusable(object, decoded)
-      : { steps: ['kind'], message: `unknown kind, did you mean ${correctedKind}?` }
-  const errors = [...misplaced, ...(unusable ? [] : mistakes)].map((error) =>
+  // The error, unrelated to protections, for which an API server would reject the object and it must be skipped.
+  const apiError = isKindMisspelt
+    ? { steps: ['kind'], message: `unknown kind, did you mean ${correctedKind}?` }
+    : whyUnusable(object, decoded)
+  const errors = [...misplaced, ...(apiError ? [] : mistakes)].map((error) =>
     errorOf(item, asWritten, error, 'this object is skipped'),
   )
-  if (unusable)
-    errors.push(errorOf(item, asWritten, unusable, 'this object is skipped, as an API server would reject it'))
+  if (apiError)
+    errors.push(errorOf(item, asWritten, apiError, 'this object is skipped, as an API server would reject it'))
   // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
   const hasProtectionErrors = misplaced.length > 0 || mistakes.length > 0
-  const unknownFields = hasProtectionErrors && !unusable ? [] : decoded.unknown
+  const unknownFields = hasProtectionErrors && !apiError ? [] : decoded.unknown
+  const isSkipped = errors.length > 0
   const problems = [
     ...errors,
-    ...unknownFields.flatMap((field) => unknownFieldProblem(item, asWritten, field, errors.length > 0) ?? []),
+    ...unknownFields.flatMap((field) => unknownFieldProblem(item, asWritten, field, { isSkipped }) ?? []),
     ...warnings,
   ]
   const isProtected = protections?.isProtected === true || misplaced.length > 0
@@ -161,7 +167,8 @@ function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = (object.metadata ?? {}) as JsonObject
   if (name !== undefined || typeof generateName !== 'string') return object
   // Like the API server, append up to five base-36 characters to a prefix of at most 58, to stay within 63.
-  const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, () => false).toString(36)
+  const isTaken = (): boolean => false
+  const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, isTaken).toString(36)
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
 
@@ -180,7 +187,7 @@ function unknownFieldProblem(
   item: Item,
   object: KubeObject,
   field: UndeclaredField,
-  isSkipped: boolean,
+  { isSkipped }: { readonly isSkipped: boolean },
 ): Problem | undefined {
   const { steps, name } = field
   const suggestion = meantField(field)

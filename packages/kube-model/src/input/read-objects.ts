@@ -61,10 +61,11 @@ export function readObjects(
 ): ReadObjects {
   const { items, texts, problems } = sourceItems(source, before?.texts)
   const readings = readItems(items, before?.readings ?? [], checks)
-  const isPlain = !options.isPreview && problems.length === 0
-  const replaced = isPlain && before?.isPlain ? replacedObjects(before, readings) : undefined
+  const allowsFastPath = !options.isPreview && problems.length === 0
+  const replaced = allowsFastPath && before?.isPlain ? replacedObjects(before, readings) : undefined
   if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
 
+  // The version of each object that counts, by its identity (group, kind, namespace and name).
   const latest = new Map<string, ItemResult>()
   const invalid: Problem[] = []
   const skipped: ItemResult[] = []
@@ -75,7 +76,7 @@ export function readObjects(
     // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
     // access too.
     const dropsProtection = earlier?.isProtected === true && !reading.isProtected
-    const isUsed = !dropsProtection || !isRejected(reading)
+    const isUsed = !(dropsProtection && apiServerWouldReject(reading))
     const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
     if (duplicate) problems.push(duplicate)
     if (!isUsed) continue
@@ -90,7 +91,7 @@ export function readObjects(
     else objects.push(object)
   }
   const unread = [
-    ...texts.flatMap(({ broken }) => broken),
+    ...texts.flatMap(({ broken: invalidDocuments }) => invalidDocuments),
     // A skipped version no longer matters once a later, usable version has replaced it.
     ...skipped.flatMap(({ identity, unread }) => (latest.get(identity)?.object ? [] : (unread ?? []))),
   ]
@@ -101,7 +102,7 @@ export function readObjects(
     unread,
     problems: [...problems, ...complete.problems],
     invalid,
-    isPlain: isPlain && latest.size === readings.length,
+    isPlain: allowsFastPath && latest.size === readings.length,
     hasSameNames: false,
     readings,
     texts,
@@ -133,12 +134,14 @@ function hasProblems({ problems, invalid }: ItemResult): boolean {
   return problems.length > 0 || invalid.length > 0
 }
 
-function isRejected({ invalid, problems }: ItemResult): boolean {
+// `MODEL_` is the prefix of the decoder's problem codes, such as those for a wrong type or an unknown field.
+function apiServerWouldReject({ invalid, problems }: ItemResult): boolean {
   return invalid.length > 0 || problems.some(({ code }) => code.startsWith('MODEL_'))
 }
 
 /** Reads the items, reusing the earlier result for each item that is unchanged, even if it has moved. */
 function readItems(items: readonly Item[], previous: readonly ItemResult[], checks: Checks): ItemResult[] {
+  // The earlier results that are no longer at their index, by input object.
   const moved = new Map<unknown, ItemResult>()
   const unmoved = previous.map((reading, at) => {
     if (isSameItem(reading.item, items[at])) return reading
@@ -146,11 +149,11 @@ function readItems(items: readonly Item[], previous: readonly ItemResult[], chec
     if (reading.unread?.problem.code !== 'MODEL_NOT_AN_OBJECT') moved.set(reading.item.given, reading)
     return undefined
   })
-  const readMoved = (item: Item, at: number): ItemResult => {
+  const reuseOrRead = (item: Item, at: number): ItemResult => {
     const earlier = moved.get(item.given)
     return earlier !== undefined && isSameItem(item, earlier.item) ? earlier : readItem(item, at, checks)
   }
-  return items.map((item, at) => unmoved[at] ?? readMoved(item, at))
+  return items.map((item, at) => unmoved[at] ?? reuseOrRead(item, at))
 }
 
 /**
@@ -172,7 +175,11 @@ export function completeProblems(
         other.severity === 'error' || (other.path !== '' && path.toLowerCase().startsWith(other.path.toLowerCase())),
     )
   const problems = [...generatorProblems, ...invalid.filter((problem) => !isCovered(problem))]
-  if (problems.length === 0) return problems
+  return problems.length === 0 ? problems : withPositions(problems, readings)
+}
+
+/** Adds the source position of its field to each problem that lacks one, if the object was parsed from text. */
+function withPositions(problems: readonly Problem[], readings: readonly ItemResult[]): readonly Problem[] {
   const positions = new Map<string, Item['positionOf']>()
   for (const { object, item, isOtherGroup } of readings) {
     if (object === undefined || isOtherGroup) continue

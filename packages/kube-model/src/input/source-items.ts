@@ -42,8 +42,10 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
       const text = earlier?.text === source ? earlier : parseText(source, texts.length + 1)
       texts.push(text)
       add(text.parsed)
-    } else if (typeof source !== 'object' || source === null) items.push({ given: {} })
-    else if (Symbol.iterator in source) addAll(source)
+    } else if (typeof source !== 'object' || source === null) {
+      // An empty object stands in for a value such as null, so that it is later reported as having no kind.
+      items.push({ given: {} })
+    } else if (Symbol.iterator in source) addAll(source)
     else if (isParsed(source)) addParsed(source)
     else if ('items' in source && Array.isArray(source.items)) {
       for (const given of source.items)
@@ -87,6 +89,7 @@ export function typedObject({ given, listKind, listVersion }: Item): KubeObject 
   return given.kind || !kind ? given : { ...given, kind, ...(listVersion && { apiVersion: listVersion }) }
 }
 
+/** Parses a text. `number` counts the input's texts from 1, and tells them apart in the file name of a problem. */
 function parseText(text: string, number: number): ParsedManifestText {
   const parsed = parseManifests(text, number === 1 ? 'manifests' : `manifests #${number}`)
   const lines = parsed.problems.length === 0 ? [] : text.split('\n')

@@ -23,6 +23,7 @@ export function whyUnusable(object: KubeObject, { misfits: wrongTypes }: Decoded
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
     return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
+  // A Service is in the core group, so its `apiVersion` has no `GROUP/` prefix.
   if (kind === 'Service' && String(apiVersion).includes('/')) return enumError(['apiVersion'], apiVersion, 'v1')
   const mismatch = wrongTypes.find(isEssential)
   if (mismatch !== undefined) return typeError(mismatch)
@@ -49,6 +50,7 @@ function isEssential({ steps, type, value }: WrongValue): boolean {
   return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
 }
 
+/** The JSON type to name in a message, for each kind of field that is not a string. A `message` is an API type. */
 const typeNames: { readonly [kind: string]: string } = {
   list: 'array',
   map: 'object',

@@ -57,6 +57,7 @@ export function resolveConnectionEnd(
   const kind = kindsByName.get(kindName.toLowerCase())
   if (kind === undefined) return { text, snapshot, notes: [] }
   const namespace = givenNamespace ?? (preferredNamespace || 'default')
+  // Picks the object in `namespace`. If the text names no namespace, any other will do as long as there is only one.
   const chooseByNamespace = <T extends KubeObject>(all: readonly T[]): T | undefined => {
     const found = all.find(({ metadata }) => metadata?.namespace === namespace)
     if (found !== undefined || givenNamespace !== undefined) return found
@@ -76,23 +77,34 @@ export function resolveConnectionEnd(
   const pod = chooseByNamespace(candidates)
   const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
   if (pod === undefined && kind !== 'Pod') {
-    const workloads = appliedObjects(input.objects).filter((object) => object.kind !== 'Pod' && podTemplateOf(object))
-    const closest = closestNamed(workloads, name, givenNamespace ?? preferredNamespace ?? '')
-    // If the closest match is the requested workload itself, it exists but has no Pods.
-    const isItself =
-      closest?.kind === kind && keyOf(closest) === `${givenNamespace ?? closest.metadata?.namespace}/${name}`
-    const hint = closest && !isItself ? `; did you mean ${printObjectName(closest)}?` : ', or has no Pod'
-    throw new PlaceError(`${kind} ${givenNamespace === undefined ? name : defaultKey} is not in the input${hint}`)
+    const wanted = { kind, name, namespace: givenNamespace }
+    throw workloadNotFound(wanted, appliedObjects(input.objects), preferredNamespace)
   }
+  // An unknown Pod or Service is not an error here: `parsePlace` reports it.
   const fullName = `pod/${pod === undefined ? defaultKey : keyOf(pod)}${port}`
   if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
     return { text: fullName, snapshot, notes: [], pods }
+  // The snapshot lacks the Pod, as it does if the Pod is inferred from a workload. Add it, for `parsePlace` to find.
   return {
     text: fullName,
     snapshot: { ...snapshot, pods: snapshotOf([...snapshot.pods, pod]).pods },
     notes: [`${text} has no address yet; ${pod.status?.podIP} is assumed`],
     pods,
   }
+}
+
+/** Builds the error for a workload without Pods in the input, suggesting the workload with the closest name. */
+function workloadNotFound(
+  { kind, name, namespace }: { readonly kind: string; readonly name: string; readonly namespace: string | undefined },
+  objects: readonly KubeObject[],
+  preferredNamespace: string | undefined,
+): PlaceError {
+  const workloads = objects.filter((object) => object.kind !== 'Pod' && podTemplateOf(object))
+  const closest = closestNamed(workloads, name, namespace ?? preferredNamespace ?? '')
+  // If the closest match is the requested workload itself, it exists but has no Pods.
+  const isItself = closest?.kind === kind && keyOf(closest) === `${namespace ?? closest.metadata?.namespace}/${name}`
+  const hint = closest && !isItself ? `; did you mean ${printObjectName(closest)}?` : ', or has no Pod'
+  return new PlaceError(`${kind} ${namespace === undefined ? name : `${namespace}/${name}`} is not in the input${hint}`)
 }
 
 /**
