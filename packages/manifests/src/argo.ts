@@ -13,10 +13,11 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   const isLocalCluster = /^in-cluster$|kubernetes\.default\.svc/.test(clusterName ?? '')
   const cluster = isLocalCluster ? undefined : clusterName
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
+  // The `diff` command reports a change of this description. A chart's version is omitted, because `diff` already
+  // compares it with the chart's values, or sees its effect in the rendered output. A source with neither a chart nor a
+  // path only supplies values files.
   const origin = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
-      // `origin` describes the sources, and `diff` reports a change of it. A chart's version is omitted, because `diff`
-      // already compares it with the chart's values, or sees its effect in the rendered output.
       chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
     )
     .join(' and ')
@@ -27,6 +28,7 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
       namespace,
       cluster,
       origin: cluster === undefined ? origin : `${origin} to ${cluster}`,
+      // Objects to add to the rendered ones. Only the first release has the Namespace, so that it appears once.
       extra: at === 0 ? managedNamespace(spec, namespace) : [],
     }))
 }
@@ -65,18 +67,14 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const repo = textOf(source['repoURL']) ?? ''
   const version = textOf(source['targetRevision'])
   const inlineValues = isEmpty(helm['valuesObject']) ? textOf(helm['values']) : JSON.stringify(helm['valuesObject'])
-  const setArguments = (isString: boolean): readonly string[] =>
-    listOf(helm['parameters'])
-      .map(fieldsOf)
-      .filter(({ forceString }) => (forceString === true) === isString)
-      .map(({ name: key, value }) => {
-        const isList = /^\{.*\}$/.test(String(value))
-        return `${key}=${isList ? value : escapeCommas(value)}`
-      })
+  const parameters = listOf(helm['parameters']).map(fieldsOf)
+  // Argo CD writes the URL of an OCI registry with the scheme `oci://` or without any.
   const remote = /^https?:/.test(repo)
     ? { chart: chart ?? '', repo, version }
     : { chart: `oci://${repo.replace(/^oci:\/\//, '')}/${chart}`, version }
   const isChart = !isEmpty(helm)
+  // `repoURL` is not compared with this checkout. Most paths exist only in the right repository, but the root exists in
+  // every one.
   const mayBeOtherRepository = chart === undefined && !isChart && isRoot(path ?? '')
   return {
     name: ref,
@@ -88,6 +86,7 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
     exclude: textOf(exclude),
     edits: kustomizeEdits(kustomize),
     ignoresMissing: helm['ignoreMissingValueFiles'] === true || kustomize['ignoreMissingComponents'] === true,
+    // The reason why the release cannot be rendered, if any.
     obstacle: mayBeOtherRepository
       ? 'its path is the root, which may be that of another repository'
       : whyNotRenderable(source, inlineValues),
@@ -96,10 +95,16 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
       namespace: textOf(helm['namespace']),
       files: listOf(helm['valueFiles']).map((file) => pathFromRoot(String(file), path)),
       values: inlineValues === undefined ? [] : [inlineValues],
-      set: setArguments(false),
-      setString: setArguments(true),
+      set: parameters.filter(({ forceString }) => forceString !== true).map(setArgument),
+      setString: parameters.filter(({ forceString }) => forceString === true).map(setArgument),
     },
   }
+}
+
+/** Formats a Helm parameter for `--set` or `--set-string`. Commas are escaped, except in a list such as `{a,b}`. */
+function setArgument({ name, value }: Fields): string {
+  const isList = /^\{.*\}$/.test(String(value))
+  return `${name}=${isList ? value : escapeCommas(value)}`
 }
 
 /**
@@ -111,6 +116,7 @@ function pathFromRoot(valuesFile: string, sourcePath = '.'): string {
   return rootPrefix.test(valuesFile) ? valuesFile.replace(rootPrefix, '') : `${sourcePath}/${valuesFile}`
 }
 
+/** Converts a source's `kustomize` options to fields of a kustomization. Returns `undefined` if there are none. */
 function kustomizeEdits(kustomize: Fields): Fields | undefined {
   const { namePrefix, nameSuffix, namespace, patches, components, commonLabels, commonAnnotations } = kustomize
   const includeTemplates = kustomize['labelIncludeTemplates'] === true
@@ -135,6 +141,7 @@ function kustomizeEdits(kustomize: Fields): Fields | undefined {
 
 /** Reports whether a path matches a glob of `directory.include` or `exclude`, in which `*` also matches `/`. */
 export function matchesGlob(glob: string, path: string): boolean {
+  // Expand the first `{a,b}`, and try each alternative.
   const [, before, choices, after] = /^(.*?)\{([^{}]*)\}(.*)$/s.exec(glob) ?? []
   if (choices !== undefined) return choices.split(',').some((choice) => matchesGlob(`${before}${choice}${after}`, path))
   const pattern = glob.replaceAll(/\[!?[\w-]+\]|\*+|[^\w]/g, (token) => {

@@ -123,8 +123,10 @@ function namedPaths({
 function staysInside({ directory, root }: Omit<Config, 'settings'>, path: string): boolean {
   const wanted = resolve(directory, path)
   let existing = wanted
+  // Check the parent first, because `lstatSync` throws for a path below a regular file.
   while (!isDirectory(dirname(existing)) || lstatSync(existing, { throwIfNoEntry: false }) === undefined)
     existing = dirname(existing)
+  // `existsSync` follows links, so it is false here only for a link that does not resolve.
   if (!isInside(wanted, root) || !existsSync(existing)) return false
   const real = realpathSync(existing)
   const realRoot = realpathSync(root)

@@ -36,50 +36,46 @@ export interface FileIndex {
 export function indexFiles(config: Config): FileIndex {
   const { root } = config
   // This kustomizer only parses kustomizations, so its workspace never needs to be closed.
-  const kustomizer = createKustomizer(createWorkspace(), root, false)
+  const allowsDownloads = false
+  const kustomizer = createKustomizer(createWorkspace(), root, allowsDownloads)
+  // Latin-1 maps each byte to one character, so the hash is that of the file's bytes even if the file is binary.
   const textAt = memoized((file) => readFileSync(file, 'latin1'))
   const hashAt = memoized((file) => createHash('sha256').update(textAt(file), 'latin1').digest('hex'))
-  const filesBelow = memoized((path) => linkedFiles(path, []))
+  const filesAtOrBelow = memoized((path) => listFiles(path, []))
   const pathsIn = memoized((file) => namedPaths(readFileText(file), file))
   const filesOf = (environment: Environment): ReadonlySet<string> => {
     const files = new Set<string>()
-    const paths = new Set<string>()
+    const visited = new Set<string>()
+    // Adds the files that rendering a path may read: those that a kustomization uses, or else all files at or below it.
     const add = (path: string): void => {
-      if (paths.has(path) || !existsSync(path)) return
-      paths.add(path)
+      if (visited.has(path) || !existsSync(path)) return
+      visited.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
       if (isKustomization) {
         for (const usedPath of [...kustomizer.pathsOf(path), ...overrideFiles(path)]) add(usedPath)
         const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.at(path))
         if (!mayReadOtherFiles) return
       }
-      for (const file of filesBelow(path)) {
+      for (const file of filesAtOrBelow(path)) {
         files.add(file)
         if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) add(dirname(file))
+        // A chart's dependency has a `path` if it is elsewhere in the repository.
         if (basename(file) === 'Chart.yaml')
           for (const dependency of absentDependencies(dirname(file), root)) add(dependency.path ?? file)
       }
     }
     for (const path of declaredPaths(environment)) add(resolve(path))
-    const isYaml = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
-    if (![...files].some((file) => isYaml(file) && releasePattern.test(textAt(file)))) return files
+    if (![...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))) return files
+    // Flux leaves out the files that match the patterns in .sourceignore.
     add(join(root, '.sourceignore'))
     // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
     // template or variable (`isComputed`), it could be any file of the repository.
     let previousSize = 0
     while (previousSize < files.size) {
       previousSize = files.size
-      const named = [...files].filter(isYaml).map(pathsIn)
-      if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...filesBelow(root)])
-      const fromRoot = [...new Set(named.flatMap(({ fromRoot }) => fromRoot))]
-      const sources = fromRoot.map((candidate) => join(root, candidate)).filter((path) => isInside(path, root))
-      // Components and values files are relative to the release's source directory.
-      const relativeToSources = sources
-        .filter(isDirectory)
-        .flatMap((source) =>
-          named.flatMap(({ fromSource }) => fromSource).map((candidate) => resolve(source, candidate)),
-        )
-      for (const path of [...sources, ...relativeToSources]) if (isInside(path, root)) add(resolve(path))
+      const named = [...files].filter(mayHaveManifests).map(pathsIn)
+      if (named.some(({ isComputed }) => isComputed)) return new Set([...files, ...filesAtOrBelow(root)])
+      for (const path of resolveNamedPaths(named, root)) add(path)
     }
     return files
   }
@@ -95,11 +91,14 @@ export function indexFiles(config: Config): FileIndex {
     },
     unread: (readPaths, isWanted) => {
       const named = new Set(readPaths.map((path) => resolve(root, path)))
-      return unreadFiles(config, { used: new Set([...named].flatMap(filesBelow)), named }, textAt, isWanted)
+      return unreadFiles(config, { used: new Set([...named].flatMap(filesAtOrBelow)), named }, textAt, isWanted)
     },
   }
 }
 
+const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
+
+/** Matches a text that may have a Flux or Argo CD object. The directory or chart that one deploys is a "release". */
 const releasePattern = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
 
 /**
@@ -110,15 +109,28 @@ function hasPlugins(kustomization: Kustomization | undefined): boolean {
   return (kustomization?.fields['generators'] ?? kustomization?.fields['transformers']) !== undefined
 }
 
-/**
- * Finds the paths in a file that may be the source of a Flux or Argo CD release, whether in the release itself or in a
- * patch for it. `fromRoot` are relative to the repository root, and `fromSource` to a source. `isComputed` means that a
- * path may come from a template or variable.
- */
-function namedPaths(
-  text: string,
-  file: string,
-): { readonly fromRoot: readonly string[]; readonly fromSource: readonly string[]; readonly isComputed: boolean } {
+/** The paths in one file that a Flux or Argo CD release may read. */
+interface NamedPaths {
+  /** Paths relative to the repository root, such as a release's source directory. */
+  readonly fromRoot: readonly string[]
+  /** Paths relative to a release's source directory, such as components and values files. */
+  readonly fromSource: readonly string[]
+  /** Whether a path may come from a template or variable. */
+  readonly isComputed: boolean
+}
+
+/** Returns the absolute paths inside the repository. Each `fromSource` path is tried in every source directory. */
+function resolveNamedPaths(named: readonly NamedPaths[], root: string): readonly string[] {
+  const fromRoot = [...new Set(named.flatMap(({ fromRoot }) => fromRoot))]
+  const fromSource = named.flatMap(({ fromSource }) => fromSource)
+  const sources = fromRoot.map((path) => join(root, path)).filter((path) => isInside(path, root))
+  const inSources = sources.filter(isDirectory).flatMap((source) => fromSource.map((path) => resolve(source, path)))
+  return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
+}
+
+/** Finds the paths that a file names, whether it has a release or a patch for one. */
+function namedPaths(text: string, file: string): NamedPaths {
+  // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
   const isCrd = /^kind: CustomResourceDefinition/m.test(text)
   const isRelease = !isCrd && releasePattern.test(text)
   const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
@@ -131,6 +143,8 @@ function namedPaths(
   const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)
   const parentPaths = mayNameParentPaths ? (text.match(/\.\.\/[\w./-]+/g) ?? []) : []
 
+  // A path is unknown if it is in a Helm template, has a variable, or may be changed by a patch or a replacement
+  // (`fieldPaths`) in a way that is not followed here.
   const isTemplate = isRelease && file.includes('/templates/')
   const hasVariable = [...releasePaths, ...components].some((path) => path.includes('$'))
   const isIndirectPatch = isPatch && /\$\{|fieldPaths|\/spec\/(?:components|\S*valueFiles)/.test(text)
@@ -149,11 +163,11 @@ const possiblePath =
  * Lists the files at or below a path, except in .git and node_modules, following symbolic links as helm does.
  * `ancestors` has the directories being visited, to stop at a cycle.
  */
-function linkedFiles(path: string, ancestors: readonly string[]): readonly string[] {
+function listFiles(path: string, ancestors: readonly string[]): readonly string[] {
   if (!isDirectory(path)) return existsSync(path) && statSync(path).isFile() ? [path] : []
   const real = realpathSync(path)
   if (ancestors.some((ancestor) => isInside(ancestor, real))) return []
   return readdirSync(path)
     .filter((name) => name !== '.git' && name !== 'node_modules')
-    .flatMap((name) => linkedFiles(join(path, name), [...ancestors, real]))
+    .flatMap((name) => listFiles(join(path, name), [...ancestors, real]))
 }

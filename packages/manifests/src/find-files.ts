@@ -36,6 +36,7 @@ export interface FileValues extends ChartValues {
 
 /** Hooks that only the command line uses. */
 export interface ReadHooks {
+  /** Reports a step. `isSlow` is true for rendering, which may run helm or kubectl. */
   readonly progress?: (text: string, isSlow?: boolean) => void
   /** The text of paths that the caller has already read, such as standard input and pipes. */
   readonly texts?: ReadonlyMap<string, string>
@@ -70,6 +71,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     templates: [],
     hasSubdirectories: false,
   }
+  // Adds a file with the user's `${name}` variables replaced. No Flux Kustomization supplies variables here.
   const add = (file: ManifestFile): void => {
     found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
   }
@@ -79,7 +81,8 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
         add({ name: path === '-' ? 'standard input' : path, text: hooks.texts?.get(path) ?? readFileText(path) })
       else if (isChart(path)) {
         hooks.progress?.(`rendering ${path}`, true)
-        const text = startChart(workspace, path, values)()
+        const waitForOutput = startChart(workspace, path, values)
+        const text = waitForOutput()
         add({ name: join(path, '(rendered)'), text, locate: templateLocator(path, text) })
         found.templates.push(...templatesOf(path, path, text))
         const usedValuesFiles = (values.values ?? []).map((file) => resolve(file))
@@ -91,11 +94,10 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     }
     for (const path of values.kustomize ?? []) {
       hooks.progress?.(`rendering ${path}`, true)
-      const { text, omitted, resources } = createKustomizer(
-        workspace,
-        repositoryRoot(path),
-        values['allow-downloads'] !== false,
-      ).start(path)
+      const allowsDownloads = values['allow-downloads'] !== false
+      const { text, omitted, resources } = createKustomizer(workspace, repositoryRoot(path), allowsDownloads).start(
+        path,
+      )
       add({ name: join(path, '(rendered)'), text: text(), ...sourcePositionsOf({ resources }, path) })
       for (const { part, digest } of omitted)
         found.skipped.push({ name: `${part} in ${path}`, id: part, reason: 'remote', digest })
@@ -122,6 +124,7 @@ export function checkChartValues(
     )
 }
 
+/** Renders a directory tree as it would be deployed, and adds the result to `found`. */
 function readRepository(
   workspace: Workspace,
   tree: Tree,
@@ -136,10 +139,11 @@ function readRepository(
     variables,
     progress,
   })
-  const isUnused = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
+  // A values file that a Flux or Argo CD object passes to Helm is neither a manifest nor skipped input.
+  const isNotUsedAsValues = ({ name }: { readonly name: string }): boolean => !valuesFiles.has(resolve(name))
   const otherValues = tree.charts.flatMap((chart) => otherValuesFiles(chart, tree.directory))
-  for (const file of files.filter(isUnused)) found.files.push(file)
-  for (const entry of [...skipped, ...otherValues.filter(isUnused)]) found.skipped.push(entry)
+  for (const file of files.filter(isNotUsedAsValues)) found.files.push(file)
+  for (const entry of [...skipped, ...otherValues.filter(isNotUsedAsValues)]) found.skipped.push(entry)
   found.problems.push(...problems)
   for (const entry of templates) found.templates.push(entry)
   for (const name of followed) found.followed.add(name)
@@ -162,7 +166,9 @@ export function otherValuesFiles(chart: string, root: string): readonly Skipped[
     })
   return filesIn(chart).flatMap((name) => {
     const text = readFileText(name)
+    // A file counts as a values file if its path says so, or if its keys resemble those of the chart's values.
     if (!relative(chart, name).includes('values') && knownKeyCount(text, keys) === 0) return []
+    // A diff compares these hashes, one for each value, in place of rendered objects.
     const values = leafDigests(parseOrText(text))
     return { name, id: relative(root, name), reason: 'not-manifest', digest: digestOf(values), values }
   })
@@ -178,16 +184,7 @@ export function walk(
   found: Pick<FoundFiles, 'skipped' | 'hasSubdirectories'>,
 ): Tree {
   const tree = { directory: root, files: [] as ManifestFile[], kustomizations: [] as string[], charts: [] as string[] }
-  const patterns = (values.exclude ?? []).map((pattern) => pattern.replace(/^\.\//, '/'))
-  const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
-  // A pattern may be relative to the `-f` directory, or start with that directory's path.
-  const prefix = join(root, '/')
-  for (const pattern of patterns) {
-    excluded.add([pattern])
-    // Keep the prefix's last slash, which anchors the pattern at the directory.
-    for (const start of [prefix, `/${prefix}`])
-      if (pattern.startsWith(start)) excluded.add([pattern.slice(start.length - 1)])
-  }
+  const excluded = exclusionsOf(root, values.exclude ?? [])
   const otherFiles: string[] = []
   const visit = (directory: string): void => {
     if (kustomizationFile(directory) !== undefined) tree.kustomizations.push(directory)
@@ -196,7 +193,7 @@ export function walk(
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
       if (!entry.isDirectory()) {
         // These are the extensions that kubectl reads from a directory.
-        if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(discovered(name, root))
+        if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(readDiscoveredFile(name, root))
         else if (entry.isFile()) otherFiles.push(name)
       } else if (!values.recursive) found.hasSubdirectories = true
       else if (isChart(name)) {
@@ -210,15 +207,32 @@ export function walk(
   return tree
 }
 
+/**
+ * Compiles `.gitignore` patterns for paths relative to `root`. A pattern may also start with `root` itself: for
+ * `-f deploy`, `deploy/old` excludes `/old`.
+ */
+function exclusionsOf(root: string, patterns: readonly string[]): ReturnType<typeof ignore> {
+  const excluded = ignore({ ignorecase: false, allowRelativePaths: true }).add(['.git', 'node_modules'])
+  const prefix = join(root, '/')
+  for (const pattern of patterns.map((given) => given.replace(/^\.\//, '/'))) {
+    excluded.add([pattern])
+    // Keep the prefix's last slash, which anchors the pattern at the directory.
+    for (const start of [prefix, `/${prefix}`])
+      if (pattern.startsWith(start)) excluded.add([pattern.slice(start.length - 1)])
+  }
+  return excluded
+}
+
 /** Returns the files next to a `Chart.yaml` that contain Flux or Argo CD objects. Helm does not read them. */
 function releaseFiles(chart: string, root: string): readonly ManifestFile[] {
   return entriesOf(chart)
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))
-    .map((entry) => discovered(join(chart, entry.name), root))
+    .map((entry) => readDiscoveredFile(join(chart, entry.name), root))
     .filter(({ text, name }) => releasesIn(text, name).length > 0)
 }
 
-function discovered(name: string, root: string): ManifestFile {
+/** Reads a file that was found in a directory, as opposed to one that the user named. */
+function readDiscoveredFile(name: string, root: string): ManifestFile {
   return { name, id: relative(root, name), text: readFileText(name), isDiscovered: true }
 }
 

@@ -26,6 +26,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
     path: mayBeOtherRepository ? undefined : path,
     origin: `${path} of ${kind} ${name}`,
     isRecursive: true,
+    // The empty string means that the repository's .sourceignore applies.
     sourceIgnore: textOf(fieldsOf(find(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
     namespace: textOf(targetNamespace),
     edits: nonEmptyFields({
@@ -46,16 +47,18 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
   const chart = fieldsOf(fieldsOf(spec['chart'])['spec'])
   const { kind, name, namespace = owner.namespace } = fieldsOf(spec['chartRef'] ?? chart['sourceRef'])
   const chartName = textOf(chart['chart']) ?? ''
+  // A chart in a GitRepository is assumed to be in this checkout, and its name is its path.
   const isLocal = kind === 'GitRepository'
-  const layers = listOf(spec['valuesFrom']).map((entry) => valuesLayer(fieldsOf(entry), owner, find))
-  // Returns the arguments for `--set-string` (quoted values) or for `--set` (unquoted values).
-  const setArguments = (isQuoted: boolean): readonly string[] =>
-    layers.flatMap(({ text, targetPath }) => {
-      if (text === undefined || targetPath === undefined) return []
-      const hasQuotes = /^(["']).*\1$/s.test(text)
-      if (hasQuotes !== isQuoted) return []
-      return `${targetPath}=${isQuoted ? escapeCommas(text.slice(1, -1)) : text}`
-    })
+  const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, find))
+  // An entry with a `targetPath` is passed as `--set`, because it overrides inline values too. A quoted value is a
+  // string, and so goes to `--set-string`.
+  const set: string[] = []
+  const setString: string[] = []
+  for (const { text, targetPath } of valuesFrom) {
+    if (text === undefined || targetPath === undefined) continue
+    if (/^(["']).*\1$/s.test(text)) setString.push(`${targetPath}=${escapeCommas(text.slice(1, -1))}`)
+    else set.push(`${targetPath}=${text}`)
+  }
   const files = listOf(chart['valuesFiles']).map(String)
   const target = textOf(spec['targetNamespace'])
   const renderers = listOf(spec['postRenderers']).map((entry) => ({
@@ -72,21 +75,21 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
       .map(nonEmptyFields)
       .filter((fields) => fields !== undefined),
     ignoresMissing: chart['ignoreMissingValuesFiles'] === true,
+    // The reason why the release cannot be rendered, if any.
     obstacle:
-      layers.find(({ obstacle }) => obstacle)?.obstacle ??
+      valuesFrom.find(({ obstacle }) => obstacle)?.obstacle ??
       (files.length > 0 && !isLocal ? 'it names values files of a remote chart' : undefined),
     helm: {
-      release: shortened(
+      release: shortenReleaseName(
         textOf(spec['releaseName']) ?? (target === undefined ? owner.name : `${target}-${owner.name}`),
       ),
       files,
       values: [
-        ...layers.filter(({ targetPath }) => targetPath === undefined).flatMap(({ text }) => text ?? []),
+        ...valuesFrom.filter(({ targetPath }) => targetPath === undefined).flatMap(({ text }) => text ?? []),
         JSON.stringify(spec['values'] ?? {}),
       ],
-      // A `valuesFrom` entry with a `targetPath` is passed as `--set`, because it overrides inline values too.
-      set: setArguments(false),
-      setString: setArguments(true),
+      set,
+      setString,
     },
   }
 }
@@ -95,12 +98,15 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
  * Shortens a release name as helm-controller does: Helm allows 53 characters, so the end of a longer name is replaced
  * with a hash.
  */
-function shortened(name: string): string {
+function shortenReleaseName(name: string): string {
   return name.length <= 53
     ? name
     : `${name.slice(0, 40)}-${createHash('sha256').update(name).digest('hex').slice(0, 12)}`
 }
 
+/**
+ * @param source - the `spec` of the HelmRepository or OCIRepository. An OCIRepository's URL includes the chart name.
+ */
 function remoteChart(name: string, chartVersion: unknown, source: Fields): Release['remote'] {
   const url = textOf(source['url'])
   const { tag, semver } = fieldsOf(source['ref'])
@@ -113,7 +119,7 @@ function remoteChart(name: string, chartVersion: unknown, source: Fields): Relea
  * Reads one `valuesFrom` entry. `text` is the value in the ConfigMap or Secret. If a required value is missing,
  * `obstacle` says why the release cannot be rendered as it would be deployed.
  */
-function valuesLayer(
+function readValuesFrom(
   { kind, name, valuesKey = 'values.yaml', targetPath, optional }: Fields,
   { namespace }: Owner,
   find: ObjectLookup,
@@ -167,12 +173,13 @@ export function substituted(
 ): string {
   if (variables === undefined && isEmpty(userVariables)) return text
   const all = { ...userVariables, ...variables }
+  // Flux leaves `$${name}` unsubstituted.
   const replace = (document: string): string =>
     document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
       const value = Object.hasOwn(all, name) ? String(all[name]) : undefined
       // Where Flux does not substitute, only the user's variables are replaced, and defaults do not apply.
       if (value === undefined && variables === undefined) return whole
-      return expanded(value, operation) ?? whole
+      return expandVariable(value, operation) ?? whole
     })
   return text
     .split(/^(?=---)/m)
@@ -185,10 +192,11 @@ export function substituted(
 }
 
 /**
- * Evaluates the `operation` that follows the name in `${name…}`: a default, a substring or a replacement. Returns
- * `undefined` if the result is not known.
+ * Evaluates the `operation` that follows the name in `${name…}`: a default (`:=text` or `:-text`), a substring
+ * (`:start:length`) or a replacement (`/from/to`, or `//from/to` for all). Returns `undefined` if the result is not
+ * known.
  */
-function expanded(value: string | undefined, operation: string): string | undefined {
+function expandVariable(value: string | undefined, operation: string): string | undefined {
   const [, fallback] = /^:?[=-](.*)$/.exec(operation) ?? []
   if (fallback !== undefined) return value || fallback
   if (value === undefined || operation === '') return value

@@ -77,25 +77,21 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
   const paths = pathsIn(fields)
   const isRemote = (path: unknown): boolean => {
     if (typeof path !== 'string') return false
+    // Matches `https://…`, `git@…`, `git::…`, and a host name without a scheme, as in `github.com/org/repo`.
     const looksLikeUrl = /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path)
     return looksLikeUrl && !existsSync(resolve(directory, path))
   }
-  const chartHome = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
-  const charts = listOf(fields['helmCharts']).map((entry) => {
-    const { name, version, repo } = (entry ?? {}) as Fields
-    const path = join(chartHome, repo && version ? `${name}-${version}/${name}` : String(name))
-    return { entry, path, name: `chart ${name}`, isRemote: Boolean(repo) && !existsSync(path) }
-  })
+  const charts = chartsOf(fields, directory)
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)
   const otherRemotes = paths.filter((path) => isRemote(path) && !remoteResources.includes(path))
   const remoteCharts = charts.filter((chart) => chart.isRemote).map(({ name }) => name)
-  const localFields = [
-    ...resourceFields.map((key) => [key, listOf(fields[key]).filter((path) => !isRemote(path))]),
-    ['helmCharts', charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)],
-  ]
+  const withoutRemotes: Record<string, unknown> = { ...fields }
+  for (const key of resourceFields) withoutRemotes[key] = listOf(fields[key]).filter((path) => !isRemote(path))
+  withoutRemotes['helmCharts'] = charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)
   const usesPlugins = ['generators', 'helmChartInflationGenerator'].some((key) => fields[key] !== undefined)
   // Only resources and charts can be omitted. A remote path in another field, such as a patch, cannot.
   const hasOtherRemotePath = paths.filter(isRemote).length > remoteResources.length
+  // Generator plugins are not analysed, so next to Helm charts they count as something that may download.
   const needsDownload = hasOtherRemotePath || (usesPlugins && charts.length > 0)
   const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)]
   return {
@@ -103,8 +99,25 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
     fields,
     uses: absolutePaths.filter((path) => existsSync(path)),
     remote: [...otherRemotes, ...remoteResources, ...remoteCharts],
-    offline: needsDownload ? undefined : { ...fields, ...Object.fromEntries(localFields) },
+    offline: needsDownload ? undefined : withoutRemotes,
   }
+}
+
+/** An `entry` of `helmCharts`. `path` is where kustomize looks for the chart before it downloads it. */
+interface Chart {
+  readonly entry: unknown
+  readonly path: string
+  readonly name: string
+  readonly isRemote: boolean
+}
+
+function chartsOf(fields: Fields, directory: string): readonly Chart[] {
+  const chartHome = resolve(directory, String((fields['helmGlobals'] as Fields | undefined)?.['chartHome'] ?? 'charts'))
+  return listOf(fields['helmCharts']).map((entry) => {
+    const { name, version, repo } = (entry ?? {}) as Fields
+    const path = join(chartHome, repo && version ? `${name}-${version}/${name}` : String(name))
+    return { entry, path, name: `chart ${name}`, isRemote: Boolean(repo) && !existsSync(path) }
+  })
 }
 
 /** Returns the paths and URLs in a kustomization's fields, as they are written. */

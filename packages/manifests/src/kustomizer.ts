@@ -54,6 +54,19 @@ export interface Kustomizer {
   start(directory: string, edits?: Fields): Kustomized
 }
 
+/** What is needed to render a directory from a modified copy. */
+interface CopyPlan {
+  readonly directory: string
+  /** The directory's kustomization and those that it includes. */
+  readonly all: readonly Kustomization[]
+  /** The kustomizations whose remote resources or charts are omitted. */
+  readonly withRemoteParts: readonly Kustomization[]
+  /** The directory's kustomization, if Flux or Argo CD has edited its fields. */
+  readonly edited: Kustomization | undefined
+  readonly hasPlugins: boolean
+  readonly options: Parameters<typeof startKustomize>[3]
+}
+
 /**
  * Creates a kustomizer for one repository.
  *
@@ -61,11 +74,11 @@ export interface Kustomizer {
  * all inside it.
  */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
-  const known = new Map<string, Kustomization | undefined>()
+  const parsed = new Map<string, Kustomization | undefined>()
   const at = (directory: string): Kustomization | undefined => {
     const path = resolve(directory)
-    if (!known.has(path)) known.set(path, readKustomization(path))
-    return known.get(path)
+    if (!parsed.has(path)) parsed.set(path, readKustomization(path))
+    return parsed.get(path)
   }
   /** Returns a kustomization and all that it includes, transitively. */
   const withIncluded = (
@@ -106,6 +119,36 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     })
   }
 
+  /**
+   * Starts rendering a temporary copy. `newFieldsOf` gives the fields of each kustomization that includes an omitted
+   * part.
+   */
+  const startCopy = (plan: CopyPlan, newFieldsOf: (kustomization: Kustomization) => Fields): Rendering => {
+    const { directory, all, withRemoteParts, edited, hasPlugins, options } = plan
+    // Each file goes to its absolute path below `copy`, so that relative paths keep working.
+    const copy = workspace.directory()
+    for (const kustomization of all) {
+      // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
+      for (const path of hasPlugins ? kustomization.uses : usedFilesOf([kustomization]))
+        copyInto(copy, requireInsideRepository(path, kustomization, root))
+      const target = join(copy, kustomization.file)
+      mkdirSync(dirname(target), { recursive: true })
+      if (withIncluded(kustomization).some((part) => withRemoteParts.includes(part)))
+        writeFileSync(target, JSON.stringify(newFieldsOf(kustomization)))
+      else if (kustomization === edited) writeFileSync(target, JSON.stringify(kustomization.fields))
+      else copyInto(copy, kustomization.file)
+    }
+    const text = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
+    return () => {
+      try {
+        return text()
+      } catch (error) {
+        // Show the original paths in the message.
+        throw error instanceof InputError ? new InputError(error.message.replaceAll(copy, '')) : error
+      }
+    }
+  }
+
   const start = (directory: string, edits: Fields | undefined): Kustomized => {
     const onDisk = at(directory)
     // Do not edit a file that does not parse, so that kubectl reports its error.
@@ -116,8 +159,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       : onDisk
     const all = withIncluded(top)
     const withRemoteParts = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
-    // `offline` is a kustomization's fields without the remote parts. It is `undefined` if omitting them may not avoid
-    // a download.
+    // `offline` is a kustomization's fields without the remote parts (resources and charts). It is `undefined` if
+    // omitting them may not avoid a download.
     const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
     if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
     const staysInside = all.every(({ uses }) => uses.every((path) => isInside(realpathSync(path), realpathSync(root))))
@@ -135,42 +178,22 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
     )
     const omitted = describeOmitted(directory, all, withRemoteParts, resources)
+    // With nothing to edit, omit or download, the directory is rendered in place.
     if (!isEdited && all.every(({ remote }) => remote.length === 0))
       return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
+    // Without the remote parts, nothing is left to render.
     if (withRemoteParts.length > 0 && usedFilesOf(all).length === 0) return { text: () => '', omitted, resources }
 
-    /** Renders a temporary copy. `change` gives the new fields of each kustomization that includes an omitted part. */
-    const renderCopy = (change: (kustomization: Kustomization) => Fields): Rendering => {
-      const copy = workspace.directory()
-      for (const kustomization of all) {
-        // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
-        for (const path of hasPlugins ? kustomization.uses : usedFilesOf([kustomization]))
-          copyInto(copy, requireInsideRepository(path, kustomization, root))
-        const target = join(copy, kustomization.file)
-        mkdirSync(dirname(target), { recursive: true })
-        if (withIncluded(kustomization).some((part) => withRemoteParts.includes(part)))
-          writeFileSync(target, JSON.stringify(change(kustomization)))
-        else if (kustomization === top && isEdited) writeFileSync(target, JSON.stringify(kustomization.fields))
-        else copyInto(copy, kustomization.file)
-      }
-      const text = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
-      return () => {
-        try {
-          return text()
-        } catch (error) {
-          throw error instanceof InputError ? new InputError(error.message.replaceAll(copy, '')) : error
-        }
-      }
-    }
-    const firstAttempt = renderCopy(fieldsFor)
-    const retry = (absent: readonly string[]): Rendering =>
-      renderCopy((kustomization) => {
+    const copyPlan = { directory, all, withRemoteParts, edited: isEdited ? top : undefined, hasPlugins, options }
+    const firstAttempt = startCopy(copyPlan, fieldsFor)
+    if (withRemoteParts.length === 0) return { text: firstAttempt, omitted, resources }
+    const retry = (absentWorkloads: readonly string[]): Rendering =>
+      startCopy(copyPlan, (kustomization) => {
         const replicas = listOf(kustomization.fields['replicas']).filter(
-          (entry) => !absent.includes(String(fieldsOf(entry)['name'])),
+          (entry) => !absentWorkloads.includes(String(fieldsOf(entry)['name'])),
         )
         return { ...withTargetedPatches(dirname(kustomization.file), fieldsFor(kustomization)), replicas }
       })
-    if (withRemoteParts.length === 0) return { text: firstAttempt, omitted, resources }
     return { text: once(() => withoutAbsentTargets(firstAttempt, retry)), omitted, resources }
   }
 
@@ -203,18 +226,22 @@ function requireInsideRepository(path: string, { file }: Kustomization, root: st
 }
 
 /**
- * Runs `firstAttempt`, and retries with `retry` if a patch or a `replicas` entry fails because its object is in an omitted
- * part. `retry` gives patches explicit targets, and drops the `replicas` entries that are named in `absent`.
+ * Runs `firstAttempt`, and retries if a patch or a `replicas` entry fails because its object is in an omitted part.
+ * `retry` gives patches explicit targets, and drops the `replicas` entries that are named in `absentWorkloads`.
  */
-function withoutAbsentTargets(firstAttempt: Rendering, retry: (absent: readonly string[]) => Rendering): string {
-  const absent: string[] = []
-  for (let text = firstAttempt; ; text = retry(absent)) {
+function withoutAbsentTargets(
+  firstAttempt: Rendering,
+  retry: (absentWorkloads: readonly string[]) => Rendering,
+): string {
+  const absentWorkloads: string[] = []
+  for (let text = firstAttempt; ; text = retry(absentWorkloads)) {
     try {
       return text()
     } catch (error) {
+      // kustomize reports one unmatched `replicas` entry at a time, with this message.
       const [, name] = /resource with name (\S+) does not match/.exec(String(error)) ?? []
       const isFirstPatchFailure = text === firstAttempt && /no matches for|no resource matches/.test(String(error))
-      if (name !== undefined && !absent.includes(name)) absent.push(name)
+      if (name !== undefined && !absentWorkloads.includes(name)) absentWorkloads.push(name)
       else if (!isFirstPatchFailure) throw error
     }
   }

@@ -72,6 +72,8 @@ export function loadEnvironment(
   const { allowsDownloads = false } = options
   const namespace = environment.namespace ?? options.namespace
   const workspace = createWorkspace()
+  // What is known of the repository. `directory` is its root, written in the same style (relative or absolute) as the
+  // path of kubewire.yaml, for messages.
   const tree = {
     directory: join(config.directory, relative(config.directory, root)),
     files: [],
@@ -80,14 +82,15 @@ export function loadEnvironment(
   }
   const files = new Map<string, ManifestFile>()
   const isExcluded = excludedBy(config, options.exclude)
-  const unread: Skipped[] = []
+  // The sources of other generators, such as Jsonnet, that `explore` comes across.
+  const unreadSources: Skipped[] = []
   // Adds the files and kustomizations below a directory to `files` and `tree`. Both start empty, and rendering calls
   // this for each directory that turns out to be deployed.
   const explore = (directory: string): void => {
     const found = walk(
       join(tree.directory, relative(root, directory)),
       { recursive: true },
-      { skipped: unread, hasSubdirectories: false },
+      { skipped: unreadSources, hasSubdirectories: false },
     )
     for (const file of found.files)
       if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
@@ -97,7 +100,7 @@ export function loadEnvironment(
   }
   try {
     const kustomizer = createKustomizer(workspace, root, allowsDownloads)
-    const rendered = renderSources(
+    const output = renderSources(
       { tree, files, root, workspace, kustomizer, allowsDownloads, namespace, explore },
       environment.sources.map((source) => releaseOf(source, config)),
       {
@@ -106,14 +109,15 @@ export function loadEnvironment(
         progress: hooks.progress,
       },
     )
-    rendered.skipped.push(...unread.filter(({ name }) => !isExcluded(name)))
+    output.skipped.push(...unreadSources.filter(({ name }) => !isExcluded(name)))
     if (controller?.config)
-      rendered.files.push({
+      output.files.push({
         name: join(config.directory, configName),
         text: JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: configMapName, data: controller.config }),
       })
+    // Decode the rendered texts, except the files that turned out to be Helm values.
     const input = readFound(
-      { ...rendered, files: rendered.files.filter(({ name }) => !rendered.valuesFiles.has(resolve(name))) },
+      { ...output, files: output.files.filter(({ name }) => !output.valuesFiles.has(resolve(name))) },
       namespace,
       hooks,
     )
@@ -122,8 +126,8 @@ export function loadEnvironment(
     )
     return {
       ...input,
-      readPaths: rendered.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
-      unresolvedVariables: [...new Set(rendered.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
+      readPaths: output.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
+      unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
     }
@@ -149,6 +153,7 @@ export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>
 /** Applies the checks of `loadWholeEnvironment` to an input that is already rendered, and returns it. */
 export function checkedWhole({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
+  // A declared chart that fails is skipped only if it lacks a dependency that was not downloaded.
   const chart = skipped.find(({ reason }) => reason === 'chart')
   if (chart !== undefined)
     throw new InputError(`environment ${name}: ${chart.why}; its dependencies need --allow-downloads`)
@@ -158,6 +163,7 @@ export function checkedWhole({ name }: Environment, input: Input): Input {
   return input
 }
 
+/** Converts a source of kubewire.yaml to a `Release`: a path to render, with its parameters. */
 function releaseOf(source: EnvironmentSource, { directory, root }: Config): Release {
   const { chart, kustomization, file, values = [], set = {}, release = 'release-name', namespace } = source
   const name = pathOfSource(source)

@@ -17,7 +17,7 @@ import type { ManifestObject } from '@kubewire/kube-model/manifest'
 /**
  * Checks an object against its kind's schema. Custom kinds have no schema here, so they borrow one: a custom workload's
  * `metadata`, `replicas` and `template` are checked as a Deployment's, and any other kind's `metadata` as a
- * Namespace's.
+ * Namespace's. The result has a copy of the object, its type errors (`misfits`) and its unknown fields.
  */
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
@@ -44,8 +44,8 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
   readonly object?: KubeObject
   readonly problems: readonly Problem[]
 } {
-  const { object: shaped, misfits: typeErrors, unknown } = checkKind(object)
-  const { name, namespace } = nameAndNamespaceOf(shaped['metadata'])
+  const { object: decoded, misfits: typeErrors, unknown } = checkKind(object)
+  const { name, namespace } = nameAndNamespaceOf(decoded['metadata'])
   const problem = (path: string, message: string): Problem => ({
     code: 'CLI_OBJECT_SHAPE',
     severity: 'error',
@@ -55,24 +55,23 @@ export function shapeObject({ object, positionOf }: ManifestObject): {
     fallback: 'this object is skipped',
     position: positionOf(parseFieldPath(path)),
   })
-  if (typeErrors.length === 0) {
-    const hasName = name !== '' || 'generateName' in (object.metadata ?? {})
-    if (!hasName) return { problems: [problem('metadata.name', 'expected a name, found none')] }
-    const valid = shaped as unknown as KubeObject
-    const ref = refOf(withDefaultNamespace(valid))
-    return { object: valid, problems: unknown.map((field) => unknownProblem(field, ref, positionOf)) }
-  }
-  return {
-    problems: typeErrors.map(({ path, expected, found }) => {
+  if (typeErrors.length > 0) {
+    const problems = typeErrors.map(({ path, expected, found }) => {
       // Never print a Secret's value, because problems end up in CI logs.
       const isSecret = object.kind === 'Secret' && /^(?:data|stringData)\b/.test(path) && typeof found !== 'object'
       return problem(path, `expected ${expected}, found ${isSecret ? `a ${typeof found}` : describeValue(found)}`)
-    }),
+    })
+    return { problems }
   }
+  const hasName = name !== '' || 'generateName' in (object.metadata ?? {})
+  if (!hasName) return { problems: [problem('metadata.name', 'expected a name, found none')] }
+  const valid = decoded as unknown as KubeObject
+  const ref = refOf(withDefaultNamespace(valid))
+  return { object: valid, problems: unknown.map((field) => unknownFieldWarning(field, ref, positionOf)) }
 }
 
 // An unknown field is usually a typo, which would otherwise silently have no effect.
-function unknownProblem(
+function unknownFieldWarning(
   { path, meant }: UnknownField,
   object: ObjectRef,
   positionOf: ManifestObject['positionOf'],

@@ -9,13 +9,26 @@ import { type Config, type Environment, pathOfSource } from './config.ts'
 import type { EnvironmentSource, ProjectSettings } from './config-schema.ts'
 import { indexFiles } from './environment-files.ts'
 import { otherValuesFiles, walk } from './find-files.ts'
-import { isInside, kustomizationFile, readKustomization, repositoryRoot } from './kustomizations.ts'
+import { isInside, type Kustomization, kustomizationFile, readKustomization, repositoryRoot } from './kustomizations.ts'
 import { checkedWhole, loadEnvironment } from './load-environment.ts'
 import { isChart, readFileText } from './read-file.ts'
 import type { Release } from './release.ts'
 import { mentionsRelease, releasesIn } from './releases.ts'
-import { sourcePath } from './start-release.ts'
+import { sourcePath, type Tree } from './start-release.ts'
 import { knownKeyCount, valueKeysOf } from './values-files.ts'
+
+/**
+ * `.gitignore` patterns for hidden directories, except two that often hold manifests, and for test or vendored files.
+ */
+const ignoredDirectories = ['.*/', 'testdata/', 'fixtures/', 'vendor/', '!.helm/', '!.k8s/']
+/** The directories of a chart that are rendered with it, and so are not sources of their own. */
+const chartContents = ['/templates/', '/charts/', '/crds/']
+
+/** A possible source of an environment. Rendering any source that includes it reads all its `definingFiles`. */
+interface Candidate {
+  readonly source: EnvironmentSource
+  readonly definingFiles: readonly string[]
+}
 
 const networkingOrWorkloadKind =
   /^kind: *(?:Service|Ingress|\w+Route|Gateway|NetworkPolicy|Deployment|StatefulSet)\s*$/m
@@ -30,28 +43,13 @@ export function proposeEnvironments(
   render: (environment: Environment) => Input = loadEnvironment,
 ): ProjectSettings['environments'] {
   const root = repositoryRoot(directory)
-  const tree = walk(
-    directory,
-    {
-      recursive: true,
-      exclude: [
-        '.*/',
-        'testdata/',
-        'fixtures/',
-        'vendor/',
-        '!.helm/',
-        '!.k8s/',
-        ...(isChart(directory) ? ['/templates/', '/charts/', '/crds/'] : []),
-      ],
-    },
-    { skipped: [], hasSubdirectories: false },
-  )
+  const exclude = [...ignoredDirectories, ...(isChart(directory) ? chartContents : [])]
+  const tree = walk(directory, { recursive: true, exclude }, { skipped: [], hasSubdirectories: false })
   const relativePath = (path: string): string => relative(directory, path) || '.'
   const config: Config = { directory, root, settings: { environments: {} } }
   const index = indexFiles(config)
-  const filesOf = (source: EnvironmentSource): ReadonlySet<string> =>
-    index.filesOf({ name: '', config, sources: [source] })
-  let chosen: readonly { readonly source: EnvironmentSource; readonly definingFiles: readonly string[] }[] = []
+  const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
+  let chosen: readonly Candidate[] = []
   // The absolute paths that were read while rendering the chosen sources.
   const used = new Set<string>()
   /**
@@ -65,7 +63,7 @@ export function proposeEnvironments(
     const containsAll = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
       files.length > 0 && files.every((file) => paths.has(resolve(file)))
     if (containsAll(used, definingFiles)) return
-    const readPaths = pathsReadBy({ name: '', config, sources: [source] }, render)
+    const readPaths = pathsReadBy(environmentOf(source), render)
     chosen = [...chosen.filter((one) => !containsAll(readPaths, one.definingFiles)), { source, definingFiles }]
     for (const path of readPaths) used.add(path)
   }
@@ -73,36 +71,17 @@ export function proposeEnvironments(
     ({ text, name }) => isManifest(text) && !basename(name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
-  const isDeployedFromOutside = (manifest: string, path: string): boolean =>
-    kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
-  // A Flux or Argo CD object that deploys the directory that contains it bootstraps a cluster.
-  const bootstrapped = manifests.flatMap(({ text, name }) =>
-    releasesIn(text, name)
-      .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
-      .filter((path) => !isDeployedFromOutside(name, path)),
-  )
-  for (const path of new Set(bootstrapped)) choose({ directory: relativePath(path) }, [])
+  for (const path of bootstrapDirectories(root, manifests, kustomizations))
+    choose({ directory: relativePath(path) }, [])
 
-  const included = new Set(kustomizations.flatMap(({ uses }) => uses))
-  const standaloneManifests = manifests
-    .filter(({ name }) => !included.has(resolve(name)) && !tree.kustomizations.includes(dirname(name)))
-    .filter(({ text }) => networkingOrWorkloadKind.test(text) || mentionsRelease.test(text))
-  const candidates = [
-    ...kustomizations
-      .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
-      .map(({ file }) => ({ definingFiles: [file], source: { kustomization: relativePath(dirname(file)) } })),
-    ...[...groupBy(standaloneManifests, ({ name }) => dirname(name))].flatMap(
-      ([path, files]): readonly { definingFiles: string[]; source: EnvironmentSource }[] =>
-        // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
-        // below it.
-        [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
-          ? files.map(({ name }) => ({ definingFiles: [name], source: { file: relativePath(name) } }))
-          : [{ definingFiles: files.map(({ name }) => name), source: { directory: relativePath(path) } }],
-    ),
-  ].map((one) => ({ ...one, size: filesOf(one.source).size }))
+  const candidates = topLevelCandidates(tree, manifests, kustomizations).map((one) => ({
+    ...one,
+    size: index.filesOf(environmentOf(one.source)).size,
+  }))
   // Try the largest candidates first. They may include smaller ones, which then need not be rendered.
   for (const { definingFiles, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, definingFiles)
 
+  // Charts come last: one environment for each values file, inside or outside the chart, and one for the defaults.
   const possibleValuesFiles = tree.files.filter(
     (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /\.ya?ml$/.test(file.name),
   )
@@ -118,11 +97,54 @@ export function proposeEnvironments(
     if (files.length === 0) choose(defaults, [chart])
     // Pass no `definingFiles`, so that the chart with its defaults stays chosen. The sources with values files read the
     // chart too, and would otherwise replace it.
-    else if (!used.has(resolve(chart)) && isDeployable({ name: '', config, sources: [defaults] }, render))
-      choose(defaults, [])
+    else if (!used.has(resolve(chart)) && isDeployable(environmentOf(defaults), render)) choose(defaults, [])
     for (const { name } of files) choose({ ...defaults, values: [relativePath(name)] }, [name])
   }
   return withNames(chosen.map(({ source }) => source))
+}
+
+/**
+ * Returns the directories that bootstrap a cluster: each contains a Flux or Argo CD object that deploys that same
+ * directory, and that no kustomization outside it includes.
+ */
+function bootstrapDirectories(
+  root: string,
+  manifests: readonly ManifestFile[],
+  kustomizations: readonly Kustomization[],
+): ReadonlySet<string> {
+  const isDeployedFromOutside = (manifest: string, path: string): boolean =>
+    kustomizations.some(({ file, uses }) => !isInside(resolve(file), path) && uses.includes(resolve(manifest)))
+  const paths = manifests.flatMap(({ text, name }) =>
+    releasesIn(text, name)
+      .flatMap((release) => bootstrappedPath(root, release, name) ?? [])
+      .filter((path) => !isDeployedFromOutside(name, path)),
+  )
+  return new Set(paths)
+}
+
+/** Returns the kustomizations and the plain manifests that no kustomization includes. */
+function topLevelCandidates(
+  tree: Tree,
+  manifests: readonly ManifestFile[],
+  kustomizations: readonly Kustomization[],
+): readonly Candidate[] {
+  const relativePath = (path: string): string => relative(tree.directory, path) || '.'
+  const included = new Set(kustomizations.flatMap(({ uses }) => uses))
+  const overlays = kustomizations
+    .filter(({ file, fields }) => fields['kind'] !== 'Component' && !included.has(resolve(dirname(file))))
+    .map(({ file }) => ({ definingFiles: [file], source: { kustomization: relativePath(dirname(file)) } }))
+  const standaloneManifests = manifests
+    .filter(({ name }) => !included.has(resolve(name)) && !tree.kustomizations.includes(dirname(name)))
+    .filter(({ text }) => networkingOrWorkloadKind.test(text) || mentionsRelease.test(text))
+  const byDirectory = groupBy(standaloneManifests, ({ name }) => dirname(name))
+  const plain = [...byDirectory].flatMap(([path, files]): readonly Candidate[] =>
+    // A directory source includes its subdirectories, so list the files individually if a chart or kustomization is
+    // below it.
+    [...tree.kustomizations, ...tree.charts].some((one) => isInside(one, path))
+      ? files.map(({ name }) => ({ definingFiles: [name], source: { file: relativePath(name) } }))
+      : [{ definingFiles: files.map(({ name }) => name), source: { directory: relativePath(path) } }],
+  )
+  return [...overlays, ...plain]
 }
 
 /**
@@ -160,6 +182,7 @@ function isDeployable(environment: Environment, render: (environment: Environmen
   }
 }
 
+/** Reports whether a file below `chart` belongs to another chart that is nested in it. */
 function isInInnerChart(path: string, chart: string): boolean {
   const parent = dirname(resolve(path))
   return parent !== resolve(chart) && (isChart(parent) || isInInnerChart(parent, chart))
@@ -222,6 +245,7 @@ function suffixOf(parts: readonly string[], length: number): string {
 
 function shortestUniqueSuffix(parts: readonly string[], all: readonly (readonly string[])[]): string | undefined {
   const others = all.filter((other) => other !== parts)
+  // Go one past the end, where the whole of `prod` is compared with the longer `eu-prod`.
   for (let length = 1; length <= parts.length + 1; length++) {
     const suffix = suffixOf(parts, length)
     if (others.every((other) => suffixOf(other, length) !== suffix)) return suffix

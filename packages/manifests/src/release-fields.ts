@@ -10,12 +10,13 @@ interface KnownFields {
   readonly harmless: readonly string[]
 }
 
+/** Expands space-separated names: `paths('chart.', 'name version')` gives `chart.name` and `chart.version`. */
 const paths = (prefix: string, names: string): readonly string[] => names.split(' ').map((name) => prefix + name)
 /** Returns the paths of fields in an Argo CD source, both under `source` and under `sources`. */
 const ofSources = (prefix: string, names: string): readonly string[] =>
   ['source.', 'sources.'].flatMap((source) => paths(source + prefix, names))
 
-const known: { readonly [kind: string]: KnownFields } = {
+const fieldsByKind: { readonly [kind: string]: KnownFields } = {
   Kustomization: {
     handled: [
       ...paths('', 'path sourceRef targetNamespace namePrefix nameSuffix patches components ignoreMissingComponents'),
@@ -63,7 +64,7 @@ const known: { readonly [kind: string]: KnownFields } = {
 
 // Reports whether an image override names the ingress controller. Such an override matters, because the controller's
 // version determines the defaults for snippets.
-const namesController = (images: unknown): boolean =>
+const namesIngressController = (images: unknown): boolean =>
   stringsOf(images).some((image) => /ingress-(?:nginx|ts)/.test(image))
 // With `preserveValues`, a value that is deleted from the spec stays in the cluster. With `disableHooks`, the hook
 // objects that are rendered here are not deployed.
@@ -77,7 +78,7 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
   ...Object.fromEntries(
     ['images', 'postRenderers.kustomize.images', ...ofSources('kustomize.', 'images')].map((path) => [
       path,
-      namesController,
+      namesIngressController,
     ]),
   ),
   install: altersRelease,
@@ -98,14 +99,15 @@ export function mayAlter(unread: readonly string[], kind: string): boolean {
 
 /**
  * Classifies a spec's fields. `unread` has the paths of those that are set but neither handled nor harmless. `relevant`
- * is the spec without the harmless fields.
+ * is the spec without the harmless and the empty fields.
  */
 export function classifyFields(
   kind: string,
   spec: Fields,
 ): { readonly unread: readonly string[]; readonly relevant: unknown } {
-  const { handled = [], harmless = [] } = known[kind] ?? {}
+  const { handled = [], harmless = [] } = fieldsByKind[kind] ?? {}
   const unread = new Set<string>()
+  // Returns the relevant part of a value, and adds the paths of its unread fields to `unread`.
   const visit = (value: unknown, path: string): unknown => {
     const isHarmless = harmless.includes(path) && !exceptions[path]?.(value, spec)
     if (isHarmless || isEmpty(value)) return undefined

@@ -9,13 +9,18 @@ import { mentionsRelease, releasesOf } from './releases.ts'
 /** A release that is ready to render, with the absolute path of the file or directory that defines it. */
 export interface ReadyRelease {
   readonly release: Release
-  readonly origin: string
+  readonly definedIn: string
 }
 
+// The releases with the lowest rank are rendered next. Between these two, the rank is the weight of what they lack.
+const firstRank = -1
+const lastRank = Number.MAX_VALUE
+
+/** A queued object, with the text that it was parsed from. */
 interface Entry {
   readonly object: KubeObject
   readonly file: ManifestFile
-  readonly origin: string
+  readonly definedIn: string
 }
 
 /**
@@ -32,9 +37,10 @@ export class ReleaseQueue {
   /** Files that may contain ConfigMaps or Secrets. They are parsed only when a release looks something up. */
   readonly #unparsed: ManifestFile[] = []
 
-  add(file: ManifestFile, origin: string): void {
+  /** Queues the releases in a file. `definedIn` is the absolute path that the file was read or rendered from. */
+  add(file: ManifestFile, definedIn: string): void {
     if (mentionsRelease.test(file.text))
-      for (const object of this.#index(file)) this.#waiting.push({ object, file, origin })
+      for (const object of this.#index(file)) this.#waiting.push({ object, file, definedIn })
     else if (/ConfigMap|Secret/.test(file.text)) this.#unparsed.push(file)
   }
 
@@ -50,34 +56,46 @@ export class ReleaseQueue {
    * Releases that lack the fewest ConfigMaps and Secrets come first, and HelmReleases come last, because other releases
    * may deploy their sources, values and variables.
    *
-   * @param isFirst - identifies a release that modifies other releases, and must be rendered before them
+   * @param mustGoFirst - identifies a release that modifies other releases, and must be rendered before them
    */
-  take(isFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
+  take(mustGoFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
     const ranked = this.#waiting.flatMap((entry) => {
-      const { object, file, origin } = entry
-      let missingWeight = 0
-      const find: ObjectLookup = (kind, name, namespace) => {
-        const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
-        // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
-        if (found === undefined && kind === 'Secret') missingWeight += 1
-        if (found === undefined && kind === 'ConfigMap') missingWeight += 10
-        return found
-      }
-      const releases = releasesOf(object, find).map((release) => ({
-        release: {
-          ...release,
-          cluster: release.cluster ?? file.cluster,
-          position: file.locate?.(1) ?? { file: file.name, line: 1 },
-        },
-        origin,
-      }))
+      const { releases, missingWeight } = this.#releasesOf(entry)
+      // Objects that define no release, such as sources, leave the queue here.
       if (releases.length === 0) return []
-      if (releases.some(isFirst)) return { entry, releases, rank: -1 }
-      return { entry, releases, rank: object.kind === 'HelmRelease' ? Number.MAX_VALUE : missingWeight }
+      if (releases.some(mustGoFirst)) return { entry, releases, rank: firstRank }
+      return { entry, releases, rank: entry.object.kind === 'HelmRelease' ? lastRank : missingWeight }
     })
-    const lowest = ranked.reduce((min, { rank }) => Math.min(min, rank), Number.MAX_VALUE)
+    const lowest = ranked.reduce((min, { rank }) => Math.min(min, rank), lastRank)
     this.#waiting = ranked.filter(({ rank }) => rank > lowest).map(({ entry }) => entry)
     return ranked.filter(({ rank }) => rank === lowest).flatMap(({ releases }) => releases)
+  }
+
+  /**
+   * Converts an object to releases. `missingWeight` grows with each ConfigMap or Secret of theirs that is not known
+   * yet.
+   */
+  #releasesOf({ object, file, definedIn }: Entry): {
+    readonly releases: ReadyRelease[]
+    readonly missingWeight: number
+  } {
+    let missingWeight = 0
+    const find: ObjectLookup = (kind, name, namespace) => {
+      const found = this.#find(`${kind} ${namespace}/${name}`, file.cluster)
+      // A missing ConfigMap weighs more than a missing Secret, so a release that lacks one waits longer.
+      if (found === undefined && kind === 'Secret') missingWeight += 1
+      if (found === undefined && kind === 'ConfigMap') missingWeight += 10
+      return found
+    }
+    const releases = releasesOf(object, find).map((release) => ({
+      release: {
+        ...release,
+        cluster: release.cluster ?? file.cluster,
+        position: file.locate?.(1) ?? { file: file.name, line: 1 },
+      },
+      definedIn,
+    }))
+    return { releases, missingWeight }
   }
 
   #find(ref: string, cluster: string | undefined): KubeObject | undefined {

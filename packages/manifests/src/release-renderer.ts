@@ -119,8 +119,8 @@ export class ReleaseRenderer {
   }
 
   /** Adds a file as a plain manifest. If a release turns out to deploy it, the release's rendering replaces it. */
-  readAlone(origin: string, file: ManifestFile, release: Release): void {
-    this.#add({ origin, file: () => file }, release, true)
+  readAlone(inputPath: string, file: ManifestFile, release: Release): void {
+    this.#add({ inputPath, file: () => file }, release, { isStandalone: true })
   }
 
   /** Reports whether a directory or file has been rendered or read, or belongs to the directory of a release. */
@@ -138,14 +138,15 @@ export class ReleaseRenderer {
     const { followed, origins, valuesFiles } = this.result
     // A bootstrap release names its own directory, which has already been read. It is rendered only if it modifies
     // those files, and only once.
-    const isBootstrap = ({ release, origin }: ReadyRelease): boolean => {
+    const isBootstrap = ({ release, definedIn }: ReadyRelease): boolean => {
       const path = sourcePath(this.#repository, release)
-      return path !== undefined && isInside(origin, path)
+      return path !== undefined && isInside(definedIn, path)
     }
     for (;;) {
       const batch = this.#queue.take((ready) => isBootstrap(ready) && this.#changesFiles(ready.release))
       if (batch.length === 0) return
       const jobs: Job[] = []
+      // Recorded only after the loop, so that bootstrap releases of one batch with the same key are all rendered.
       const bootstraps: string[] = []
       for (const ready of batch) {
         const { release } = ready
@@ -177,15 +178,17 @@ export class ReleaseRenderer {
 
   /** Starts all jobs in parallel, and then collects their results in order. */
   render(jobs: readonly Job[]): void {
-    const started = jobs.map((job) => ({ job, parts: this.#try(job, () => this.#start(job)) ?? [] }))
+    const started = jobs.map((job) => ({ job, parts: this.#tryOrSkip(job, () => this.#start(job)) ?? [] }))
     for (const [at, { job, parts }] of started.entries()) {
       const { release, reason } = job
       this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, true)
+      // Standalone output is replaced if a Flux or Argo CD release later turns out to deploy the same file.
       const isDeclaredManifest = job.isDeclared === true && !release.isChart
       const isStandalone = reason !== 'release' || isDeclaredManifest
-      const files = this.#try(job, () => parts.map((part) => this.#add(part, release, isStandalone))) ?? []
+      const files = this.#tryOrSkip(job, () => parts.map((part) => this.#add(part, release, { isStandalone }))) ?? []
       const [firstFile] = files
       if (firstFile === undefined) continue
+      // `extra` has the objects that Argo CD creates itself, such as the Namespace. They take the first file's name.
       for (const object of release.extra ?? [])
         this.result.files.push({ ...firstFile, sources: [], text: JSON.stringify(object) })
       this.#reportUnevaluatedFields(job, files)
@@ -207,18 +210,21 @@ export class ReleaseRenderer {
       why: `${unread.join(' and ')} ${unread.length > 1 ? 'are' : 'is'} not evaluated`,
       digest: digestOf([release.relevant, path && files.map(({ text }) => text)]),
       values: unevaluatedDigests(release, path === undefined ? [] : objects),
+      // The namespaces that the ignored fields may affect.
       alters: [...new Set(objects.map(({ metadata }) => metadata?.namespace ?? namespace))],
     })
   }
 
+  /** Starts rendering a job. Each part of the result is one file, kustomization or chart to wait for. */
   #start({ release, path, reason, isDeclared }: Job): readonly ReleasePart[] {
     if (this.#releases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
     if (path === undefined) return startRelease(this.#repository, release, path)
     const isSingleFile = !release.isChart && !isDirectory(path)
     if (isDeclared && isSingleFile)
-      return [{ origin: path, file: () => ({ name: shownPath(this.#repository, path), text: readFileText(path) }) }]
+      return [{ inputPath: path, file: () => ({ name: shownPath(this.#repository, path), text: readFileText(path) }) }]
     const isKustomization = this.#repository.kustomizer.at(path) !== undefined
     const isPlainDirectory = isDirectory(path) && !isKustomization && !isChart(path)
+    // With a kubewire.yaml, a directory's files are listed only once it turns out to be deployed.
     if (isPlainDirectory) this.#repository.explore?.(path)
     if (isDeclared) return startRelease(this.#repository, release, path)
     if (reason === 'release' && isKustomization && !this.hasKubectl) return []
@@ -228,23 +234,26 @@ export class ReleaseRenderer {
     // Mark everything that the release covers as done. A file that it excludes or fails to render is not deployed as a
     // plain manifest either.
     const covered = isKustomization ? [] : contentsOf(this.#repository, path, release)
-    for (const origin of [path, ...covered]) {
-      this.#done.add(origin)
-      const earlier = this.#standaloneFiles.get(origin)
-      this.#standaloneFiles.delete(origin)
-      this.#failed.delete(origin)
-      if (earlier === undefined) continue
-      this.#replaced.add(earlier)
-      this.#queue.drop(earlier)
-    }
+    for (const inputPath of [path, ...covered]) this.#markDeployedByRelease(inputPath)
     return startRelease(this.#repository, release, path)
+  }
+
+  /** Marks a path as done, and discards the result of having read it on its own. */
+  #markDeployedByRelease(path: string): void {
+    this.#done.add(path)
+    const earlier = this.#standaloneFiles.get(path)
+    this.#standaloneFiles.delete(path)
+    this.#failed.delete(path)
+    if (earlier === undefined) return
+    this.#replaced.add(earlier)
+    this.#queue.drop(earlier)
   }
 
   /**
    * Runs `render`. An InputError is recorded as a skipped entry, except that it is rethrown for a source that
    * kubewire.yaml declares.
    */
-  #try<T>({ release, path, reason, isDeclared }: Job, render: () => T): T | undefined {
+  #tryOrSkip<T>({ release, path, reason, isDeclared }: Job, render: () => T): T | undefined {
     try {
       return render()
     } catch (error) {
@@ -274,9 +283,9 @@ export class ReleaseRenderer {
 
   /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */
   #add(
-    { origin, reads = [origin], file: waitForFile, skipped = [], templates }: ReleasePart,
+    { inputPath, reads = [inputPath], file: waitForFile, skipped = [], templates }: ReleasePart,
     { variables, namespace, cluster }: Release,
-    isStandalone: boolean,
+    { isStandalone }: { readonly isStandalone: boolean },
   ): ManifestFile {
     const rendered = waitForFile()
     const file = {
@@ -285,13 +294,13 @@ export class ReleaseRenderer {
       ...(namespace === undefined ? {} : { namespace }),
       ...(cluster === undefined ? {} : { cluster }),
     }
-    this.#done.add(origin)
-    if (isStandalone) this.#standaloneFiles.set(origin, file)
+    this.#done.add(inputPath)
+    if (isStandalone) this.#standaloneFiles.set(inputPath, file)
     this.result.files.push(file)
     this.result.readPaths.push(...reads)
     this.result.skipped.push(...skipped)
     this.result.templates.push(...(templates?.() ?? []))
-    this.#queue.add(file, origin)
+    this.#queue.add(file, inputPath)
     return file
   }
 }
@@ -315,6 +324,7 @@ function unevaluatedDigests(
  * because the release's own rendering may change them.
  */
 function bootstrapKey({ cluster, name, path }: Release): string {
+  // `name` has the form `Kind namespace/name`.
   return `${cluster} ${name.replace(/ .*\//, ' ')} ${path}`
 }
 

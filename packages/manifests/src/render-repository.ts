@@ -3,6 +3,7 @@
 // from the sources of kubewire.yaml.
 
 import { basename, dirname, join, resolve } from 'node:path'
+import type { ManifestFile } from '@kubewire/analysis'
 import { clusterDirectories } from './flux-clusters.ts'
 import { isInside, repositoryRoot } from './kustomizations.ts'
 import { createKustomizer } from './kustomizer.ts'
@@ -60,7 +61,7 @@ class Discovery {
    * The directories that Flux and Argo CD objects deploy, as found in the repository's files before anything is
    * rendered.
    */
-  readonly #targets: readonly string[]
+  readonly #releaseDirectories: readonly string[]
   /**
    * The files with a Flux or Argo CD object that deploys the file's own directory. Such a file is applied from outside
    * to bootstrap the cluster, so it is read even if that directory's kustomization does not list it.
@@ -80,17 +81,21 @@ class Discovery {
     this.#bootstrapFiles = new Set(
       releases.filter((release) => sourcePath(repository, release) === dirname(release.file)).map(({ file }) => file),
     )
-    this.#targets = releases.flatMap((release) => {
+    this.#releaseDirectories = releases.flatMap((release) => {
       const path = sourcePath(repository, release)
       return path === undefined || isInside(release.file, path) ? [] : path
     })
-    const entries = releases.filter(({ name, file }) => name.startsWith('Kustomization ') && !this.#isTarget(file))
+    // The Flux Kustomizations that no other release deploys are the entry points of the clusters.
+    const entries = releases.filter(
+      ({ name, file }) => name.startsWith('Kustomization ') && !this.#isInReleaseDirectory(file),
+    )
     this.#clusters = clusterDirectories(entries, repository.root)
   }
 
   run(): RenderedTree {
     const { tree, kustomizer, files } = this.#repository
     const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
+    // The absolute paths of everything that some kustomization refers to.
     const used = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
     const kustomizationDirectories = new Set(directories.map((directory) => resolve(directory)))
     const topLevel = directories.filter(
@@ -103,28 +108,29 @@ class Discovery {
     const containsReleases = (directory: string): boolean =>
       kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
-    // The first pass renders the files and kustomizations that no Flux or Argo CD object deploys, and then everything
-    // that they deploy. The second pass renders the `#targets` that the first did not reach.
-    for (const isSecondPass of [false, true]) {
-      const shouldRender = (path: string): boolean => {
-        if (this.#renderer.isDone(resolve(path))) return false
-        return isSecondPass || !this.#isTarget(resolve(path))
-      }
-      for (const [origin, file] of unusedFiles)
-        if (!isUnlisted(origin) && shouldRender(origin))
-          this.#renderer.readAlone(origin, file, this.#defaultRelease(origin))
-      if (isSecondPass) {
-        // Render kustomizations that contain releases one at a time, because each may deploy one of the others.
-        for (const directory of topLevel.filter(shouldRender).filter(containsReleases)) {
-          this.#renderer.follow()
-          if (shouldRender(directory)) this.#renderAlone([directory], 'kustomization')
-        }
-        this.#renderer.follow()
-      }
-      this.#renderAlone(topLevel.filter(shouldRender), 'kustomization')
+    const plainFiles = unusedFiles.filter(([path]) => !isUnlisted(path))
+    const isPending = (path: string): boolean => !this.#renderer.isDone(resolve(path))
+    const isPendingRoot = (path: string): boolean => isPending(path) && !this.#isInReleaseDirectory(resolve(path))
+
+    // First render the files and kustomizations that no Flux or Argo CD object deploys, and everything that they
+    // deploy.
+    this.#readFiles(plainFiles, isPendingRoot)
+    this.#renderAlone(topLevel.filter(isPendingRoot), 'kustomization')
+    this.#renderer.follow()
+
+    // Then render the `#releaseDirectories` that this did not reach. Kustomizations that contain releases go one at a
+    // time, because each may deploy one of the others.
+    this.#readFiles(plainFiles, isPending)
+    for (const directory of topLevel.filter(isPending).filter(containsReleases)) {
       this.#renderer.follow()
+      if (isPending(directory)) this.#renderAlone([directory], 'kustomization')
     }
+    this.#renderer.follow()
+    this.#renderAlone(topLevel.filter(isPending), 'kustomization')
+    this.#renderer.follow()
+
     this.#readBases(topLevel)
+    // Finally render the charts that nothing has deployed, with their default values.
     const isLibrary = (chart: string): boolean => /^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))
     const isCovered = (path: string): boolean => used.has(path) || this.#renderer.isDone(path)
     this.#renderAlone(
@@ -133,6 +139,7 @@ class Discovery {
     )
     this.#renderer.follow()
 
+    // Report the files that their kustomization does not list, and record for each path whether anything includes it.
     const { skipped, origins, valuesFiles } = this.#renderer.result
     for (const [path, { name }] of unusedFiles) {
       if (!isUnlisted(path) || this.#renderer.isDone(path)) continue
@@ -150,8 +157,14 @@ class Discovery {
     return this.#renderer.finished()
   }
 
-  #isTarget(path: string): boolean {
-    return this.#targets.some((target) => isInside(path, target))
+  /** Reads as plain manifests the files whose absolute path `shouldRead` accepts. */
+  #readFiles(files: readonly [string, ManifestFile][], shouldRead: (path: string) => boolean): void {
+    for (const [path, file] of files)
+      if (shouldRead(path)) this.#renderer.readAlone(path, file, this.#defaultRelease(path))
+  }
+
+  #isInReleaseDirectory(path: string): boolean {
+    return this.#releaseDirectories.some((target) => isInside(path, target))
   }
 
   /**

@@ -84,10 +84,13 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
       exits.set(job.id, runSynchronously(job))
     }
     for (;;) {
+      // Read the counter before the port, so that a result that arrives in between makes `Atomics.wait` return at once.
       const finishedCount = Atomics.load(finished, 0)
       const exit = exits.get(job.id)
       if (exit !== undefined) return exit
       const { message } = (thread && receiveMessageOnPort(thread.port)) ?? {}
+      // A running program ends within `timeoutMs`, so twice that without any result means that the worker is not
+      // working.
       if (message !== undefined) exits.set(message.id, message)
       else if (Atomics.wait(finished, 0, finishedCount, 2 * timeoutMs) === 'timed-out')
         throw new Error(`${job.program} was never started`)

@@ -1,5 +1,6 @@
 // valibot building blocks for Kubewire's own file formats (kubewire.yaml, scenarios, baselines), and validation errors
-// that name the file, the line and the expected type.
+// that name the file, the line and the expected type. The message of each schema is a phrase such as "a list", which is
+// printed as "expected a list, found …".
 
 import { InputError } from '@kubewire/analysis'
 import { quoteFound } from '@kubewire/kube-model'
@@ -41,6 +42,7 @@ export function mapping<
     v.transform((value) =>
       Object.fromEntries(Object.entries(value).filter(([key, field]) => !countsAsAbsent(key, field))),
     ),
+    // An unknown key fails the `never` schema, and a missing one gives "expected this key".
     v.objectWithRest(entries, v.never(`one of ${keys}`), 'this key'),
   )
   // The cast restores the key types that `Object.fromEntries` loses.
@@ -72,7 +74,7 @@ export interface SchemaError {
   readonly message: string
 }
 
-/** Validates a value. Returns the typed result, or all validation errors. */
+/** Validates a value. Returns the typed result, or all validation errors as `misfits`. */
 export function decodeValue<T>(
   schema: v.GenericSchema<unknown, T>,
   value: unknown,

@@ -47,9 +47,9 @@ export interface Repository {
 
 /** One file, kustomization or chart of a release, whose rendering has started. */
 export interface ReleasePart {
-  /** The absolute path of the source. */
-  readonly origin: string
-  /** The files and charts that it is rendered from; default: `origin`. */
+  /** The absolute path of the file or directory. For a remote chart, it is made up from the release's name. */
+  readonly inputPath: string
+  /** The files and charts that it is rendered from; default: `inputPath`. */
   readonly reads?: readonly string[]
   /** Waits for the rendering, and returns the manifests. */
   readonly file: () => ManifestFile
@@ -112,6 +112,8 @@ export function contentsOf(
  * `.sourceignore`.
  */
 export function ignoredBy(repository: Repository, { sourceIgnore }: Release): (path: string) => boolean {
+  // `sourceIgnore` is undefined unless the release is a Flux Kustomization, and empty if its source has no
+  // `spec.ignore`.
   const file = sourceIgnore === undefined ? undefined : localPath(repository, '.sourceignore')
   const patterns = ignore({ ignorecase: false }).add(sourceIgnore || (file ? readFileText(file) : ''))
   return (path) => patterns.ignores(relative(repository.root, path))
@@ -133,13 +135,15 @@ export function startRelease(
     throw new InputError('its chart is remote (see --allow-downloads)')
   if (release.remote !== undefined) return [chartPart(repository, undefined, release)]
   if (path === undefined) throw new InputError('its source is not in this repository')
+  // A source that is a file is a packaged chart.
   if (!isDirectory(path)) return [chartPart(repository, path, release)]
+  // `imageParameters` are the overrides that Argo CD reads from `.argocd-source` files in the directory.
   const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...imageParameters(path)] }
   // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm
   // settings.
   if (isChart(path) && helm !== undefined) return [chartPart(repository, path, { ...release, helm })]
   if (repository.kustomizer.at(path) !== undefined) return [kustomizationPart(repository, path, release)]
-  return isChart(path) ? [chartPart(repository, path, release)] : plainParts(repository, path, release)
+  return isChart(path) ? [chartPart(repository, path, release)] : plainDirectoryParts(repository, path, release)
 }
 
 /**
@@ -152,6 +156,7 @@ export function kustomizationPart(
   release: Release,
   generatedFields?: Fields,
 ): ReleasePart {
+  // `edits` are the kustomization fields that Flux or Argo CD sets, such as `namespace` and `components`.
   const { ignoresMissing, edits = generatedFields } = release
   const components = stringsOf(edits?.['components']).filter(
     (entry) => !ignoresMissing || existsSync(resolve(directory, entry)),
@@ -166,12 +171,13 @@ export function kustomizationPart(
     resolve(directory, entry),
   )
   return {
-    origin: resolve(directory),
+    inputPath: resolve(directory),
     reads: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.pathsOf(path) : path)),
     file: () => ({
       ...renderedFile(repository, directory, text()),
       ...sourcePositionsOf({ resources }, shownPath(repository, directory)),
     }),
+    // A remote base is not rendered, so a diff compares hashes of the local settings that would apply to it.
     skipped: omitted.map(({ part, digest, settings }) => ({
       name: `${part} in ${shownPath(repository, directory)}`,
       id: `${part} in ${idOf(repository, directory)}`,
@@ -198,56 +204,67 @@ export function chartPart(repository: Repository, directory: string | undefined,
     return file ?? []
   })
   const values = [...files, ...(helm?.values ?? []).map((text) => workspace.file('values.yaml', text))]
-  const { source, absent } =
-    directory === undefined ? { source: undefined, absent: [] } : prepareLocalChart(repository, directory)
+  const { source, missingDependencies } =
+    directory === undefined ? { source: undefined, missingDependencies: [] } : prepareLocalChart(repository, directory)
   const namespace = helm?.namespace ?? release.namespace ?? repository.namespace ?? ''
   const rendering = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? source)
+  // A post-renderer is a set of kustomization fields, which is applied to the chart's output.
   const postRender = (text: string, fields: Fields): string => {
     const file = workspace.file('chart.yaml', text)
     return kustomizer.start(dirname(file), { ...fields, resources: [basename(file)] }).text()
   }
-  const origin = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
+  const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
   const file = (): ManifestFile => {
     const text = postRenderers.reduce(postRender, rendering())
+    // Objects are located in their templates or, for a remote chart, at the Flux or Argo CD object.
     const { position } = release
     const locate =
       directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
-    return { ...renderedFile(repository, origin, text), ...(locate && { locate }) }
+    return { ...renderedFile(repository, inputPath, text), ...(locate && { locate }) }
   }
-  const remoteDependencies = absent.filter(({ path }) => path === undefined)
+  // A missing dependency has a `path` if it is elsewhere in the repository. The others are not rendered, so a diff
+  // compares hashes of their values.
+  const remoteDependencies = missingDependencies.filter(({ path }) => path === undefined)
   const skipped = remoteDependencies.flatMap((dependency): Skipped | [] => {
-    const texts = [join(origin, 'values.yaml'), ...values].filter((path) => existsSync(path)).map(readFileText)
+    const texts = [join(inputPath, 'values.yaml'), ...values].filter((path) => existsSync(path)).map(readFileText)
     const setArguments = [...(helm?.set ?? []), ...(helm?.setString ?? [])]
     const digests = dependencyValues(dependency, mergedValues(texts), setArguments)
     if (digests === undefined) return []
-    const name = `chart ${dependency.name} in ${idOf(repository, origin)}`
+    const name = `chart ${dependency.name} in ${idOf(repository, inputPath)}`
     return { name, reason: 'remote', digest: digestOf(digests), values: digests }
   })
-  const reads = [origin, ...files, ...absent.flatMap(({ path }) => path ?? [])]
-  return { origin, reads, file, skipped, templates: () => templatesOf(origin, tree.directory, rendering()) }
+  const reads = [inputPath, ...files, ...missingDependencies.flatMap(({ path }) => path ?? [])]
+  return { inputPath, reads, file, skipped, templates: () => templatesOf(inputPath, tree.directory, rendering()) }
 }
 
 /**
  * Prepares a local chart for rendering with or without its dependencies. `source` is a copy to render instead of the
- * chart, if one is needed. `absent` lists the dependencies that are neither in the chart's `charts` directory nor
- * downloaded.
+ * chart, if one is needed. `missingDependencies` lists the dependencies that are neither in the chart's `charts`
+ * directory nor downloaded.
  */
 function prepareLocalChart(
   { workspace, root, allowsDownloads, explore }: Repository,
   directory: string,
-): { readonly source: Parameters<typeof startChart>[3]; readonly absent: readonly Dependency[] } {
+): { readonly source: Parameters<typeof startChart>[3]; readonly missingDependencies: readonly Dependency[] } {
   // Fetching dependencies writes into the chart, so work on a copy.
   if (allowsDownloads)
-    return { source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true }, absent: [] }
+    return {
+      source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true },
+      missingDependencies: [],
+    }
   // If kubewire.yaml defines the environment, render the chart without the dependencies that it would have to download.
   // Otherwise, render it unchanged.
   const isEnvironment = explore !== undefined
-  const absent = isEnvironment ? absentDependencies(directory, root) : []
-  return { source: absent.length > 0 ? { chart: offlineChart(workspace, directory, absent) } : undefined, absent }
+  const missingDependencies = isEnvironment ? absentDependencies(directory, root) : []
+  return {
+    source:
+      missingDependencies.length > 0 ? { chart: offlineChart(workspace, directory, missingDependencies) } : undefined,
+    missingDependencies,
+  }
 }
 
 /** Starts the parts of a directory without a kustomization: its files, and the kustomizations below it. */
-function plainParts(repository: Repository, path: string, release: Release): readonly ReleasePart[] {
+function plainDirectoryParts(repository: Repository, path: string, release: Release): readonly ReleasePart[] {
   const { tree, files } = repository
   if (!isInside(path, resolve(tree.directory)))
     throw new InputError(`${release.path} is outside the directory that was named`)
@@ -265,10 +282,11 @@ function plainParts(repository: Repository, path: string, release: Release): rea
   }
   const resources = contents.filter(isResource).map((entry) => relative(path, entry))
   const hasInput = resources.length > 0 || release.edits?.['components'] !== undefined
+  // Only kustomize can apply edits, so generate a kustomization that lists the contents.
   if (release.edits !== undefined && hasInput) return [kustomizationPart(repository, path, release, { resources })]
-  return contents.map((origin) => {
-    const file = files.get(origin)
-    return file ? { origin, file: () => file } : kustomizationPart(repository, origin, release)
+  return contents.map((inputPath) => {
+    const file = files.get(inputPath)
+    return file ? { inputPath, file: () => file } : kustomizationPart(repository, inputPath, release)
   })
 }
 

@@ -51,10 +51,11 @@ export function find(files: Files, values: Partial<FileValues> = {}, missing: re
       },
       { ...createWorkspace(), start: fakeStart(runs, missing), isInstalled: (program) => !missing.includes(program) },
     )
-    const plain = { files: found.files, skipped: found.skipped, problems: found.problems, runs, progress }
+    // These parts contain absolute paths, from which the temporary root is removed by way of JSON.
+    const withPaths = { files: found.files, skipped: found.skipped, problems: found.problems, runs, progress }
     return {
       ...found,
-      ...JSON.parse(JSON.stringify(plain).replaceAll(`${root}/`, '')),
+      ...JSON.parse(JSON.stringify(withPaths).replaceAll(`${root}/`, '')),
       services: found.files.flatMap(servicesIn).sort().join(' '),
       skips: found.skipped.map(({ reason, id, name }) => `${reason} ${id ?? name.replace(`${root}/`, '')}`),
     }
@@ -71,12 +72,14 @@ function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][numb
 
 function fakeStart(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
   return (program, args) => {
+    // helm's arguments end with the release name and the chart, and kubectl's with the directory.
     const [release = '', target = ''] = args.slice(-2)
     try {
       if (missing.includes(program)) return () => ({ stdout: '', stderr: '', failure: { code: 'ENOENT', message: '' } })
       const values = args.flatMap((arg) => (arg.startsWith('--values=') ? read(arg.slice('--values='.length)) : []))
       runs.push(program === 'helm' ? { program, args, values } : { program, args, fields: kustomizationIn(target) })
-      const stdout = program === 'helm' ? template(target).replaceAll('{{ .Release.Name }}', release) : build(target)
+      const stdout =
+        program === 'helm' ? fakeHelmTemplate(target).replaceAll('{{ .Release.Name }}', release) : fakeKustomize(target)
       return () => ({ stdout, stderr: '' })
     } catch (error) {
       return () => ({ stdout: '', stderr: String(error), failure: { code: 1, message: '' } })
@@ -91,16 +94,17 @@ function kustomizationIn(directory: string): Fields {
   return fieldsOf(fieldsOf(document)['value'])
 }
 
-function build(path: string): string {
+/** The fake `kubectl kustomize`: concatenates the resources and components, recursively. */
+function fakeKustomize(path: string): string {
   if (!isDirectory(path)) return read(path)
   const { resources, components } = kustomizationIn(path)
   return stringsOf([resources, components])
-    .map((entry) => build(join(path, entry)))
+    .map((entry) => fakeKustomize(join(path, entry)))
     .join('\n---\n')
 }
 
 /** The fake `helm template`: concatenates the chart's templates. A remote or packaged chart gives one Service. */
-function template(chart: string): string {
+function fakeHelmTemplate(chart: string): string {
   if (!isDirectory(chart)) return 'apiVersion: v1\nkind: Service\nmetadata: {name: packaged}'
   const directory = join(chart, 'templates')
   return readdirSync(directory)
