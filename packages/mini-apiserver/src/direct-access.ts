@@ -18,6 +18,7 @@ export class UnknownKindError extends Error {
 export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' }: KubeObject): ApiKind {
   const found = state.kinds.ofObject(apiVersion, kind)
   if (found) return found
+  // The group is the part before the slash, so no hint is given for a core kind.
   const otherVersion = state.kinds
     .all()
     .find((candidate) => candidate.kind === kind && candidate.group === apiVersion.split('/').at(-2))
@@ -52,7 +53,7 @@ export function storedNameOf(
 export function applyDirectly(state: ServerState, given: KubeObject): void {
   const kind = kindOfObject(state, given)
   const raw = JSON.parse(JSON.stringify(given)) as JsonObject
-  const { object } = decodeRaw(raw, [], kind, 'Ignore')
+  const object = decodeLeniently(raw, kind)
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
   // A manifest exported from another cluster has these fields, and they would conflict with the stored object.
   delete metadata['resourceVersion']
@@ -71,6 +72,7 @@ export function applyDirectly(state: ServerState, given: KubeObject): void {
     applyDirectly(state, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
   }
   const old = state.storage.collection(kind.storage).get(storageKey(namespace, name))
+  // As a patch, the update needs no resourceVersion.
   const written = old
     ? updateObject(state, kind, kind.fromStorage(old), object, request, { subresource: '', isPatch: true })
     : createObject(state, kind, object, request)
@@ -96,8 +98,12 @@ function writeStatus(
   if (!latest) return
   const current = kind.fromStorage(latest)
   const wanted = { ...current, status: { ...(isObject(current['status']) ? current['status'] : {}), ...given } }
-  const { object } = decodeRaw(wanted, [], kind, 'Ignore')
-  updateObject(state, kind, current, object, request, { subresource: 'status', isPatch: true })
+  updateObject(state, kind, current, decodeLeniently(wanted, kind), request, { subresource: 'status', isPatch: true })
+}
+
+/** Decodes an object as with `fieldValidation=Ignore`, which drops unknown fields silently. */
+function decodeLeniently(raw: JsonObject, kind: ApiKind): JsonObject {
+  return decodeRaw(raw, [], kind, 'Ignore').object
 }
 
 /** Stores an object without validation or defaults, and only assigns its resourceVersion. Throws `UnknownKindError`. */

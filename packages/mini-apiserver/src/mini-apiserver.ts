@@ -138,12 +138,13 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   )
   const stops = [runNamespaceController(state), runGarbageCollector(state)]
   if (options.runsEndpointSlices !== false) stops.push(runEndpointSliceController(state))
-  return serverOf(state, listener, address, adminToken, certificate, faults, stops)
+  return serverOf({ state, listener, address, adminToken, certificate, faults, stops })
 }
 
 /** Executes an injected fault that affects the whole server. `faultKinds` describes each one. */
 function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
   const execute = (): void => {
+    // `by` is the number of resourceVersions to go back.
     if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))
     if (rule.kind === 'restart' || rule.kind === 'compact') state.storage.compact()
     if (rule.kind === 'dropConnections') listener().dropConnections()
@@ -153,15 +154,19 @@ function runServerFault(state: ServerState, listener: () => HttpListener, rule: 
   else execute()
 }
 
-function serverOf(
-  state: ServerState,
-  listener: HttpListener,
-  address: string,
-  adminToken: string,
-  certificate: ServerCertificate | undefined,
-  faults: FaultRules,
-  stops: (() => void)[],
-): MiniApiServer {
+/** The parts of a running server. */
+interface ServerParts {
+  readonly state: ServerState
+  readonly listener: HttpListener
+  readonly address: string
+  readonly adminToken: string
+  readonly certificate: ServerCertificate | undefined
+  readonly faults: FaultRules
+  /** The functions that stop the controllers and the watches of manifest directories, which `close` calls. */
+  readonly stops: (() => void)[]
+}
+
+function serverOf({ state, listener, address, adminToken, certificate, faults, stops }: ServerParts): MiniApiServer {
   const host = address.includes(':') ? `[${address}]` : address
   const url = `${certificate ? 'https' : 'http'}://${host}:${listener.port}`
   const close = () => {

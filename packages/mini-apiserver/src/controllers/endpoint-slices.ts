@@ -37,11 +37,11 @@ export function runEndpointSliceController(state: ServerState): () => void {
     if (dirty.size === 0) return
     cancelTimer ??= clock.after(0, () => {
       cancelTimer = undefined
-      let endpoints = 0
+      let podCount = 0
       for (const key of dirty) {
         dirty.delete(key)
-        endpoints += reconcile(state, indexes, key)
-        if (endpoints >= podsPerTurn) break
+        podCount += reconcile(state, indexes, key)
+        if (podCount >= podsPerTurn) break
       }
       schedule()
     })
@@ -78,8 +78,9 @@ export function runEndpointSliceController(state: ServerState): () => void {
   }
 }
 
-/** The controller's indexes of Services, Pods and EndpointSlices. */
+/** The controller's indexes. Each is updated with `replace(before, after)` when an object changes. */
 interface Indexes {
+  /** Finds the Services that select a Pod. */
   readonly selectors: SelectorIndex
   readonly pods: LabelIndex
   readonly slices: LabelIndex
@@ -146,6 +147,7 @@ function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice)
     ports: [...wanted.ports],
   }
   const object = { kind: kind.kind, apiVersion: 'discovery.k8s.io/v1', ...kind.decode(raw).object }
+  // As a patch, the update needs no resourceVersion.
   if (old) updateObject(state, kind, old, object, request, { subresource: '', isPatch: true })
   else if (isNamespaceActive(state, namespace)) createObject(state, kind, object, request)
 }

@@ -29,20 +29,23 @@ export function runGarbageCollector(state: ServerState): () => void {
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 
+  // An owner that is not terminating has already been deleted.
+  const processOwner = (uid: string): void => {
+    const dependentRefs = [...(dependents.get(uid)?.values() ?? [])]
+    const owner = terminatingOwners.get(uid)
+    if (owner) finalizeOwner(state, owner, uid, dependentRefs)
+    else for (const ref of dependentRefs) collectDependent(state, ref, uid)
+  }
   const markDirty = (uid: string): void => {
     dirty.add(uid)
     cancel ??= state.clock.after(0, () => {
       cancel = undefined
       const uids = [...dirty]
       dirty.clear()
-      for (const ownerUid of uids) {
-        const refs = [...(dependents.get(ownerUid)?.values() ?? [])]
-        const owner = terminatingOwners.get(ownerUid)
-        if (owner) finalizeOwner(state, owner, ownerUid, refs)
-        else for (const ref of refs) collectDependent(state, ref, ownerUid)
-      }
+      for (const ownerUid of uids) processOwner(ownerUid)
     })
   }
+  // Updates the maps for one created, changed or deleted object, first as a dependent and then as an owner.
   const trackChange = (resource: string, { key, before, after }: Omit<StorageChange, 'version'>): void => {
     const ref = { resource, key }
     for (const uid of ownersOf(before)) {
@@ -85,26 +88,27 @@ function ownersOf(object: ApiObject | undefined): string[] {
 
 // Orphans or deletes the dependents of a terminating owner. Once none remain, it removes the owner's orphan or
 // foreground finalizer.
-function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, refs: readonly StorageRef[]): void {
+function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, dependentRefs: readonly StorageRef[]): void {
   const found = findObject(state, owner)
   if (!found) return
   const { kind, object } = found
   const finalizers = object.metadata.finalizers ?? []
   const isOrphaning = finalizers.includes(orphanFinalizer)
-  for (const ref of refs) {
+  for (const ref of dependentRefs) {
     if (isOrphaning) removeOwnerReferences(state, ref, (reference) => reference['uid'] !== uid)
     else deleteDependent(state, ref)
   }
-  const hasDependents = !isOrphaning && refs.some((ref) => findObject(state, ref) !== undefined)
+  const hasDependents = !isOrphaning && dependentRefs.some((ref) => findObject(state, ref) !== undefined)
   if (hasDependents) return
   const { finalizers: _, ...metadata } = object.metadata
   const kept = finalizers.filter((finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer)
-  write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
+  storeOrRemove(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
 }
 
 // Deletes a dependent of a deleted owner. If it has another existing owner, only the dangling references are removed.
 function collectDependent(state: ServerState, ref: StorageRef, uid: string): void {
   const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
+  // A storage key is `namespace/name`, or only the name for a cluster-scoped object.
   const namespace = ref.key.includes('/') ? (ref.key.split('/')[0] ?? '') : ''
   const isExistingOwner = (reference: JsonObject): boolean => {
     const kind = state.kinds.ofObject(textAt(reference, 'apiVersion'), textAt(reference, 'kind'))
@@ -123,7 +127,10 @@ function removeOwnerReferences(state: ServerState, ref: StorageRef, keeps: (refe
   const { kind, object } = found
   const { ownerReferences = [], ...metadata } = object.metadata
   const kept = ownerReferences.filter(keeps)
-  write(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { ownerReferences: kept } : {}) } })
+  storeOrRemove(state, kind, {
+    ...object,
+    metadata: { ...metadata, ...(kept.length > 0 ? { ownerReferences: kept } : {}) },
+  })
 }
 
 function deleteDependent(state: ServerState, ref: StorageRef): void {
@@ -144,7 +151,7 @@ function findObject(
 
 // Writes directly to storage without validation, so that an invalid object cannot block garbage collection. A
 // terminating object without finalizers or grace period is removed.
-function write(state: ServerState, kind: ApiKind, next: ApiObject): void {
+function storeOrRemove(state: ServerState, kind: ApiKind, next: ApiObject): void {
   const { finalizers = [], deletionTimestamp, deletionGracePeriodSeconds = 0 } = next.metadata
   const isGone = deletionTimestamp !== undefined && finalizers.length === 0 && deletionGracePeriodSeconds === 0
   if (isGone) removeObject(state, kind, next)

@@ -67,6 +67,7 @@ export function planSlices(
       const matchingSlices = [...unusedSlices].filter(
         (slice) => slice['addressType'] === addressType && deepEqual(slice['ports'] ?? [], ports),
       )
+      // `kept` has the endpoints for each of `matchingSlices`, and `added` those for each new slice.
       const { kept, added } = distributeEndpoints(matchingSlices, endpoints)
       for (const [at, old] of matchingSlices.entries()) {
         const sliceEndpoints = kept[at] ?? []
@@ -127,6 +128,7 @@ export function sliceLabels(service: ApiObject): { [key: string]: string } {
   }
 }
 
+/** Returns a Pod's endpoint, or `undefined` if the Pod has finished or has no address of this family. */
 function endpointOf(
   pod: ApiObject,
   service: ApiObject,
@@ -147,6 +149,7 @@ function endpointOf(
   const publishesAll = serviceSpec['publishNotReadyAddresses'] === true
   const nodeName = textAt(podSpec, 'nodeName')
   const zone = zoneOf(nodeName)
+  // An endpoint has a hostname only if the Pod's subdomain is the Service's name.
   const hostname = textAt(podSpec, 'subdomain') === service.metadata.name ? textAt(podSpec, 'hostname') : ''
   const { namespace = '', name = '', uid = '' } = pod.metadata
   return {

@@ -31,6 +31,7 @@ import { validateSchema } from './validate-schema.ts'
 export function createCustomKinds(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
   const kinds = customKinds(object)
+  // Create the collection now, so that its history starts with the CRD.
   for (const { storage } of kinds) state.storage.collection(storage)
   state.kinds.setCustom(object.metadata.name ?? '', kinds)
 }
@@ -77,6 +78,7 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     fromStorage: (object) => (object.apiVersion === apiVersion ? object : withApiVersion(object, apiVersion)),
     toStorage: (object) => object,
     selectable: Object.fromEntries(selectable) as ApiKind['selectable'],
+    // An unsupported field selector gets the error "field label not supported".
     selectorStyle: 'own',
     isNamespaceSelectable: true,
     columns: columnsOf(version),

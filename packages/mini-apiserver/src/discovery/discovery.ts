@@ -17,28 +17,32 @@ import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
  * group, and throws 404 for an unknown version.
  */
 export function discoveryResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
-  const segments = path.split('/').slice(1)
-  const [root, ...rest] = segments
+  const [root, ...rest] = path.split('/').slice(1)
   if (root === 'api')
-    return rest.length === 0 ? rootResponse(state, request, true) : resourcesOf(state, '', rest[0] ?? '')
+    return rest.length === 0 ? coreRootResponse(state, request) : resourcesOf(state, '', rest[0] ?? '')
   if (root !== 'apis') return undefined
-  if (rest.length === 0) return rootResponse(state, request, false)
+  if (rest.length === 0) return groupListResponse(state, request)
   const group = rest[0] ?? ''
   if (!state.kinds.hasGroup(group)) return undefined
   if (rest.length === 1) return documentResponse({ kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(state, group) })
   return resourcesOf(state, group, rest[1] ?? '')
 }
 
-function rootResponse(state: ServerState, request: ApiRequest, isCore: boolean): ApiResponse {
+/** Serves `/api`, which describes the core group. That group's name is the empty string. */
+function coreRootResponse(state: ServerState, request: ApiRequest): ApiResponse {
   const version = aggregatedVersion(request.accept)
-  if (version !== undefined) return aggregatedResponse(state, request, isCore, version)
-  if (isCore) {
-    return documentResponse({
-      kind: 'APIVersions',
-      versions: ['v1'],
-      serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: String(request.headers['host'] ?? '') }],
-    })
-  }
+  if (version !== undefined) return aggregatedResponse(state, request, [''], version)
+  return documentResponse({
+    kind: 'APIVersions',
+    versions: ['v1'],
+    serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: String(request.headers['host'] ?? '') }],
+  })
+}
+
+/** Serves `/apis`, which lists all other groups. */
+function groupListResponse(state: ServerState, request: ApiRequest): ApiResponse {
+  const version = aggregatedVersion(request.accept)
+  if (version !== undefined) return aggregatedResponse(state, request, groupNames(state), version)
   const groups = groupNames(state).map((group) => groupEntry(state, group))
   return documentResponse({ kind: 'APIGroupList', apiVersion: 'v1', groups })
 }
@@ -58,8 +62,12 @@ function aggregatedVersion(accept: string | undefined): string | undefined {
   return undefined
 }
 
-function aggregatedResponse(state: ServerState, request: ApiRequest, isCore: boolean, version: string): ApiResponse {
-  const groups = isCore ? [''] : groupNames(state)
+function aggregatedResponse(
+  state: ServerState,
+  request: ApiRequest,
+  groups: readonly string[],
+  version: string,
+): ApiResponse {
   const body: JsonObject = {
     kind: 'APIGroupDiscoveryList',
     apiVersion: `apidiscovery.k8s.io/${version}`,
@@ -107,7 +115,7 @@ function ownKind({ kind }: ApiKind): JsonObject {
   return { group: '', version: '', kind }
 }
 
-function resourcesOf(state: ServerState, group: string, version: string): ApiResponse | undefined {
+function resourcesOf(state: ServerState, group: string, version: string): ApiResponse {
   const kinds = kindsOf(state, group, version)
   const groupVersion = group === '' ? version : `${group}/${version}`
   if (kinds.length === 0) throw resourceNotFound()

@@ -50,6 +50,7 @@ export function schemasOf(kinds: readonly ApiKind[], refPrefix: string): JsonObj
     for (const field of message.fields) for (const used of typesIn(field.type)) add(used)
   }
   for (const kind of kinds) {
+    // Only built-in kinds have a `typeName`.
     if (kind.typeName === undefined) {
       add('meta.ObjectMeta')
       schemas[kindSchemaName(kind)] = customSchema(kind, refPrefix)
@@ -88,6 +89,7 @@ function isScalarOrList(type: FieldType): boolean {
   return ['string', 'int', 'long', 'bool', 'list'].includes(type.kind)
 }
 
+// An empty `mergeKey` or `listKeys` marks a list that is merged as a set, and `undefined` one that is replaced.
 function fieldSchema({ type, mergeKey, retainsKeys, listKeys, isAtomic }: FieldSchema, refPrefix: string): JsonObject {
   const schema = typeSchema(type, refPrefix)
   const strategies = [...(mergeKey === undefined ? [] : ['merge']), ...(retainsKeys ? ['retainKeys'] : [])]

@@ -1,5 +1,6 @@
 // Implements the injected faults of watch streams. Each fault is a filter that watch-stream.ts puts between the watch
-// and the connection. It passes on, changes, repeats or drops frames (watch events).
+// and the connection. It passes on, changes, repeats or drops frames (watch events). fault-kinds.ts describes each
+// kind.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
@@ -29,7 +30,7 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   const { kind, frames = 0 } = rule
   let passedFrames = 0
   let isOver = false
-  const applyFault = actionOf(rule, next)
+  const applyFault = filterOf(rule, next)
   return (frame) => {
     if (isOver) return
     if (passedFrames < frames) {
@@ -56,10 +57,10 @@ export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
 export function applyAtStart(rule: FaultRule, next: FaultOutput): void {
   if (rule.kind === 'splitFrames') next.chunk(rule.chunk ?? 1)
   // The frame is a dummy, which a fault that ends the stream ignores.
-  else actionOf(rule, next)({ type: 'BOOKMARK', object: {} })
+  else filterOf(rule, next)({ type: 'BOOKMARK', object: {} })
 }
 
-function actionOf(rule: FaultRule, next: FaultOutput): FrameFilter {
+function filterOf(rule: FaultRule, next: FaultOutput): FrameFilter {
   switch (rule.kind) {
     case 'dropWatch':
       return () => next.end()
@@ -73,6 +74,7 @@ function actionOf(rule: FaultRule, next: FaultOutput): FrameFilter {
         next.raw(text.slice(0, Math.floor(text.length / 2)))
         next.reset()
       }
+    // The versions in these two errors are arbitrary.
     case 'gone':
       return () => endWith(next, expired('too old resource version: 1 (1000)').status)
     case 'futureVersion':
@@ -91,7 +93,7 @@ function actionOf(rule: FaultRule, next: FaultOutput): FrameFilter {
         next.frame(frame)
       }
     default:
-      return onceAction(rule, next)
+      return oneTimeFilter(rule, next)
   }
 }
 
@@ -101,73 +103,60 @@ function endWith(next: FaultOutput, status: JsonObject): void {
 }
 
 // Returns a filter that applies a fault once, to the first suitable event, and then passes everything on.
-function onceAction(rule: FaultRule, next: FaultOutput): FrameFilter {
+function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
   let isDone = false
-  let held: WatchEvent | undefined
-  let last: WatchEvent | undefined
+  let previous: WatchEvent | undefined
   return (frame) => {
     if (isDone || (frame.type === 'BOOKMARK' && rule.kind !== 'earlyEndBookmark')) {
       next.frame(frame)
       return
     }
-    const outcome = applyOnce(rule, frame, { held, last }, next)
-    held = outcome === 'hold' ? frame : undefined
-    last = frame
-    isDone = outcome === 'done'
+    isDone = applyOnce(rule, frame, previous, next)
+    previous = frame
   }
 }
 
-/** `held` is the frame that was kept back, if any, and `last` is the previous frame. */
-interface EarlierFrames {
-  readonly held: WatchEvent | undefined
-  readonly last: WatchEvent | undefined
-}
-
 /**
- * Applies a one-time fault. Returns `done` if it was applied, `hold` if the frame is kept back until the next one, or
- * `wait` if the frame was sent and the fault is still pending.
+ * Applies a one-time fault, and returns whether it is done. `joinFrames` and `reorder` hold back the first frame, and
+ * send it as `previous` together with the second.
  */
-function applyOnce(
-  rule: FaultRule,
-  frame: WatchEvent,
-  { held, last }: EarlierFrames,
-  next: FaultOutput,
-): 'done' | 'hold' | 'wait' {
+function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | undefined, next: FaultOutput): boolean {
   switch (rule.kind) {
     case 'missEvent':
-      return 'done'
+      return true
     case 'duplicateEvent':
       next.frame(frame)
       next.frame(frame)
-      return 'done'
+      return true
     case 'joinFrames':
-      if (!held) return 'hold'
-      next.raw(next.encode(held) + next.encode(frame))
-      return 'done'
+      if (!previous) return false
+      next.raw(next.encode(previous) + next.encode(frame))
+      return true
     case 'reorder':
-      if (!held) return 'hold'
+      if (!previous) return false
       // Two events of the same object keep their order.
-      if (nameOf(held) === nameOf(frame)) {
-        next.frame(held)
+      if (nameOf(previous) === nameOf(frame)) {
+        next.frame(previous)
         next.frame(frame)
       } else {
         next.frame(frame)
-        next.frame(held)
+        next.frame(previous)
       }
-      return 'done'
+      return true
     case 'staleEvent':
+      // Wait for two consecutive events of one object, and then repeat the older one.
       next.frame(frame)
-      if (!last || nameOf(last) !== nameOf(frame)) return 'wait'
-      next.frame({ ...last, type: 'MODIFIED' })
-      return 'done'
+      if (!previous || nameOf(previous) !== nameOf(frame)) return false
+      next.frame({ ...previous, type: 'MODIFIED' })
+      return true
     case 'earlyEndBookmark':
       if (frame.type !== 'BOOKMARK') next.frame(earlyEnd(frame))
       next.frame(frame)
-      return 'done'
+      return true
     default:
       next.raw(malformedLine(rule, frame, next))
       next.frame(frame)
-      return 'done'
+      return true
   }
 }
 

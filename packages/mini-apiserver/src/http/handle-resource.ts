@@ -66,17 +66,17 @@ export async function handleResource(
       return listOrWatch(state, request, route, kind)
     case 'get':
       await checkGetVersion(state, request.query.get('resourceVersion') ?? '')
-      return { kind: 'object', status: 200, of: kind, object: requireObject(state, kind, route) }
+      return objectResponse(200, kind, requireObject(state, kind, route))
     case 'create':
       return create(state, request, route, kind)
     case 'update':
-      return update(state, request, route, kind, '')
+      return update(state, request, route, kind)
     case 'patch':
-      return patch(state, request, route, kind, '')
+      return patch(state, request, route, kind)
     case 'delete':
       return remove(state, request, route, kind)
     default:
-      return removeMany(state, request, route, kind)
+      return removeCollection(state, request, route, kind)
   }
 }
 
@@ -122,12 +122,11 @@ async function handleSubresource(
   if (!subresource) throw resourceNotFound()
   const verb = verbOf(request.method, route, request.query)
   if (!subresource.verbs.includes(verb)) throw methodNotAllowed()
+  // A subresource without a handler of its own, such as `status`, is part of the object.
   const handler = findSubresource(kind, route.subresource)
   if (handler) return handler(state, request, route, kind)
-  if (verb === 'get') return { kind: 'object', status: 200, of: kind, object: requireObject(state, kind, route) }
-  return verb === 'update'
-    ? update(state, request, route, kind, route.subresource)
-    : patch(state, request, route, kind, route.subresource)
+  if (verb === 'get') return objectResponse(200, kind, requireObject(state, kind, route))
+  return verb === 'update' ? update(state, request, route, kind) : patch(state, request, route, kind)
 }
 
 async function listOrWatch(
@@ -158,13 +157,9 @@ async function create(
   const options = parseWriteOptions(request.query, 'CreateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
   // A review, such as TokenReview, is answered without being stored.
-  if (kind.review) {
-    const reviewed = kind.review(object as ApiObject, request.user, state)
-    return { kind: 'object', status: 201, of: kind, object: reviewed, headers: warningHeaders(warnings) }
-  }
-  const created = createObject(state, kind, object, writeRequest(request, route, options, ''))
-  const allWarnings = [...warnings, ...(kind.rules.warn?.(created) ?? [])]
-  return { kind: 'object', status: 201, of: kind, object: created, headers: warningHeaders(allWarnings) }
+  if (kind.review) return objectResponse(201, kind, kind.review(object as ApiObject, request.user, state), warnings)
+  const created = createObject(state, kind, object, writeRequest(request, route, options))
+  return objectResponse(201, kind, created, [...warnings, ...(kind.rules.warn?.(created) ?? [])])
 }
 
 /** Handles a PUT of an object, or of a subresource that is part of it, such as `status`. */
@@ -173,21 +168,18 @@ async function update(
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
-  subresource: string,
 ): Promise<ApiResponse> {
+  const { subresource } = route
   const options = parseWriteOptions(request.query, 'UpdateOptions', request.userAgent)
   const { object, warnings } = decodeBody(await request.body(), request.contentType, kind, options.fieldValidation)
   requireName(object, route.name)
-  const write = writeRequest(request, route, options, route.name)
-  const headers = warningHeaders(warnings)
+  const write = writeRequest(request, route, options)
   const stored = state.storage.collection(kind.storage).get(storageKey(route.namespace, route.name))
-  if (!stored && kind.isCreatedByPut && subresource === '') {
-    return { kind: 'object', status: 201, of: kind, object: createObject(state, kind, object, write), headers }
-  }
+  if (!stored && kind.isCreatedByPut && subresource === '')
+    return objectResponse(201, kind, createObject(state, kind, object, write), warnings)
   if (!stored) throw notFound(kind, route.name)
   const updated = updateObject(state, kind, kind.fromStorage(stored), object, write, { subresource, isPatch: false })
-  const allWarnings = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
-  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(allWarnings) }
+  return objectResponse(200, kind, updated, [...warnings, ...(kind.rules.warn?.(updated) ?? [])])
 }
 
 async function patch(
@@ -195,28 +187,21 @@ async function patch(
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
-  subresource: string,
 ): Promise<ApiResponse> {
+  const { subresource } = route
   const type = patchType(request.contentType, kind)
   const options = parseWriteOptions(request.query, 'PatchOptions', request.userAgent, type === applyType)
   const body = await request.body()
-  const write = writeRequest(request, route, options, route.name)
+  const write = writeRequest(request, route, options)
   if (type === applyType) {
     const applied = applyObject(state, kind, body, write, { ...options, subresource })
-    return {
-      kind: 'object',
-      status: applied.isCreated ? 201 : 200,
-      of: kind,
-      object: applied.object,
-      headers: warningHeaders(applied.warnings),
-    }
+    return objectResponse(applied.isCreated ? 201 : 200, kind, applied.object, applied.warnings)
   }
   const current = requireObject(state, kind, route)
   const { object, warnings } = patchObject(current, body, type, kind, options)
   requireName(object, route.name)
   const updated = updateObject(state, kind, current, object, write, { subresource, isPatch: true })
-  const allWarnings = [...warnings, ...(kind.rules.warn?.(updated) ?? [])]
-  return { kind: 'object', status: 200, of: kind, object: updated, headers: warningHeaders(allWarnings) }
+  return objectResponse(200, kind, updated, [...warnings, ...(kind.rules.warn?.(updated) ?? [])])
 }
 
 async function remove(
@@ -230,14 +215,15 @@ async function remove(
   return { kind: 'document', status: 200, document: deleteObject(state, kind, object, options) }
 }
 
-async function removeMany(
+async function removeCollection(
   state: ServerState,
   request: ApiRequest,
   route: ResourceRoute,
   kind: ApiKind,
 ): Promise<ApiResponse> {
   const options = await deleteOptions(request)
-  const listOptions = parseListOptions(request.query, false)
+  const isLegacyWatch = false
+  const listOptions = parseListOptions(request.query, isLegacyWatch)
   const selection = parseSelection(kind, route, listOptions.labelSelector, listOptions.fieldSelector)
   const list = await listObjects(state, kind, selection, listOptions)
   for (const object of list.items) deleteObject(state, kind, object, options)
@@ -250,9 +236,12 @@ async function deleteOptions(request: ApiRequest): Promise<DeleteOptions> {
 
 function writeRequest(
   request: ApiRequest,
-  { namespace }: ResourceRoute,
+  { namespace, name }: ResourceRoute,
   { manager, isDryRun }: { readonly manager: string; readonly isDryRun: boolean },
-  name: string,
 ): WriteRequest {
   return { namespace, name, user: request.user.name, manager, isDryRun }
+}
+
+function objectResponse(status: number, kind: ApiKind, object: ApiObject, warnings?: readonly string[]): ApiResponse {
+  return { kind: 'object', status, of: kind, object, ...(warnings && { headers: warningHeaders(warnings) }) }
 }

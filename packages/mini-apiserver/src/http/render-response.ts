@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib'
 import type { ApiObject, JsonObject } from '@kubewire/kube-model/internal/api'
 import { printYaml } from '@kubewire/kube-model/manifest'
 import { notAcceptable } from '../api-status.ts'
+import type { ApiKind } from '../kinds/define-kind.ts'
 import { apiVersionOf } from '../kinds/kind-registry.ts'
 import type { ResponseFormat } from '../request/negotiate.ts'
 import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
@@ -22,7 +23,9 @@ export interface RenderedResponse {
 
 /** The client's preferences for the response format. */
 export interface ResponseRenderOptions {
+  /** From the `Accept` header. Its `as` is `object` for the objects themselves, or a conversion such as `Table`. */
   readonly format: ResponseFormat
+  /** From `includeObject`: how much of each object a Table row contains. */
   readonly include: IncludeObject
   readonly isPretty: boolean
   readonly acceptsGzip: boolean
@@ -74,11 +77,7 @@ export function wantsPretty(pretty: string | null, userAgent: string): boolean {
   return /^(curl|Wget|Mozilla)/.test(userAgent)
 }
 
-function objectDocument(
-  object: ApiObject,
-  kind: Parameters<typeof tableOf>[0],
-  options: ResponseRenderOptions,
-): JsonObject {
+function objectDocument(object: ApiObject, kind: ApiKind, options: ResponseRenderOptions): JsonObject {
   const { as, version } = options.format
   if (as === 'Table') {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? '' }
@@ -96,6 +95,7 @@ function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedR
   const { kind, metadata, items } = list
   // Drop the closing brace, so that `items` can be appended.
   const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
+  // `serialiseItem` omits `kind` and `apiVersion`, which only the items of custom kinds have in a list.
   const texts = items.map(kind.isCustom ? serialise : serialiseItem)
   return encodeResponse(
     200,

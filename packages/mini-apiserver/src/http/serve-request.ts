@@ -56,9 +56,11 @@ export async function serveRequest(
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
+  // An invalid URL gets no faults, and a placeholder so that its 400 error can be written like any other response.
   const rules = url ? options.faults.take(faultContextOf(message, url)) : []
   const context: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
-  if (await applyConnectionFaults(context)) return
+  const staysUnanswered = await applyConnectionFaults(context)
+  if (staysUnanswered) return
   const result = url ? await responseOf(context) : statusResponse(badRequest('the path of the request does not parse'))
   const status = respond(context, result)
   options.onRequest?.({
@@ -74,6 +76,7 @@ function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRul
   const userAgent = message.headers['user-agent'] ?? ''
   const method = message.method ?? 'GET'
   const route = parseRoute(url.pathname)
+  // A `plain` path is one without a resource, such as `/version`.
   if (route.kind === 'plain') return { verb: method.toLowerCase(), resource: '', name: '', userAgent }
   return { verb: verbOf(method, route, url.searchParams), resource: route.plural, name: route.name, userAgent }
 }
@@ -87,6 +90,7 @@ async function applyConnectionFaults({ rules, message, response, state }: Reques
     return true
   }
   const skew = rules.find(({ kind }) => kind === 'clockSkew')
+  // `by` is the skew in milliseconds.
   if (skew) response.setHeader('date', new Date(state.clock.nowMs() + (skew.by ?? 3_600_000)).toUTCString())
   return rules.some(({ kind }) => kind === 'hang')
 }

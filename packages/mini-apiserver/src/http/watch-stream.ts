@@ -78,6 +78,7 @@ function frameEncoder(
 ): (frame: WatchEvent) => string {
   let hasColumns = true
   return (frame) => {
+    // An ERROR event has a `Status` instead of an API object, and is never converted.
     const object = eventObject(frame)
     if (!object || format.as === 'object') return frameLine(frame.type, serialise(frame.object))
     if (format.as === 'Table') {
@@ -91,11 +92,13 @@ function frameEncoder(
   }
 }
 
+/** Returns the output that writes to the response. It disconnects a client with more than `limitBytes()` unsent. */
 function responseOutput(
   response: ServerResponse,
   encode: (frame: WatchEvent) => string,
   limitBytes: () => number,
 ): FaultOutput {
+  // The size of each write once a fault has asked for small ones. With 0, every text is written whole.
   let chunkBytes = 0
   const raw = (text: string): void => {
     if (response.writableEnded || response.destroyed) return

@@ -29,23 +29,24 @@ const coreV1Names: ReadonlyMap<string, string> = new Map(
 )
 
 /** Caches the events.k8s.io/v1 form of each stored Event. */
-const views = new WeakMap<ApiObject, ApiObject>()
+const eventsV1Forms = new WeakMap<ApiObject, ApiObject>()
 
 function toEventsV1(event: ApiObject): ApiObject {
-  const known = views.get(event)
+  const known = eventsV1Forms.get(event)
   if (known) return known
-  const view = renameFields({ ...event, apiVersion: 'events.k8s.io/v1' }, eventsV1Names)
-  if (view['reportingController'] === '') delete view['reportingController']
-  if (view['reportingInstance'] === '') delete view['reportingInstance']
-  views.set(event, Object.freeze(view))
-  return view
+  const converted = renameFields({ ...event, apiVersion: 'events.k8s.io/v1' }, eventsV1Names)
+  // These two fields are omitted when empty in events.k8s.io/v1, but are always written in core/v1.
+  if (converted['reportingController'] === '') delete converted['reportingController']
+  if (converted['reportingInstance'] === '') delete converted['reportingInstance']
+  eventsV1Forms.set(event, Object.freeze(converted))
+  return converted
 }
 
 function toCoreV1(event: ApiObject): ApiObject {
-  const view = renameFields({ ...event, apiVersion: 'v1' }, coreV1Names)
-  view['reportingComponent'] ??= ''
-  view['reportingInstance'] ??= ''
-  return view
+  const converted = renameFields({ ...event, apiVersion: 'v1' }, coreV1Names)
+  converted['reportingComponent'] ??= ''
+  converted['reportingInstance'] ??= ''
+  return converted
 }
 
 function renameFields(event: ApiObject, names: ReadonlyMap<string, string>): ApiObject {
@@ -60,6 +61,7 @@ function namespaceErrors(event: ApiObject, field: 'involvedObject' | 'regarding'
   const objectNamespace = textAt(objectAt(event, field), 'namespace')
   const expectedNamespace = objectNamespace || 'default'
   if (event.metadata.namespace === expectedNamespace) return []
+  // The error names the core/v1 field in both APIs.
   return [invalidValue('involvedObject.namespace', objectNamespace, 'does not match event.namespace')]
 }
 
@@ -100,15 +102,16 @@ function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: st
   }
 }
 
-/** Returns the `kubectl get` columns. `view` converts an Event to the core/v1 form, which the cells read. */
-function columnsOf(view: (event: ApiObject) => JsonObject): readonly TableColumn[] {
+/** Returns the `kubectl get` columns. `asCoreV1` converts an Event to the form that the cells read. */
+function columnsOf(asCoreV1: (event: ApiObject) => JsonObject): readonly TableColumn[] {
   const lastSeen = (event: JsonObject) =>
     event['lastTimestamp'] ?? event['firstTimestamp'] ?? event['eventTime'] ?? null
+  // A column with priority 1 is shown only with `-o wide`.
   const cell = (name: string, print: (event: JsonObject, nowMs: number) => string, priority = 0): TableColumn => ({
     name,
     type: 'string',
     priority,
-    cell: (event, nowMs) => print(view(event), nowMs),
+    cell: (event, nowMs) => print(asCoreV1(event), nowMs),
   })
   return [
     cell('Last Seen', (event, nowMs) => printAge(lastSeen(event), nowMs)),
@@ -122,7 +125,7 @@ function columnsOf(view: (event: ApiObject) => JsonObject): readonly TableColumn
     cell('Source', (event) => textAt(objectAt(event, 'source'), 'component') || textAt(event, 'reportingComponent'), 1),
     cell('Message', (event) => textAt(event, 'message').trim()),
     cell('First Seen', (event, nowMs) => printAge(event['firstTimestamp'] ?? event['eventTime'], nowMs), 1),
-    { name: 'Count', type: 'string', priority: 1, cell: (event) => view(event)['count'] ?? 1 },
+    { name: 'Count', type: 'string', priority: 1, cell: (event) => asCoreV1(event)['count'] ?? 1 },
     { name: 'Name', type: 'string', format: 'name', priority: 1, cell: (event) => event.metadata.name ?? '' },
   ]
 }

@@ -38,19 +38,19 @@ export function setPodSpecDefaults(spec: JsonObject): void {
   spec['securityContext'] ??= {}
   spec['schedulerName'] ??= 'default-scheduler'
   for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
-    for (const container of objectsAt(spec, list)) setContainerDefaults(container, spec['hostNetwork'] === true)
+    for (const container of objectsAt(spec, list)) setContainerDefaults(container, spec)
   }
   for (const volume of objectsAt(spec, 'volumes')) setVolumeDefaults(volume)
 }
 
-function setContainerDefaults(container: JsonObject, isHostNetwork: boolean): void {
+function setContainerDefaults(container: JsonObject, podSpec: JsonObject): void {
   container['imagePullPolicy'] ??= hasFixedTag(textAt(container, 'image')) ? 'IfNotPresent' : 'Always'
   container['resources'] ??= {}
   container['terminationMessagePath'] ??= '/dev/termination-log'
   container['terminationMessagePolicy'] ??= 'File'
   for (const port of objectsAt(container, 'ports')) {
     port['protocol'] ??= 'TCP'
-    if (isHostNetwork) port['hostPort'] ??= port['containerPort']
+    if (podSpec['hostNetwork'] === true) port['hostPort'] ??= port['containerPort']
   }
   for (const name of ['livenessProbe', 'readinessProbe', 'startupProbe']) {
     const probe = container[name]
@@ -125,6 +125,7 @@ function qosClassOf(spec: JsonObject): string {
     return 'BestEffort'
   const isGuaranteed = allResources.every((resources) => {
     const limits = objectAt(resources, 'limits')
+    // Without any requests, they default to the limits. Quantities are compared as text.
     const requests = isEmpty(resources['requests']) ? limits : objectAt(resources, 'requests')
     return ['cpu', 'memory'].every((name) => limits[name] !== undefined && limits[name] === requests[name])
   })
@@ -136,7 +137,11 @@ function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): FieldE
   if (old) return changedSpecCauses(spec, objectAt(old, 'spec'))
   const containers = objectsAt(spec, 'containers')
   if (containers.length === 0) return [required('spec.containers')]
-  return [...containerCauses(containers), ...restartAndDnsPolicyCauses(spec)]
+  return [
+    ...containerCauses(containers),
+    ...enumCauses(spec, 'restartPolicy', restartPolicies),
+    ...enumCauses(spec, 'dnsPolicy', dnsPolicies),
+  ]
 }
 
 function containerCauses(containers: readonly JsonObject[]): FieldError[] {
@@ -156,10 +161,6 @@ function containerCauses(containers: readonly JsonObject[]): FieldError[] {
 
 const restartPolicies = ['Always', 'OnFailure', 'Never']
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None']
-
-function restartAndDnsPolicyCauses(spec: JsonObject): FieldError[] {
-  return [...enumCauses(spec, 'restartPolicy', restartPolicies), ...enumCauses(spec, 'dnsPolicy', dnsPolicies)]
-}
 
 // Checks that a field has one of the allowed values. COMPAT: kube-apiserver's message lists them unsorted.
 function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): FieldError[] {

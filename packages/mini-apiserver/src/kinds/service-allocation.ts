@@ -32,14 +32,7 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   const wasExternalName = textAt(oldSpec, 'type') === 'ExternalName'
   if (type === 'ExternalName')
     dropUnchanged(spec, oldSpec, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
-  else if (!wasExternalName) {
-    normalizeClusterIps(spec, oldSpec)
-    spec['clusterIP'] ??= oldSpec['clusterIP']
-    if (spec['clusterIPs'] === undefined && spec['clusterIP'] === oldSpec['clusterIP'])
-      spec['clusterIPs'] = oldSpec['clusterIPs']
-    spec['ipFamilies'] ??= oldSpec['ipFamilies']
-    spec['ipFamilyPolicy'] ??= oldSpec['ipFamilyPolicy']
-  }
+  else if (!wasExternalName) keepClusterIps(spec, oldSpec)
   const isExternal = type === 'NodePort' || type === 'LoadBalancer'
   if (isExternal) keepNodePorts(spec, oldSpec)
   else {
@@ -53,8 +46,18 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   const needsHealthPort = type === 'LoadBalancer' && (spec['externalTrafficPolicy'] ?? 'Cluster') === 'Local'
   if (needsHealthPort) spec['healthCheckNodePort'] ??= oldSpec['healthCheckNodePort']
   else dropUnchanged(spec, oldSpec, ['healthCheckNodePort'])
-  // The `??=` assignments above copy `undefined` if the old Service lacks the field.
+  // Copying a field with `??=` leaves `undefined` if the old Service lacks the field.
   for (const key of Object.keys(spec)) if (spec[key] === undefined) delete spec[key]
+}
+
+// Copies the cluster IPs and IP families that an update omits.
+function keepClusterIps(spec: JsonObject, oldSpec: JsonObject): void {
+  normalizeClusterIps(spec, oldSpec)
+  spec['clusterIP'] ??= oldSpec['clusterIP']
+  if (spec['clusterIPs'] === undefined && spec['clusterIP'] === oldSpec['clusterIP'])
+    spec['clusterIPs'] = oldSpec['clusterIPs']
+  spec['ipFamilies'] ??= oldSpec['ipFamilies']
+  spec['ipFamilyPolicy'] ??= oldSpec['ipFamilyPolicy']
 }
 
 // If an update changes `clusterIP` and leaves `clusterIPs` unchanged or unset, derives `clusterIPs` from the new
@@ -102,10 +105,13 @@ function keepNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
 export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const oldSpec = old && objectAt(old, 'spec')
-  const familyCauses = textAt(spec, 'type') === 'ExternalName' ? [] : setFamilies(spec, context.pools)
-  if (familyCauses.length > 0) return familyCauses
-  const causes = textAt(spec, 'type') === 'ExternalName' ? [] : allocateAddresses(spec, context, oldSpec)
-  return causes.length > 0 ? causes : allocatePorts(spec, context, oldSpec)
+  if (textAt(spec, 'type') !== 'ExternalName') {
+    const familyCauses = setFamilies(spec, context.pools)
+    if (familyCauses.length > 0) return familyCauses
+    const addressCauses = allocateAddresses(spec, context, oldSpec)
+    if (addressCauses.length > 0) return addressCauses
+  }
+  return allocatePorts(spec, context, oldSpec)
 }
 
 /**
@@ -124,10 +130,11 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
   const isDowngrade = requestedPolicy === 'SingleStack' && families.length > 1 && requested.length === families.length
   if (policy === 'SingleStack' && isDualStack && !isDowngrade) {
-    const what = families.length > 1 ? 'IP families' : 'cluster IPs'
-    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${what} are specified`
+    const subject = families.length > 1 ? 'IP families' : 'cluster IPs'
+    const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${subject} are specified`
     return [invalidValue('spec.ipFamilyPolicy', policy, detail)]
   }
+  // Each requested cluster IP supplies the family at its position, or must match the one that is given.
   for (const [i, address] of requested.entries()) {
     const family: Family = familyOf(address) === 4 ? 'IPv4' : 'IPv6'
     const expectedFamily = families[i]
@@ -146,6 +153,7 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   if (policy === 'RequireDualStack' && pools.families.length < 2 && !isHeadlessWithoutSelector) {
     return [invalidValue('spec.ipFamilyPolicy', policy, 'this cluster is not configured for dual-stack services')]
   }
+  // Default to the cluster's primary family, and add the other one for a dual-stack policy.
   if (families.length === 0) families.push(pools.families[0] ?? 'IPv4')
   if (policy !== 'SingleStack' && families.length === 1) {
     const other: Family = families[0] === 'IPv4' ? 'IPv6' : 'IPv4'
@@ -156,6 +164,7 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   return []
 }
 
+/** Checks the requested cluster IPs, and picks a free one for each remaining family. Storing the Service takes them. */
 function allocateAddresses(
   spec: JsonObject,
   { pools, isDryRun, trustsAddresses }: WriteContext,

@@ -38,6 +38,12 @@ const countColumn = (name: string, countOf: (object: ApiObject) => number | unde
   cell: (object) => countOf(object) ?? 0,
 })
 
+const readyColumn: TableColumn = {
+  name: 'Ready',
+  type: 'string',
+  cell: (object) => `${numberAt(status(object), 'readyReplicas') ?? 0}/${numberAt(spec(object), 'replicas') ?? 0}`,
+}
+
 /** The container and image columns, shown with `-o wide`. */
 const podColumns: readonly TableColumn[] = [
   { name: 'Containers', type: 'string', priority: 1, cell: (object) => printContainers(object, 'name') },
@@ -91,7 +97,7 @@ function setDeploymentDefaults(object: ApiObject): void {
   setTemplateDefaults(object)
 }
 
-function validateSelector(object: ApiObject): FieldError[] {
+function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
   const workloadSpec = spec(object)
   const template = objectAt(workloadSpec, 'template')
   const labels = objectAt(template, 'metadata')['labels'] as { [key: string]: string } | undefined
@@ -129,18 +135,14 @@ export const deployment: ApiKind = workload({
   generationAlsoTracks: 'annotations',
   columns: [
     nameColumn,
-    {
-      name: 'Ready',
-      type: 'string',
-      cell: (object) => `${numberAt(status(object), 'readyReplicas') ?? 0}/${numberAt(spec(object), 'replicas') ?? 0}`,
-    },
+    readyColumn,
     countColumn('Up-to-date', (object) => numberAt(status(object), 'updatedReplicas')),
     countColumn('Available', (object) => numberAt(status(object), 'availableReplicas')),
     ageColumn,
     ...podColumns,
     selectorColumn,
   ],
-  rules: { setDefaults: setDeploymentDefaults, validate: validateSelector },
+  rules: { setDefaults: setDeploymentDefaults, validate: validateSelectorAndTemplate },
 })
 
 /** ReplicaSet (apps/v1). */
@@ -163,7 +165,7 @@ export const replicaSet: ApiKind = workload({
       workloadSpec['replicas'] ??= 1
       setTemplateDefaults(object)
     },
-    validate: validateSelector,
+    validate: validateSelectorAndTemplate,
   },
 })
 
@@ -172,16 +174,7 @@ export const statefulSet: ApiKind = workload({
   kind: 'StatefulSet',
   plural: 'statefulsets',
   shortNames: ['sts'],
-  columns: [
-    nameColumn,
-    {
-      name: 'Ready',
-      type: 'string',
-      cell: (object) => `${numberAt(status(object), 'readyReplicas') ?? 0}/${numberAt(spec(object), 'replicas') ?? 0}`,
-    },
-    ageColumn,
-    ...podColumns,
-  ],
+  columns: [nameColumn, readyColumn, ageColumn, ...podColumns],
   rules: {
     setDefaults: (object) => {
       const workloadSpec = spec(object)
@@ -194,7 +187,7 @@ export const statefulSet: ApiKind = workload({
       }
       setTemplateDefaults(object)
     },
-    validate: validateSelector,
+    validate: validateSelectorAndTemplate,
   },
 })
 
@@ -225,6 +218,6 @@ export const daemonSet: ApiKind = workload({
       }
       setTemplateDefaults(object)
     },
-    validate: validateSelector,
+    validate: validateSelectorAndTemplate,
   },
 })

@@ -88,14 +88,16 @@ export function createFollower(
   state: ServerState,
   onProblem: (problem: Problem) => void,
 ): { update(files: ReadonlyMap<string, ParsedFile>): void } {
+  // The objects (`declared`) and problems of each file, by its name.
   let contents = new Map<string, FileContent>()
+  // The objects of the previous update, including those that the server rejected.
   let written = new Map<string, Declared>()
   // The problems of the previous update, as JSON, so that each is reported only once.
   let reportedProblems = new Set<string>()
   return {
     update: (files) => {
-      // A file that fails to parse may be half-written, so it keeps its previous objects. Its problems are still
-      // reported.
+      // A file that fails to parse (`isWhole` is false) may be half-written, so it keeps its previous objects. Its
+      // problems are still reported.
       contents = new Map(
         [...files].map(([name, file]) => {
           const before = contents.get(name)
@@ -127,6 +129,7 @@ function writeDifference(
   for (const [key, { object }] of [...written].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
   for (const [key, declaration] of wanted) {
     const before = written.get(key)
+    // An unchanged object is skipped, unless its kind is not served: applying it again then reports that problem.
     if (before && deepEqual(before.object, declaration.object) && isKindServed(state, declaration.object)) continue
     try {
       applyDirectly(state, declaration.object)
@@ -174,6 +177,7 @@ function causesOf({ status }: ApiStatusError): readonly { readonly field?: strin
   return details?.causes ?? []
 }
 
+/** Lists the directories to watch: `root` and those below it, except hidden ones and those that cannot be read. */
 async function listDirectories(root: string): Promise<string[]> {
   try {
     const entries = await readdir(root, { withFileTypes: true })

@@ -1,6 +1,7 @@
 // Lists the fields of an object as paths, for managed fields and server-side apply. The path elements are those of
 // `fieldsV1`: `f:name` for a field or map key, `k:{…}` for an element of a keyed list, and `v:…` for a value in a set.
-// kube-model's field tables, which describe the built-in types, say which lists have keys.
+// kube-model's field tables, which describe the built-in types, say which lists have keys. For example, the name of a
+// Service port has the elements `f:spec`, `f:ports`, `k:{"port":80,"protocol":"TCP"}` and `f:name`.
 
 import {
   type FieldSchema,
@@ -33,7 +34,7 @@ export const untyped: FieldType = { kind: 'map', of: { kind: 'Raw' } }
 export function fieldPaths(object: JsonObject, type: FieldType, withContainers: boolean): FieldPaths {
   const paths = new Map<ManagedFieldPath, string>()
   const { kind: _kind, apiVersion: _version, ...rest } = object
-  walkChildren(rest, type, '', withContainers, paths)
+  walkChildren(rest, type, '', { withContainers, paths })
   for (const path of paths.keys()) if (isUnowned(path)) paths.delete(path)
   return paths
 }
@@ -115,19 +116,20 @@ export function keyElement(item: JsonObject, keys: readonly string[]): string {
   return `k:${JSON.stringify(Object.fromEntries(pairs.filter(([, value]) => value !== undefined)))}`
 }
 
-function walkChildren(
-  object: JsonObject,
-  type: FieldType,
-  path: ManagedFieldPath,
-  withContainers: boolean,
-  paths: Map<ManagedFieldPath, string>,
-): void {
+/** The option and the result of one call of `fieldPaths`. */
+interface Collector {
+  readonly withContainers: boolean
+  readonly paths: Map<ManagedFieldPath, string>
+}
+
+function walkChildren(object: JsonObject, type: FieldType, path: ManagedFieldPath, collector: Collector): void {
+  const { withContainers, paths } = collector
   for (const [key, value] of Object.entries(object)) {
     // Go writes an empty list or time as `null`. Record it like an empty container, so that only content counts as a
     // change.
     if (value === null && withContainers) paths.set(childPath(path, `f:${key}`), '')
     if (value === undefined || value === null) continue
-    walk(value, typeOfKey(type, key), fieldOf(type, key), childPath(path, `f:${key}`), withContainers, paths)
+    walk(value, typeOfKey(type, key), fieldOf(type, key), childPath(path, `f:${key}`), collector)
   }
 }
 
@@ -136,9 +138,9 @@ function walk(
   type: FieldType,
   field: FieldSchema | undefined,
   path: ManagedFieldPath,
-  withContainers: boolean,
-  paths: Map<ManagedFieldPath, string>,
+  collector: Collector,
 ): void {
+  const { withContainers, paths } = collector
   const owned = ownership(value, type, field)
   if (owned === 'leaf') {
     // An empty object is recorded as `''`, like an object with fields. Adding its first field then changes only that
@@ -147,7 +149,7 @@ function walk(
     return
   }
   if (withContainers) paths.set(path, '')
-  if (owned === 'object') walkChildren(value as JsonObject, type, path, withContainers, paths)
+  if (owned === 'object') walkChildren(value as JsonObject, type, path, collector)
   else if (owned === 'set') {
     for (const item of value as Json[]) paths.set(childPath(path, `v:${JSON.stringify(item)}`), JSON.stringify(item))
   } else {
@@ -156,7 +158,7 @@ function walk(
       const itemPath = childPath(path, keyElement(item, field?.listKeys ?? []))
       const isWhole = ownership(item, itemType, undefined) === 'leaf'
       paths.set(itemPath, isWhole ? JSON.stringify(item) : '')
-      if (!isWhole) walkChildren(item, itemType, itemPath, withContainers, paths)
+      if (!isWhole) walkChildren(item, itemType, itemPath, collector)
     }
   }
 }

@@ -34,13 +34,10 @@ export function ownedType({ typeName }: ApiKind): FieldType {
  * `status` if the kind has a status subresource.
  */
 export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, nowMs: number): JsonObject[] {
-  const type = ownedType(kind)
-  // With `true`, the paths include the enclosing objects and lists, which an update owns but an apply does not.
-  const empty = fieldPaths({ metadata: {}, ...kind.emptyBody }, type, true)
   // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
   const isInStatus = (path: ManagedFieldPath) => hasStatus && isWithin(path, 'f:status')
-  const { changed } = compareFields(empty, fieldPaths(object, type, true))
+  const { changed } = fieldDifference({ metadata: {}, ...kind.emptyBody }, object, kind)
   const fields = new Set([...changed].filter((path) => !isInStatus(path)))
   if (fields.size === 0) return []
   const owner = { manager, operation: 'Update', apiVersion: apiVersionOf(kind), subresource: '', fields } as const
@@ -63,8 +60,7 @@ export function managedFieldsAfterUpdate(
   owners: readonly FieldOwner[],
   nowMs: number,
 ): JsonObject[] {
-  const type = ownedType(kind)
-  const difference = compareFields(fieldPaths(old, type, true), fieldPaths(next, type, true))
+  const difference = fieldDifference(old, next, kind)
   const isWriterEntry = (owner: FieldOwner) =>
     owner.manager === writer.manager && owner.operation === 'Update' && owner.subresource === writer.subresource
   const previousEntry = owners.find(isWriterEntry)
@@ -90,7 +86,14 @@ export interface FieldDifference {
   readonly removed: ReadonlySet<ManagedFieldPath>
 }
 
-export function compareFields(before: FieldPaths, after: FieldPaths): FieldDifference {
+/** Compares two versions of an object, including the paths of their enclosing objects and lists. */
+export function fieldDifference(before: JsonObject, after: JsonObject, kind: ApiKind): FieldDifference {
+  const type = ownedType(kind)
+  const withContainers = true
+  return compareFields(fieldPaths(before, type, withContainers), fieldPaths(after, type, withContainers))
+}
+
+function compareFields(before: FieldPaths, after: FieldPaths): FieldDifference {
   const changed = new Set([...after].filter(([path, text]) => before.get(path) !== text).map(([path]) => path))
   const removed = new Set([...before.keys()].filter((path) => !after.has(path)))
   return { changed, removed }
@@ -126,6 +129,7 @@ export function parseOwners(entries: readonly JsonObject[] | undefined): FieldOw
  * (Apply first), then by time, then by manager.
  */
 export function printOwners(owners: readonly FieldOwner[]): JsonObject[] {
+  // NUL sorts before every other character, so comparing these strings compares their parts in turn.
   const order = ({ operation, time, manager }: FieldOwner) => `${operation}\u0000${time}\u0000${manager}`
   return owners
     .filter(({ fields }) => fields.size > 0)

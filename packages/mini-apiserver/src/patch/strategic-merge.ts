@@ -28,17 +28,13 @@ export function strategicMerge(target: JsonObject, patch: JsonObject, typeName: 
   return mergeObject(target, patch, { kind: 'message', name: typeName })
 }
 
-function mergeObject(
-  target: JsonObject,
-  patch: JsonObject,
-  type: FieldType | undefined,
-  hasRetainKeysStrategy = false,
-): JsonObject {
+// Keys that start with `$` are directives. `type` is undefined below a field that the tables do not have.
+function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | undefined): JsonObject {
   const directive = patch['$patch']
   if (directive === 'replace') return withoutDirectives(patch)
   if (directive === 'delete') return {}
   const result: JsonObject = { ...target }
-  if (hasRetainKeysStrategy || patch['$retainKeys'] !== undefined) retainKeys(result, patch['$retainKeys'])
+  retainKeys(result, patch['$retainKeys'])
   for (const [key, value] of Object.entries(patch)) {
     if (key.startsWith('$deleteFromPrimitiveList/')) {
       const name = key.slice(key.indexOf('/') + 1)
@@ -61,6 +57,7 @@ function mergeObject(
   return result
 }
 
+/** Merges `value`, which is `patch[key]`, into the field's `old` value. `type` is that of the enclosing object. */
 function mergeField(
   old: Json | undefined,
   value: Json,
@@ -70,7 +67,7 @@ function mergeField(
 ): Json {
   const field = fieldOf(type, key)
   const valueType = field?.type ?? (type?.kind === 'map' ? type.of : undefined)
-  if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType, field?.retainsKeys)
+  if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType)
   // A list without a merge key is replaced. An empty merge key marks a list of primitive values, which is merged as a
   // set.
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
@@ -94,6 +91,7 @@ function mergeKeyed(
   hasOrder: boolean,
 ): Json[] {
   const items = patches.filter(isObject)
+  // An element `{ $patch: 'replace' }` means that the other elements replace the whole list.
   if (items.some((item) => item['$patch'] === 'replace')) {
     return items.filter((item) => item['$patch'] === undefined).map(withoutDirectives)
   }
@@ -128,6 +126,7 @@ function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: strin
   return [...result, ...others]
 }
 
+/** Applies `$retainKeys`, if the patch has it: deletes the fields that it does not list. */
 function retainKeys(result: JsonObject, keys: Json | undefined): void {
   if (!Array.isArray(keys)) return
   for (const key of Object.keys(result)) if (!keys.includes(key)) delete result[key]

@@ -65,7 +65,7 @@ export function decodeRaw(
     decoded = kind.decode(raw)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
-    throw cannotHandle(kind, kind.kind, kind.version, error.message)
+    throw cannotHandle(kind, error.message)
   }
   const messages = [
     ...decoded.unknownFields.map((path) => `unknown field "${path}"`),
@@ -73,7 +73,7 @@ export function decodeRaw(
   ]
   if (validation === 'Strict' && messages.length > 0) {
     const message = `strict decoding error: ${messages.join(', ')}`
-    throw kind.isCustom ? badRequest(message) : cannotHandle(kind, kind.kind, kind.version, message)
+    throw kind.isCustom ? badRequest(message) : cannotHandle(kind, message)
   }
   const { group, version } = kind
   const apiVersion = group === '' ? version : `${group}/${version}`
@@ -109,16 +109,19 @@ function checkKind(raw: JsonObject, kind: ApiKind): void {
   const isKindRight = foundKind === '' || foundKind === kind.kind
   const isVersionRight = foundVersion === '' || foundVersion === version
   if (isKindRight && isVersionRight) return
-  throw cannotHandle(kind, foundKind || kind.kind, foundVersion || version)
+  const found = { kind: foundKind || kind.kind, apiVersion: foundVersion || version }
+  const reason = `no kind "${found.kind}" is registered for version "${found.apiVersion}" in scheme "mini-apiserver"`
+  throw cannotHandle(kind, reason, found)
 }
 
-function cannotHandle(kind: ApiKind, foundKind: string, foundVersion: string, errorText: string = ''): ApiStatusError {
-  const version = foundVersion.includes('/') ? foundVersion.slice(foundVersion.indexOf('/') + 1) : foundVersion
-  const reason =
-    errorText === ''
-      ? `no kind "${foundKind}" is registered for version "${foundVersion}" in scheme "mini-apiserver"`
-      : errorText
-  return badRequest(`${foundKind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
+/** Creates the 400 error for a body that cannot be decoded. `found` is the body's type, if it is not that of `kind`. */
+function cannotHandle(
+  kind: ApiKind,
+  reason: string,
+  found = { kind: kind.kind, apiVersion: kind.version },
+): ApiStatusError {
+  const version = found.apiVersion.slice(found.apiVersion.indexOf('/') + 1)
+  return badRequest(`${found.kind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
 }
 
 function duplicatesOf(text: string): readonly string[] {
@@ -153,6 +156,7 @@ function decodeProtobufBody(body: Uint8Array, kind: ApiKind): JsonObject {
 }
 
 function unrecognized(kind: ApiKind, errorText: string, text: string): ApiStatusError {
+  // Like kube-apiserver's, the message ends with the start of the body in hexadecimal.
   const hex = text === '' ? '<empty>' : `${Buffer.from(text.slice(0, 60)).toString('hex')} ...`
   return badRequest(
     `the object provided is unrecognized (must be of type ${kind.kind}): couldn't get version/kind; json parse error: ${errorText} (${hex})`,

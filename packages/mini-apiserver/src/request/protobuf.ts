@@ -95,6 +95,7 @@ function readField(reader: Reader, { name, type }: FieldSchema, into: JsonObject
   }
 }
 
+/** Reads one entry of a map, which protobuf encodes as a repeated message with the fields 1 (key) and 2 (value). */
 function readMapEntry(parent: Reader, type: FieldType): JsonObject {
   const reader = protobuf.Reader.create(parent.bytes())
   let key = ''
@@ -140,8 +141,9 @@ function readValue(reader: Reader, type: FieldType): Json {
       return readMessage(protobuf.Reader.create(reader.bytes()), messageOf(type.name))
     case 'Time':
     case 'MicroTime':
-      return readTime(protobuf.Reader.create(reader.bytes()), type.kind === 'MicroTime')
+      return readTime(protobuf.Reader.create(reader.bytes()), type.kind)
     case 'Quantity':
+      // A Quantity is a message whose field 1 is its text.
       return String(readNumbered(reader, (inner) => inner.string())[1] ?? '0')
     case 'IntOrString':
       return readIntOrString(protobuf.Reader.create(reader.bytes()))
@@ -161,7 +163,8 @@ function readNumbered(parent: Reader, read: (reader: Reader) => Json): { [number
   return found
 }
 
-function readTime(reader: Reader, isMicro: boolean): Json {
+/** Reads a timestamp, whose fields are 1 (seconds) and 2 (nanoseconds). An empty message is an unset time. */
+function readTime(reader: Reader, kind: 'Time' | 'MicroTime'): Json {
   let seconds = 0
   let nanos = 0
   let isSet = false
@@ -174,9 +177,10 @@ function readTime(reader: Reader, isMicro: boolean): Json {
   }
   if (!isSet) return null
   const text = new Date(seconds * 1000).toISOString().slice(0, 19)
-  return isMicro ? `${text}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}Z` : `${text}Z`
+  return kind === 'MicroTime' ? `${text}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}Z` : `${text}Z`
 }
 
+/** Reads an IntOrString, whose fields are 1 (the type, where 1 means string), 2 (the number) and 3 (the string). */
 function readIntOrString(reader: Reader): Json {
   let isText = false
   let number = 0
@@ -191,6 +195,7 @@ function readIntOrString(reader: Reader): Json {
   return isText ? text : number
 }
 
+/** Reads a message whose field 1 contains JSON text, such as `RawExtension` or `FieldsV1`. */
 function readJson(parent: Reader): Json {
   const reader = protobuf.Reader.create(parent.bytes())
   let value: Json = null

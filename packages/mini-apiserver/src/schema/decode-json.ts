@@ -207,6 +207,7 @@ function zeroOf(type: FieldType, context: DecodeContext): Json {
   }
 }
 
+// Reports whether `omitempty` drops the value. An IntOrString is a struct in Go, so its 0 is kept.
 function isEmpty(value: Json, type: FieldType): boolean {
   if (value === null || value === '' || value === false) return true
   if (type.kind === 'list' || type.kind === 'map') return Object.keys(value).length === 0
@@ -226,6 +227,9 @@ function wrongType(value: Json, context: DecodeContext, type: FieldType): Decode
   )
 }
 
+/**
+ * Returns the field as these errors name it: the type and the path without list indexes, as in `Service.spec.ports`.
+ */
 function fieldName({ root, path }: DecodeContext): string {
   return `${root}.${path.replaceAll(/\[\d+\]/g, '')}`
 }

@@ -26,7 +26,10 @@ export interface Collection {
   list(): readonly ApiObject[]
   /** Returns a new array with the objects of one namespace, in key order. */
   listIn(namespace: string): readonly ApiObject[]
-  /** Returns the objects at a past version in key order, or `undefined` if that version has expired. */
+  /**
+   * Returns the objects at a past version in key order, or `undefined` if that version has expired. If nothing has
+   * changed since then, the array is that of `list`.
+   */
   listAt(version: number): readonly ApiObject[] | undefined
   /** Returns the changes after a version, oldest first, or `undefined` if that version has expired. */
   changesAfter(version: number): readonly StorageChange[] | undefined
@@ -37,6 +40,7 @@ export interface Collection {
 /** A collection with the write methods that storage.ts uses. */
 export interface WritableCollection extends Collection {
   commit(change: StorageChange): void
+  /** Discards the changes up to and including `version`. */
   compact(version: number): void
   /** Replaces all objects without notifying listeners, and restarts the history at `version`. */
   reset(objects: readonly ApiObject[], version: number): void
@@ -88,6 +92,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
       history.push(change)
       if (history.length > historySize * 2) {
         history = history.slice(-historySize)
+        // The version just before the first kept change can still be reconstructed.
         oldest = Math.max(oldest, (history[0]?.version ?? 1) - 1)
       }
       for (const listener of [...listeners]) listener(change)

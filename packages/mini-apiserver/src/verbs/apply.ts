@@ -17,8 +17,8 @@ import { mergeConfiguration, withoutPaths } from '../patch/apply-merge.ts'
 import { fieldPaths, isBelow, type ManagedFieldPath, pathElements } from '../patch/field-paths.ts'
 import { withLastApplied } from '../patch/last-applied.ts'
 import {
-  compareFields,
   type FieldOwner,
+  fieldDifference,
   ownedType,
   parseOwners,
   printOwners,
@@ -53,13 +53,18 @@ export function applyObject(
   const stored = state.storage.collection(kind.storage).get(storageKey(request.namespace, request.name))
   const live = stored && kind.fromStorage(stored)
   const type = ownedType(kind)
-  const fields = new Set(fieldPaths(config, type, false).keys())
+  // An apply owns the fields that it sets, but not the objects and lists that enclose them.
+  const withContainers = false
+  const appliedFields = new Set(fieldPaths(config, type, withContainers).keys())
   const owners = parseOwners(live?.metadata.managedFields)
   const isApplierEntry = (owner: FieldOwner) =>
     owner.manager === options.manager && owner.operation === 'Apply' && owner.subresource === options.subresource
   const previousEntry = owners.find(isApplierEntry)
   const others = owners.filter((owner) => !isApplierEntry(owner))
-  const pruned = live ? prune(mergeConfiguration(live, config, type), kind, previousEntry, others, fields) : config
+  const pruned = live
+    ? prune(mergeConfiguration(live, config, type), kind, previousEntry, others, appliedFields)
+    : config
+  // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
   const decoded = decodeRaw(merged, [], kind, options.fieldValidation)
   const applierEntry: FieldOwner = {
@@ -67,19 +72,22 @@ export function applyObject(
     operation: 'Apply',
     apiVersion: apiVersionOf(kind),
     subresource: options.subresource,
-    time: previousEntry && sameSet(previousEntry.fields, fields) ? previousEntry.time : printTime(state.clock.nowMs()),
-    fields,
+    time:
+      previousEntry && sameSet(previousEntry.fields, appliedFields)
+        ? previousEntry.time
+        : printTime(state.clock.nowMs()),
+    fields: appliedFields,
   }
   if (!live) {
     const object = createObject(state, kind, decoded.object, { ...request, managedFields: printOwners([applierEntry]) })
     return { object, isCreated: true, warnings: decoded.warnings }
   }
-  const difference = compareFields(fieldPaths(live, type, true), fieldPaths(decoded.object, type, true))
-  const conflicts = conflictsOf(others, difference.changed, fields)
+  const difference = fieldDifference(live, decoded.object, kind)
+  const conflicts = conflictsOf(others, difference.changed, appliedFields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
   // The other managers lose ownership of two kinds of fields: those that this apply changes (possible only if it is
   // forced), and those that it removes.
-  const lost = [...[...difference.changed].filter((path) => fields.has(path)), ...difference.removed]
+  const lost = [...[...difference.changed].filter((path) => appliedFields.has(path)), ...difference.removed]
   const managedFields = printOwners([...others.map((owner) => without(owner, lost)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
   const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
@@ -92,6 +100,7 @@ function checkConfiguration(kind: ApiKind, config: JsonObject, request: WriteReq
   const [apiVersion, kindName] = [textAt(config, 'apiVersion'), textAt(config, 'kind')]
   const objectName = `${textAt(metadata, 'namespace')}/${request.name}`
   if (apiVersion !== apiVersionOf(kind) || kindName !== kind.kind) {
+    // The message has the form `GROUP/VERSION`, in which the core group is empty.
     throw badRequest(`invalid object type: ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kindName}`)
   }
   requireName(config, request.name)
@@ -118,10 +127,10 @@ function prune(
   kind: ApiKind,
   previousEntry: FieldOwner | undefined,
   others: readonly FieldOwner[],
-  fields: ReadonlySet<ManagedFieldPath>,
+  appliedFields: ReadonlySet<ManagedFieldPath>,
 ): JsonObject {
   if (!previousEntry) return merged
-  const kept = [...fields, ...others.flatMap((owner) => [...owner.fields])]
+  const kept = [...appliedFields, ...others.flatMap((owner) => [...owner.fields])]
   // A parent of a field that is kept must be kept too.
   const dropped = [...previousEntry.fields].filter(
     (path) => !kept.some((keptPath) => keptPath === path || isBelow(keptPath, path)),
@@ -137,10 +146,10 @@ interface FieldConflict {
 function conflictsOf(
   others: readonly FieldOwner[],
   changed: ReadonlySet<ManagedFieldPath>,
-  fields: ReadonlySet<ManagedFieldPath>,
+  appliedFields: ReadonlySet<ManagedFieldPath>,
 ): FieldConflict[] {
   return others.flatMap((owner) =>
-    [...owner.fields].filter((path) => changed.has(path) && fields.has(path)).map((path) => ({ owner, path })),
+    [...owner.fields].filter((path) => changed.has(path) && appliedFields.has(path)).map((path) => ({ owner, path })),
   )
 }
 

@@ -79,6 +79,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
 
 /** Returns the object with its fields in the order of its Go type, and without empty optional fields. */
 export function inGoFieldOrder(object: ApiObject, kind: ApiKind): ApiObject {
+  // A custom kind has no Go type.
   if (kind.typeName === undefined) return object
   const { kind: kindName, apiVersion } = object
   return { kind: kindName, apiVersion, ...kind.decode(object).object } as ApiObject
@@ -116,6 +117,7 @@ export function namespaceMismatch(): ApiStatusError {
   return badRequest('the namespace of the provided object does not match the namespace sent on the request')
 }
 
+/** Throws if the namespace does not exist (404) or is terminating (403). */
 function checkNamespace(state: ServerState, kind: ApiKind, name: string, namespace: string): void {
   if (!kind.isNamespaced) return
   const found = state.storage.collection('namespaces').get(namespace)
@@ -129,6 +131,7 @@ function checkNamespace(state: ServerState, kind: ApiKind, name: string, namespa
   ])
 }
 
+/** Returns the metadata of a new object: the fields that a client may set, plus a new uid and creation time. */
 function newMetadata(
   state: ServerState,
   kind: ApiKind,

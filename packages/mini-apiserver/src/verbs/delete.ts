@@ -28,20 +28,25 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
       deepEqual(finalizers, object.metadata.finalizers ?? [])
     const withFinalizers =
       finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
-    return isAlreadyMarked ? object : markTerminating(state, kind, withFinalizers, graceSeconds, options.isDryRun)
+    return isAlreadyMarked ? object : markTerminating(state, kind, withFinalizers, graceSeconds, options)
   }
   if (options.isDryRun) return responseBody(kind, object)
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
-  const lastState = isOnNode(kind, object) ? markTerminating(state, kind, object, 0, false) : object
+  // The response shows it in that state too.
+  if (isScheduledPod(kind, object)) {
+    const marked = markTerminating(state, kind, object, 0, options)
+    removeObject(state, kind, object)
+    return responseBody(kind, marked)
+  }
+  // The removed object has the resourceVersion of its deletion.
   const removed = removeObject(state, kind, object) ?? object
-  // The response shows a scheduled Pod in that terminating state. It shows any other object with the resourceVersion of
-  // its deletion.
-  return responseBody(kind, kind.deleteReturnsObject && lastState === object ? removed : lastState)
+  return responseBody(kind, kind.deleteReturnsObject ? removed : object)
 }
 
 /** Removes an object from storage, ignoring finalizers and grace periods. */
 export function removeObject(state: ServerState, kind: ApiKind, object: ApiObject): ApiObject | undefined {
   const removed = state.storage.remove(kind.storage, keyOfObject(kind.toStorage(object)))
+  // If the object is a CRD, stop serving its kinds.
   removeCustomKinds(state, object)
   return removed && kind.fromStorage(removed)
 }
@@ -79,7 +84,7 @@ function markTerminating(
   kind: ApiKind,
   object: ApiObject,
   graceSeconds: number,
-  isDryRun: boolean,
+  { isDryRun }: DeleteOptions,
 ): ApiObject {
   const marked = copyJson(object)
   marked.metadata = {
@@ -93,14 +98,14 @@ function markTerminating(
   return isDryRun ? marked : kind.fromStorage(state.storage.put(kind.storage, kind.toStorage(marked)))
 }
 
-function isOnNode(kind: ApiKind, object: ApiObject): boolean {
+function isScheduledPod(kind: ApiKind, object: ApiObject): boolean {
   const spec = object['spec'] as JsonObject | undefined
   return kind.storage === 'pods' && typeof spec?.['nodeName'] === 'string' && spec['nodeName'] !== ''
 }
 
 /** Returns the grace period in seconds. Only a Pod that is scheduled and has not finished gets one. */
 function graceSecondsOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }: DeleteOptions): number {
-  if (!isOnNode(kind, object)) return 0
+  if (!isScheduledPod(kind, object)) return 0
   const status = object['status'] as JsonObject | undefined
   if (status?.['phase'] === 'Failed' || status?.['phase'] === 'Succeeded') return 0
   const spec = object['spec'] as JsonObject
@@ -111,6 +116,7 @@ function graceSecondsOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }
 
 const protectedNamespaces = new Set(['default', 'kube-system', 'kube-public'])
 
+/** Marks a Namespace as terminating. The namespace controller then deletes its contents, and finally the Namespace. */
 function deleteNamespace(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   const name = object.metadata.name ?? ''
   if (protectedNamespaces.has(name)) throw forbidden(kind, name, 'this namespace may not be deleted')

@@ -87,10 +87,12 @@ function nextPage(
   return page(kind, selection, objects, { version, start: token.start }, effectiveLimit(state, options.limit))
 }
 
+/** Applies the server's `pageCap` to the client's limit. For both, 0 means no limit. */
 function effectiveLimit({ pageCap }: ServerState, limit: number): number {
   return pageCap > 0 ? Math.min(limit || pageCap, pageCap) : limit
 }
 
+/** Returns the selected objects from the key `from.start` on, which is empty for the first page. 0 is no `limit`. */
 function page(
   kind: ApiKind,
   selection: ObjectSelection,
@@ -102,8 +104,8 @@ function page(
   let remaining = 0
   let lastKey = ''
   const { namespace } = selection
-  const scope = namespace === '' ? objects : objects.filter(({ metadata }) => metadata.namespace === namespace)
-  for (const [i, stored] of scope.entries()) {
+  const inNamespace = namespace === '' ? objects : objects.filter(({ metadata }) => metadata.namespace === namespace)
+  for (const [i, stored] of inNamespace.entries()) {
     const key = pageKey(stored, selection)
     if (from.start !== '' && key < from.start) continue
     const object = kind.fromStorage(stored)
@@ -111,7 +113,7 @@ function page(
     if (limit > 0 && found.length === limit) {
       // One more match proves that there is another page. The remaining items are counted only if there is no label or
       // field selector.
-      remaining = selection.hasSelector ? 1 : scope.length - i
+      remaining = selection.hasSelector ? 1 : inNamespace.length - i
       break
     }
     found.push(object)
@@ -122,7 +124,10 @@ function page(
     // Appending NUL gives the smallest key after the last one returned.
     metadata['continue'] = printPageToken({ version: from.version, start: `${lastKey}\0` })
     if (!selection.hasSelector) metadata['remainingItemCount'] = remaining
-  } else if (kind.isCustom) metadata['continue'] = ''
+  } else if (kind.isCustom) {
+    // A list of custom objects has the field even when it is empty.
+    metadata['continue'] = ''
+  }
   return { kind, metadata, items: found }
 }
 

@@ -15,13 +15,14 @@ import { duplicateFields } from '../schema/duplicate-fields.ts'
 /** Media type of server-side apply. */
 export const applyType = 'application/apply-patch+yaml'
 
-const patchTypes = ['application/json-patch+json', 'application/merge-patch+json']
+const jsonPatchType = 'application/json-patch+json'
+const mergePatchType = 'application/merge-patch+json'
 const strategicType = 'application/strategic-merge-patch+json'
 
 /** Returns the media type of a PATCH, or throws a 415 error that lists the accepted ones. */
 export function patchType(contentType: string, kind: ApiKind): string {
   const type = mediaTypeOf(contentType)
-  const accepted = [...patchTypes, ...(kind.isCustom ? [] : [strategicType]), applyType]
+  const accepted = [jsonPatchType, mergePatchType, ...(kind.isCustom ? [] : [strategicType]), applyType]
   if (accepted.includes(type)) return type
   throw unsupportedMediaType(
     `the body of the request was in an unknown format - accepted media types include: ${accepted.join(', ')}`,
@@ -73,7 +74,7 @@ function parsePatch(text: string, type: string): Json {
   } catch {
     throw badRequest('invalid JSON patch')
   }
-  if (type === 'application/json-patch+json') checkOperations(value)
+  if (type === jsonPatchType) checkOperations(value)
   else if (!isObject(value)) {
     const found = Array.isArray(value) ? 'array' : typeof value
     const decodeMessage = `json: cannot unmarshal ${found} into Go value of type map[string]interface {}`
@@ -93,6 +94,7 @@ function checkOperations(value: Json): void {
 
 function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind): JsonObject {
   try {
+    // `parsePatch` has ensured that only a JSON patch is an array.
     let result: Json
     if (Array.isArray(patch)) result = applyJsonPatch(current, patch)
     else if (type === strategicType && kind.typeName !== undefined)
@@ -114,14 +116,17 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
 // merge, it instead quotes the patch as Go prints it.
 function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
+  // Keep the decoder's own message, without the "cannot be handled as" prefix that `decodeRaw` adds.
   const decodeMessage = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]
   if (decodeMessage === undefined) return error
-  const found = JSON.stringify(type === strategicType ? printGoValue(patch) : JSON.stringify(goOrder(patched)))
+  const found = JSON.stringify(
+    type === strategicType ? printGoValue(patch) : JSON.stringify(withTypeMetaFirst(patched)),
+  )
   const cause = { reason: 'FieldValueInvalid', message: `Invalid value: ${found}: ${decodeMessage}`, field: 'patch' }
   return invalid({ group: '', kind: '' }, '', [cause])
 }
 
 /** Moves `apiVersion` and `kind` to the front, for the object that the error message quotes. */
-function goOrder({ apiVersion, kind, ...rest }: JsonObject): JsonObject {
+function withTypeMetaFirst({ apiVersion, kind, ...rest }: JsonObject): JsonObject {
   return { apiVersion, kind, ...rest }
 }

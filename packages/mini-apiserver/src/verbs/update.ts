@@ -9,7 +9,7 @@ import {
   keyOfObject,
   validateMetaUpdate,
 } from '@kubewire/kube-model/internal/api'
-import { ApiStatusError, conflict, internalError, invalid, missingVersion } from '../api-status.ts'
+import { conflict, type FieldError, internalError, invalid, missingVersion } from '../api-status.ts'
 import { createCustomKinds } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
 import { type FieldOwner, managedFieldsAfterUpdate, parseOwners } from '../patch/managed-fields.ts'
@@ -45,32 +45,32 @@ export function updateObject(
   checkIdentity(object, old, kind, request, options)
   object.metadata = carriedMetadata(object, old)
   const context = writeContext(state, request)
-  const isStatus = options.subresource === 'status'
-  const next = isStatus ? withStatusOf(old, object, kind) : object
-  if (!isStatus) {
-    keepStatus(next, old, kind)
-    kind.rules.setDefaults?.(next, context)
-  }
-  // Compute the managed fields now, so that the fields that later steps copy or drop do not affect ownership.
   const writer = { manager: request.manager, subresource: options.subresource }
-  const managedFields =
+  // Called before the `prepare…` step, so that the fields that it copies or drops do not affect ownership.
+  const managedFieldsOf = (next: ApiObject): readonly JsonObject[] =>
     options.managedFields ??
     managedFieldsAfterUpdate(next, old, kind, writer, sentOrStoredOwners(body, old), context.nowMs)
-  if (isStatus) kind.rules.prepareStatus?.(next, old, context, object)
-  else {
+  const throwIfAny = (causes: readonly FieldError[] = []): void => {
+    if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
+  }
+  let next = object
+  let managedFields: readonly JsonObject[]
+  if (options.subresource === 'status') {
+    next = withStatusOf(old, object, kind)
+    managedFields = managedFieldsOf(next)
+    kind.rules.prepareStatus?.(next, old, context, object)
+    if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
+    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.rules.validateStatus?.(next, context, old) ?? [])])
+  } else {
+    keepStatus(next, old, kind)
+    kind.rules.setDefaults?.(next, context)
+    managedFields = managedFieldsOf(next)
     kind.rules.prepareUpdate?.(next, old, context)
     // Defaults are filled in again, because `prepareUpdate` may have dropped fields.
     kind.rules.setDefaults?.(next, context)
-  }
-  if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
-  const causes = [
-    ...validateMetaUpdate(next, old, kind),
-    ...((isStatus ? kind.rules.validateStatus?.(next, context, old) : kind.rules.validate?.(next, context, old)) ?? []),
-  ]
-  if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
-  if (!isStatus) {
-    const allocationErrors = kind.rules.allocate?.(next, context, old) ?? []
-    if (allocationErrors.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', allocationErrors)
+    if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
+    throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.rules.validate?.(next, context, old) ?? [])])
+    throwIfAny(kind.rules.allocate?.(next, context, old))
   }
   next.metadata.managedFields = [...managedFields]
   if (next.metadata.managedFields.length === 0) delete next.metadata.managedFields
@@ -102,6 +102,7 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
   return written
 }
 
+/** Throws unless the namespace, uid and resourceVersion that the client sent are those of the stored object. */
 function checkIdentity(
   object: ApiObject,
   old: ApiObject,
@@ -120,13 +121,7 @@ function checkIdentity(
   }
   if (metadata.uid && metadata.uid !== old.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${metadata.uid}, UID in object meta: ${old.metadata.uid}`
-    const message = `Operation cannot be fulfilled on ${kind.plural}${kind.group === '' ? '' : `.${kind.group}`} "${name}": ${why}`
-    throw new ApiStatusError({
-      code: 409,
-      reason: 'Conflict',
-      message,
-      details: { name, ...(kind.group === '' ? {} : { group: kind.group }), kind: kind.plural },
-    })
+    throw conflict(kind, name, why)
   }
   if (!/^[0-9]*$/.test(version))
     throw internalError(`strconv.ParseUint: parsing ${JSON.stringify(version)}: invalid syntax`)
@@ -141,6 +136,7 @@ function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['me
   const { name, generateName, namespace, uid, generation, creationTimestamp, deletionTimestamp } = old.metadata
   const { deletionGracePeriodSeconds } = old.metadata
   const { labels, annotations, ownerReferences, finalizers } = metadata
+  // Only an object without a stored generation takes the client's.
   const keptGeneration = generation ?? metadata.generation
   return {
     ...(name ? { name } : {}),
@@ -169,6 +165,7 @@ function withStatusOf(old: ApiObject, object: ApiObject, kind: ApiKind): ApiObje
   return next
 }
 
+/** Restores the old status if the kind has a status subresource, because only a write to that may change it. */
 function keepStatus(next: ApiObject, old: ApiObject, kind: ApiKind): void {
   if (!kind.subresources.some(({ name }) => name === 'status')) return
   if (old['status'] === undefined) delete next['status']

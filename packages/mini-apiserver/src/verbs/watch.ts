@@ -49,30 +49,33 @@ export function watchObjects(
     sink.end()
   }
   const timeoutMs = timeoutOf(state, options) * 1000
-  const run = (): void => startEvents(state, kind, selection, options, sink, stops, timeoutMs, end)
+  const watch: Watch = { kind, selection, options, sink, stops, timeoutMs, end }
+  const run = (): void => startEvents(state, watch)
   stops.push(state.clock.after(timeoutMs, end))
   const requested = Number(options.resourceVersion || '0')
   // Only a watch with `sendInitialEvents` waits for a version that the server has not reached, and fails if it does not
   // come. An ordinary watch starts at once and skips the changes up to that version.
   if (options.sendsInitialEvents === undefined || requested <= state.storage.version()) run()
-  else stops.push(waitThen(state, requested, run, (error) => fail(sink, error, end)))
+  else stops.push(waitThen(state, requested, run, (error) => fail(watch, error)))
   return stop
 }
 
-/**
- * Sends the existing objects or replays the history, and then subscribes to later changes. Cleanup functions are
- * appended to `stops`.
- */
-function startEvents(
-  state: ServerState,
-  kind: ApiKind,
-  selection: ObjectSelection,
-  options: ListQuery,
-  sink: WatchSink,
-  stops: (() => void)[],
-  timeoutMs: number,
-  end: () => void,
-): void {
+/** One running watch. */
+interface Watch {
+  readonly kind: ApiKind
+  readonly selection: ObjectSelection
+  readonly options: ListQuery
+  readonly sink: WatchSink
+  /** The functions that cancel its timers and its subscription. They are called when it stops. */
+  readonly stops: (() => void)[]
+  readonly timeoutMs: number
+  /** Stops the watch and ends the response. */
+  readonly end: () => void
+}
+
+/** Sends the existing objects or replays the history, and then subscribes to later changes. */
+function startEvents(state: ServerState, watch: Watch): void {
+  const { kind, selection, options, sink, stops } = watch
   const collection = state.storage.collection(kind.storage)
   const requested = Number(options.resourceVersion || '0')
   // By default, a watch without a version or from "0" starts with the existing objects.
@@ -84,43 +87,36 @@ function startEvents(
       const object = kind.fromStorage(stored)
       if (isSelected(selection, object, kind)) sink.send({ type: 'ADDED', object })
     }
-    sendInitialBookmark(kind, options, sentVersion, sink)
+    sendInitialBookmark(watch, sentVersion)
   } else if (requested > 0) {
     const changes = collection.changesAfter(requested)
     if (!changes) {
-      fail(sink, expired(`too old resource version: ${requested} (${collection.oldest})`), end)
+      fail(watch, expired(`too old resource version: ${requested} (${collection.oldest})`))
       return
     }
-    for (const change of changes) sendChange(change, kind, selection, sink)
+    for (const change of changes) sendChange(watch, change)
     sentVersion = Math.max(sentVersion, requested)
   }
-  const from = sentVersion
   stops.push(
     collection.subscribe((change) => {
-      if (change.version <= from) return
-      sendChange(change, kind, selection, sink)
+      if (change.version > sentVersion) sendChange(watch, change)
     }),
   )
-  if (options.allowsBookmarks) stops.push(...scheduleBookmarks(state, kind, sink, timeoutMs, from))
+  if (options.allowsBookmarks) stops.push(...scheduleBookmarks(state, watch, sentVersion))
 }
 
 // Sends the bookmark that follows the initial events. With `sendInitialEvents` it is annotated as their end. A watch
 // from version "0" gets an ordinary bookmark.
-function sendInitialBookmark(kind: ApiKind, options: ListQuery, version: number, sink: WatchSink): void {
+function sendInitialBookmark({ kind, options, sink }: Watch, version: number): void {
   if (!options.allowsBookmarks) return
-  const isMarked = options.sendsInitialEvents === true
-  if (isMarked || options.resourceVersion === '0') sink.send(bookmark(kind, version, isMarked))
+  const endsInitialEvents = options.sendsInitialEvents === true
+  if (endsInitialEvents || options.resourceVersion === '0') sink.send(bookmark(kind, version, { endsInitialEvents }))
 }
 
 /**
  * Sends the event for one change. An object that starts or stops matching the selectors appears as ADDED or DELETED.
  */
-function sendChange(
-  { before, after, version }: StorageChange,
-  kind: ApiKind,
-  selection: ObjectSelection,
-  sink: WatchSink,
-): void {
+function sendChange({ kind, selection, sink }: Watch, { before, after, version }: StorageChange): void {
   const old = before && kind.fromStorage(before)
   const next = after && kind.fromStorage(after)
   const wasSelected = old !== undefined && isSelected(selection, old, kind)
@@ -132,16 +128,13 @@ function sendChange(
 /**
  * Sends a bookmark at each interval, and one more two seconds before the timeout so that the client can resume from a
  * recent version. Returns the functions that cancel the timers.
+ *
+ * @param startVersion - the version from which the client watches. It may be ahead of the server's, and a bookmark must
+ * not take the client back.
  */
-function scheduleBookmarks(
-  state: ServerState,
-  kind: ApiKind,
-  sink: WatchSink,
-  timeoutMs: number,
-  from: number,
-): (() => void)[] {
+function scheduleBookmarks(state: ServerState, { kind, sink, timeoutMs }: Watch, startVersion: number): (() => void)[] {
   const { clock, bookmarkIntervalMs, storage } = state
-  const send = () => sink.send(bookmark(kind, Math.max(from, storage.version()), false))
+  const send = () => sink.send(bookmark(kind, Math.max(startVersion, storage.version())))
   let cancelNext = (): void => {}
   const repeat = () => {
     cancelNext = clock.after(bookmarkIntervalMs, () => {
@@ -155,13 +148,13 @@ function scheduleBookmarks(
 }
 
 /** Returns a bookmark event, which contains an empty object of the kind with the given resourceVersion. */
-function bookmark(kind: ApiKind, version: number, endsInitialEvents: boolean): WatchEvent {
+function bookmark(kind: ApiKind, version: number, { endsInitialEvents = false } = {}): WatchEvent {
   const metadata: JsonObject = { resourceVersion: String(version) }
   if (endsInitialEvents) metadata['annotations'] = { 'k8s.io/initial-events-end': 'true' }
   return { type: 'BOOKMARK', object: { kind: kind.kind, apiVersion: apiVersionOf(kind), metadata, ...kind.emptyBody } }
 }
 
-function fail(sink: WatchSink, error: ApiStatusError, end: () => void): void {
+function fail({ sink, end }: Watch, error: ApiStatusError): void {
   sink.send({ type: 'ERROR', object: error.status })
   end()
 }
