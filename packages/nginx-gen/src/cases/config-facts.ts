@@ -23,6 +23,7 @@ export interface CheckedFact {
  */
 export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolean): readonly CheckedFact[] {
   const { value, problems } = parseConfig(text)
+  // The directives and their arguments. `plainLine` prints one as the line that assertions are compared with.
   const tree = plainTree(value)
   const lines = tree.flatMap(linesOf)
   const hasLine = (wanted: string): boolean =>
@@ -59,6 +60,7 @@ type BlockAssertions = NonNullable<ConfigSpec['blocks']>[number]
 function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): CheckedFact[] {
   const where = block.location === undefined ? block.server : `${block.server} location ${block.location}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
+  // `firstName` is empty for a server without a name, which must not match.
   const server = serversOf(tree).find(
     (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
   )
@@ -86,8 +88,8 @@ function isInherited(wanted: string, levels: readonly (readonly PlainNode[])[]):
   return level?.some((node) => node.children === undefined && matchesLine(wanted, plainLine(node))) === true
 }
 
-function resultOf(text: string, complaint: string | undefined): CheckedFact {
-  return { fact: text, complaint }
+function resultOf(assertion: string, failure: string | undefined): CheckedFact {
+  return { fact: assertion, complaint: failure }
 }
 
 /** Reports whether `line` equals `wanted`, or matches it if `wanted` is written as `/regex/` or `/regex/i`. */

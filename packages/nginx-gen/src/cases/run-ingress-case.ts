@@ -24,7 +24,7 @@ import type { Trace } from '../simulate/trace.ts'
 import { createObjectCompleter } from './complete-objects.ts'
 import { checkConfigFacts } from './config-facts.ts'
 import { fillPlaceholders } from './fill-placeholders.ts'
-import { holds } from './fits.ts'
+import { holds as containsOrMatches } from './fits.ts'
 import type { AdmissionSpec, IngressCase, KeyPair, RequestSpec, StepSpec } from './ingress-case.ts'
 import { checkRequest } from './simulate-probe.ts'
 import { createStepModels } from './step-models.ts'
@@ -43,41 +43,43 @@ export function runIngressCase(
   certificates: ReadonlyMap<string, KeyPair> = new Map(),
   routes: 'static' | 'data' = 'static',
 ): readonly ProbeResult[] {
-  const data = fillPlaceholders(file.data as unknown as IngressCase, { certificates })
-  if (data.flagErrors !== undefined) return [skip('flagErrors', 'needs the running controller')]
-  let objects = completeObjects(data)
-  const rendered = renderObjects(objects, data)
+  const scenario = fillPlaceholders(file.data as unknown as IngressCase, { certificates })
+  if (scenario.flagErrors !== undefined) return [skip('flagErrors', 'needs the running controller')]
+  let objects = completeObjects(scenario)
+  const rendered = renderObjects(objects, scenario)
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
   // `safety` marks a security scenario, whose Ingresses contain malicious values.
-  if (data.safety !== undefined) results.push(...roundTripEachIngress(objects, data))
-  if (data.config !== undefined) results.push(...configProbes(rendered.text, data.config, file.suite))
+  if (scenario.safety !== undefined) results.push(...roundTripEachIngress(objects, scenario))
+  if (scenario.config !== undefined) results.push(...configProbes(rendered.text, scenario.config, file.suite))
   const checkRequests = (requests: readonly RequestSpec[], current: Rendered, prefix: string): ProbeResult[] => {
     const trace = createTracer(current, routes)
-    const environment = { model: current.model, backends: data.backends ?? [] }
+    const environment = { model: current.model, backends: scenario.backends ?? [] }
     return requests.map((spec, index) =>
       checkRequest(
         requestName(spec, `${prefix}requests[${index}]`),
+        // `n` is the number of a repeated request, for the placeholder `{{n}}`.
         fillPlaceholders(spec, { certificates, n: 0 }),
         environment,
         trace,
       ),
     )
   }
-  results.push(...checkRequests(data.requests ?? [], rendered, ''))
-  const admissions = Array.isArray(data.admission) ? (data.admission as readonly AdmissionSpec[]) : []
-  results.push(...admissions.map((spec, index) => runAdmission(`admission[${index}]`, spec, objects, data)))
+  results.push(...checkRequests(scenario.requests ?? [], rendered, ''))
+  // An admission check in the short form, which is a single object instead of a list, is not run here.
+  const admissions = Array.isArray(scenario.admission) ? (scenario.admission as readonly AdmissionSpec[]) : []
+  results.push(...admissions.map((spec, index) => runAdmission(`admission[${index}]`, spec, objects, scenario)))
   const modelOf = createStepModels()
   const translateCurrent = (): Model =>
-    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(data) })
+    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(scenario) })
   // `modelOf` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
   // last good version to serve if a step makes an Ingress invalid.
-  if (data.steps !== undefined) translateCurrent()
-  for (const [index, step] of (data.steps ?? []).entries()) {
+  if (scenario.steps !== undefined) translateCurrent()
+  for (const [index, step] of (scenario.steps ?? []).entries()) {
     objects = changeObjects(objects, step)
     results.push(...checkRequests(step.requests ?? [], renderModel(translateCurrent()), `steps[${index}].`))
     if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
   }
-  const hasRuntimeChecks = [data.metrics, data.status].some((part) => part !== undefined)
+  const hasRuntimeChecks = [scenario.metrics, scenario.status].some((part) => part !== undefined)
   if (hasRuntimeChecks) results.push(skip('metrics and status', 'need the running controller'))
   return results
 }
@@ -99,18 +101,20 @@ function requestName({ method = 'GET', scheme = 'http', host = '', path = '/' }:
 /**
  * Repeats the round trip with each Ingress as the only one, so that another Ingress cannot hide its malicious values.
  */
-function roundTripEachIngress(objects: readonly KubeObject[], data: IngressCase): ProbeResult[] {
+function roundTripEachIngress(objects: readonly KubeObject[], scenario: IngressCase): ProbeResult[] {
   return objects
     .filter((candidate) => candidate.kind === 'Ingress')
     .map((ingress) => {
       const alone = objects.filter((candidate) => candidate.kind !== 'Ingress' || candidate === ingress)
       const name = `round trip with Ingress ${ingress.metadata?.namespace}/${ingress.metadata?.name} alone`
-      return roundTrip(name, renderObjects(alone, data))
+      return roundTrip(name, renderObjects(alone, scenario))
     })
 }
 
 function configProbes(text: string, config: NonNullable<IngressCase['config']>, suite: string): ProbeResult[] {
-  const probes = checkConfigFacts(text, config, suite.startsWith('field')).map(
+  // In the suites of problems reported from the field, `contains` and `absent` also match parts of lines.
+  const matchesSubstrings = suite.startsWith('field')
+  const probes = checkConfigFacts(text, config, matchesSubstrings).map(
     ({ fact, complaint }): ProbeResult =>
       complaint === undefined
         ? { probe: `config ${fact}`, outcome: 'passed' }
@@ -121,9 +125,10 @@ function configProbes(text: string, config: NonNullable<IngressCase['config']>, 
 
 const configMapName = { namespace: 'kubewire-test', name: 'ingress-config' }
 
-function completeObjects(data: IngressCase): readonly KubeObject[] {
-  const mainConfigMaps = data.configMap === undefined ? [] : [configMapOf(data.configMap)]
-  return [...(data.cluster ?? []), ...mainConfigMaps].map(createObjectCompleter())
+/** Returns the scenario's objects and its ConfigMap, with the fields that an API server would add, such as the uid. */
+function completeObjects(scenario: IngressCase): readonly KubeObject[] {
+  const mainConfigMaps = scenario.configMap === undefined ? [] : [configMapOf(scenario.configMap)]
+  return [...(scenario.cluster ?? []), ...mainConfigMaps].map(createObjectCompleter())
 }
 
 function configMapOf(data: { readonly [key: string]: string }): KubeObject {
@@ -156,18 +161,19 @@ function runAdmission(
   probe: string,
   spec: AdmissionSpec,
   objects: readonly KubeObject[],
-  data: IngressCase,
+  scenario: IngressCase,
 ): ProbeResult {
   const { object, reject } = spec
-  if (object === undefined) return { probe, outcome: 'skipped', detail: 'needs the webhook server' }
+  if (object === undefined) return skip(probe, 'needs the webhook server')
+  // An object in an admission request always has a uid. The default is arbitrary.
   const uid = object.metadata?.uid ?? '6f2a5a8e-0000-4000-8000-000000000001'
   const { isAllowed, message } = admitIngress(
     snapshotOf(objects),
     { ...object, metadata: { ...object.metadata, uid } },
-    optionsOf(data),
+    optionsOf(scenario),
   )
   if (reject === 'either') return { probe, outcome: 'passed' }
-  const hasExpectedReason = (): boolean => spec.reason === undefined || holds(spec.reason, message)
+  const hasExpectedReason = (): boolean => spec.reason === undefined || containsOrMatches(spec.reason, message)
   const isAsExpected = reject ? !isAllowed && hasExpectedReason() : isAllowed
   return isAsExpected
     ? { probe, outcome: 'passed' }
@@ -184,18 +190,18 @@ interface Rendered {
 }
 
 /** Returns the controller options that a scenario's flags select. */
-function optionsOf(data: IngressCase): object {
-  const classes = (data.flags ?? []).flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
+function optionsOf(scenario: IngressCase): object {
+  const classes = (scenario.flags ?? []).flatMap((flag) => /^--gateway-class=(.+)/.exec(flag)?.[1] ?? [])
   return {
     configMap: `${configMapName.namespace}/${configMapName.name}`,
     gateway: { ...offlineGatewayOptions, ...(classes.length > 0 ? { assumedClasses: classes } : {}) },
-    ...controllerOptionsOfArgs(data.flags ?? []),
+    ...controllerOptionsOfArgs(scenario.flags ?? []),
   }
 }
 
-function renderObjects(objects: readonly KubeObject[], data: IngressCase): Rendered {
+function renderObjects(objects: readonly KubeObject[], scenario: IngressCase): Rendered {
   const snapshot = snapshotOf(objects)
-  const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...optionsOf(data) })
+  const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...optionsOf(scenario) })
   return renderModel(value)
 }
 
