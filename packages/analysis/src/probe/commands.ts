@@ -69,6 +69,7 @@ export function execCommand(
   checks: readonly ProbeCheck[],
   container?: string,
 ): ProbeCommand {
+  // The argument after the script becomes its `$0`.
   const argv = [
     'sh',
     '-c',
@@ -102,6 +103,7 @@ export function localCommand(settings: ProbeSettings, check: ProbeCheck): ProbeC
 export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: ProbeCheck): ProbeCommand {
   return {
     kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
+    // `printCommand` passes no port, and shows the placeholder.
     node: (port = 'LOCAL_PORT') => [
       ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
       // The element at index 2 is the port. Replace it with the local port that kubectl chose.
@@ -151,6 +153,7 @@ export function printCommand(options: ProbeOptions, { kubectl: args, node }: Pro
   const variables = variablesOf(options)
   const quote = (arg: string): string => {
     if (variables.has(arg)) return `"$${variables.get(arg)}"`
+    // The headers are one argument with several lines. Each line is escaped alone, and a quoted newline joins them.
     return arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
   }
   const programs = [args && ['kubectl', ...args], node && ['node', ...node()]]
@@ -207,6 +210,7 @@ function checkArgs({ kind, address, port, host, path, serverName }: ProbeCheck):
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isValidHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)
+  // Ensures a leading slash, and percent-encodes `#` and everything but visible ASCII.
   const target = path.replace(/^\/?/, '/').replaceAll(/[^!-~]+|#/g, encode)
   const header = isValidHost ? host : 'invalid'
   return [kind, address, String(port), header, target, serverName ?? hostNameOf(header)]

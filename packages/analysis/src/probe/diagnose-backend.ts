@@ -1,5 +1,6 @@
 // Interprets what `explain --probe` observed of one backend: whether it listens, whether packets reach it, and how it
-// answers the request. The result is a hop, one step of the connection's path.
+// answers the request. The result is a hop, one step of the connection's path. `passes`, `fails` and `unknown` build a
+// hop with that verdict: `what` states the finding, `object` and `field` locate its cause, and `fix` suggests a remedy.
 
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
@@ -60,14 +61,7 @@ export function diagnoseBackend(
   const hasOnlyPortForward = sockets === undefined && direct === undefined
   if (hasOnlyPortForward && forwarded?.outcome === 'refused')
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
-  const candidates = [direct, forwarded].filter(isConnected)
-  // Use the most informative reply: a direct HTTP response, then one that reveals the peer's protocol, then anything
-  // beyond a bare connection.
-  const reply =
-    candidates.find((one) => one?.status !== undefined && one === direct) ??
-    candidates.find((one) => one?.peerProtocol) ??
-    candidates.find((one) => one?.outcome !== 'open') ??
-    candidates[0]
+  const reply = mostInformativeReply(direct, forwarded)
   if (reply === undefined)
     return sockets && passes('backend', `${name} listens on ${backend.protocol} port ${check.port}`, objects)
   if (direct !== undefined && !isSuccess(direct) && isSuccess(reply))
@@ -76,6 +70,7 @@ export function diagnoseBackend(
       object: candidateCauses.policy ?? pod?.ref,
       fix: 'check whether a sidecar requires mutual TLS, or the process limits its clients; else check the MTU',
     })
+  // A 403 may come from a sidecar that enforces the unevaluated policy.
   const responder = {
     stage: 'backend',
     name,
@@ -88,6 +83,51 @@ export function diagnoseBackend(
   return diagnoseReply(responder, check, reply, observations) ?? passes('backend', `${name} ${what}`, objects)
 }
 
+/**
+ * Chooses among the replies that connected: a direct HTTP response, then one that reveals the peer's protocol, then
+ * anything beyond a bare connection.
+ */
+function mostInformativeReply(
+  direct: ProbeReply | undefined,
+  forwarded: ProbeReply | undefined,
+): ProbeReply | undefined {
+  const candidates = [direct, forwarded].filter(isConnected)
+  return (
+    candidates.find((one) => one?.status !== undefined && one === direct) ??
+    candidates.find((one) => one?.peerProtocol) ??
+    candidates.find((one) => one?.outcome !== 'open') ??
+    candidates[0]
+  )
+}
+
+/**
+ * The texts for a request in the wrong protocol, by the protocol that the peer speaks. The fix depends on who sends the
+ * request: the client itself, an Ingress (which needs `backendProtocol`) or a Gateway.
+ */
+const protocolMismatches = {
+  tls: {
+    speaks: 'speaks TLS',
+    but: 'but gets plain HTTP',
+    clientFix: 'use https://, or a port without TLS',
+    backendProtocol: 'HTTPS',
+    gatewayFix: 'add a BackendTLSPolicy for the Service',
+  },
+  plain: {
+    speaks: 'does not speak TLS',
+    but: 'but gets HTTPS',
+    clientFix: 'use http://, or a port with TLS',
+    backendProtocol: 'HTTP',
+    gatewayFix: "remove the Service's BackendTLSPolicy",
+  },
+  h2: {
+    speaks: 'speaks only HTTP/2',
+    but: 'as gRPC does, but gets HTTP/1.1',
+    clientFix: 'use an HTTP/2 client; to probe for one, ask for HOST:PORT',
+    backendProtocol: 'GRPC',
+    gatewayFix: 'use a GRPCRoute, or set appProtocol: kubernetes.io/h2c on the Service port',
+  },
+}
+
 /** Explains a bad reply from a peer that accepted the connection. Returns undefined for a good reply. */
 export function diagnoseReply(
   responder: Responder,
@@ -96,41 +136,20 @@ export function diagnoseReply(
   observations: BackendObservations = {},
 ): Hop | undefined {
   if (isSuccess(reply)) return undefined
-  const { stage, name, object, route, requestedPath = check.path } = responder
+  const { stage, name, object, route } = responder
   const { status, outcome } = reply
   // The replies to two retries of the request: with HTTP and HTTPS swapped, and with `Host: localhost`.
   const { otherScheme, otherHost } = observations
   const isPlain = check.kind === 'http'
   const peerProtocol = reply.peerProtocol ?? protocolFromRetry(isPlain, otherScheme)
   const port = `on port ${check.port}`
-  // The fix for a protocol mismatch depends on who sends the request.
-  const mismatch = (what: string, clientFix: string, backendProtocol: string, gatewayFix: string): Hop => {
+  if (peerProtocol === 'plain' || peerProtocol === 'h2' || (peerProtocol === 'tls' && isPlain)) {
+    const { speaks, but, clientFix, backendProtocol, gatewayFix } = protocolMismatches[peerProtocol]
     let fix = route === undefined ? clientFix : gatewayFix
     if (route?.kind === 'Ingress')
       fix = `set the backend protocol to ${backendProtocol}; for ingress-nginx, with the annotation backend-protocol`
-    return fails(stage, { what: `${name} ${what}`, object: route ?? object, fix })
+    return fails(stage, { what: `${name} ${speaks} ${port}, ${but}`, object: route ?? object, fix })
   }
-  if (peerProtocol === 'tls' && isPlain)
-    return mismatch(
-      `speaks TLS ${port}, but gets plain HTTP`,
-      'use https://, or a port without TLS',
-      'HTTPS',
-      'add a BackendTLSPolicy for the Service',
-    )
-  if (peerProtocol === 'plain')
-    return mismatch(
-      `does not speak TLS ${port}, but gets HTTPS`,
-      'use http://, or a port with TLS',
-      'HTTP',
-      "remove the Service's BackendTLSPolicy",
-    )
-  if (peerProtocol === 'h2')
-    return mismatch(
-      `speaks only HTTP/2 ${port}, as gRPC does, but gets HTTP/1.1`,
-      'use an HTTP/2 client; to probe for one, ask for HOST:PORT',
-      'GRPC',
-      'use a GRPCRoute, or set appProtocol: kubernetes.io/h2c on the Service port',
-    )
   if (peerProtocol === 'mutual')
     return unknown(stage, {
       what: `${name} requires a client certificate ${port}`,
@@ -144,6 +163,17 @@ export function diagnoseReply(
       object,
       fix: 'see its logs; if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT',
     })
+  return diagnoseStatus(responder, check, status, reply, otherHost)
+}
+
+/** Explains an HTTP error status. `otherHost` is the reply to a retry with `Host: localhost`. */
+function diagnoseStatus(
+  { stage, name, object, route, requestedPath }: Responder,
+  check: ProbeCheck,
+  status: number,
+  reply: ProbeReply,
+  otherHost: ProbeReply | undefined,
+): Hop {
   const answers = `${name} answers ${status} for ${check.path}`
   if (reply.rejectsHost || status === 421 || isSuccess(otherHost))
     return fails(stage, {
@@ -166,7 +196,7 @@ export function diagnoseReply(
   if (status === 404 && route !== undefined)
     return fails(stage, {
       what:
-        requestedPath === check.path
+        requestedPath === undefined || requestedPath === check.path
           ? `${answers}, which ${printRef(route)} passes on unchanged`
           : `${answers}, to which ${printRef(route)} rewrites ${requestedPath}`,
       object: route,
@@ -247,13 +277,13 @@ function diagnoseSockets(
 function notListening(name: string, backend: ProbeBackend, sockets: readonly ListeningSocket[] | undefined): Hop {
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
-  const origin = portField(backend)
+  const portSource = portField(backend)
   const samePort = sockets?.find(({ port }) => port === check.port)
   if (samePort !== undefined)
     return fails('backend', {
       what: `${what}, but on ${samePort.protocol} port ${check.port}`,
-      object: origin.object,
-      field: origin.field.replace('targetPort', 'protocol'),
+      object: portSource.object,
+      field: portSource.field.replace('targetPort', 'protocol'),
       fix: `use the protocol ${samePort.protocol}`,
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
@@ -262,6 +292,7 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
   const allPorts = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
   const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
   const wanted = nonLoopbackPorts ? `port ${nonLoopbackPorts}` : 'the port of the process'
+  // The client connected to a loopback address, so the backend is the client's own Pod.
   if (isLoopback(backend.ip))
     return fails('backend', {
       what: `the connection stays in ${name}, which does not listen on port ${check.port}${allPorts && `, only on ${allPorts}`}`,
@@ -276,7 +307,7 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
     })
   return fails('backend', {
     what: sockets ? `${what}, only on ${allPorts}` : `${what}${declared && `; it declares ${declared}`}`,
-    ...origin,
+    ...portSource,
     fix:
       call?.service.spec?.clusterIP === 'None' && call.port === check.port
         ? `a headless Service does not map ports: connect to ${wanted}`
@@ -317,6 +348,7 @@ function notConnectedHop(
   else if (sockets || isConnected(forwarded)) state = `${name} listens, but `
   const from = clientPath.caller ? printRef(clientPath.caller.ref) : 'the client'
   const what = `${state}packets from ${from} to ${joinHostPort(check.address, check.port)} are ${direct.outcome === 'dropped' ? 'dropped' : 'rejected'}`
+  // The stage `ingress` is the Pod's incoming traffic, as in NetworkPolicy.
   if (policy !== undefined)
     return fails('ingress', {
       what: `${what}; ${printRef(policy)} may apply`,

@@ -1,4 +1,7 @@
 // Interprets the DNS lookup that `explain --probe` ran on the client. Called from diagnose-path.ts.
+// The result is a hop, one step of the connection's path, built with `passes`, `fails` or `unknown`.
+// `clientPath` is what was planned and predicted, `lookup` is the observed result of the lookup alone, and `exchanges`
+// are the client's request and the redirects that it followed.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -67,9 +70,15 @@ export function diagnoseName(context: ExplainContext, observations: PathObservat
 /** Reports whether a public name resolves to none of the addresses that its controller publishes. */
 export function resolvesElsewhere({ clientPath, lookup }: PathObservations): boolean {
   const published = clientPath.controller?.addresses ?? []
-  const isComparable =
-    clientPath.addresses.length === 0 && published.length > 0 && published.every((one) => parseIp(one))
-  return isComparable && lookup?.outcome === 'found' && !lookup.addresses.some((one) => published.includes(one))
+  const isPublicName = clientPath.addresses.length === 0
+  // A load balancer may publish a host name instead, which cannot be compared.
+  const publishesIps = published.length > 0 && published.every((one) => parseIp(one))
+  return (
+    isPublicName &&
+    publishesIps &&
+    lookup?.outcome === 'found' &&
+    !lookup.addresses.some((one) => published.includes(one))
+  )
 }
 
 function diagnoseAddresses(name: string, addresses: readonly string[], observations: PathObservations): Hop {
@@ -78,12 +87,15 @@ function diagnoseAddresses(name: string, addresses: readonly string[], observati
   const reply = exchanges.at(-1)?.reply
   const expected = [...clientPath.addresses, ...(clientPath.service?.spec?.clusterIPs ?? [])]
   const isExpected = addresses.some((address) => expected.includes(address))
-  if (clientPath.addresses.length > 0 && !isExpected)
-    return (reply === undefined || isSuccess(reply) ? unknown : fails)('dns', {
+  if (clientPath.addresses.length > 0 && !isExpected) {
+    const finding = {
       what: `${what}, not to ${clientPath.addresses[0]}`,
       object: clientPath.client === 'here' ? undefined : clientPath.client?.ref,
       fix: "check the client's /etc/hosts and search list, and the cluster's DNS",
-    })
+    }
+    const hasRequestFailed = reply !== undefined && !isSuccess(reply)
+    return hasRequestFailed ? fails('dns', finding) : unknown('dns', finding)
+  }
   // A CDN or NAT may be in front of the controller, so a different address is a failure only if the connection to it
   // fails.
   if (resolvesElsewhere(observations) && reply !== undefined && !isConnected(reply))

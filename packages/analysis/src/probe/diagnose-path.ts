@@ -4,6 +4,9 @@
 // The "real request" is the client's request to the destination; `exchanges` has it and the redirects that were
 // followed. Backends are also checked separately: `direct` has their replies to the Pod that normally calls them, and
 // `forwarded` is a reply through a port-forward. The client `'here'` is the machine that runs kubewire.
+//
+// A hop's verdict is `reaches`, `fails`, `partly` (only some connections fail) or `unknown`. `combineShares` reduces
+// the hops of several alternatives, such as the endpoints of a Service, to those of the worst one.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -34,10 +37,39 @@ export function diagnosePath(
   backends: Observations['backends'],
   candidateCauses: CandidateCauses,
 ): PathDiagnosis {
-  const { clientPath, exchanges, direct } = observations
+  const { clientPath, exchanges } = observations
   const last = exchanges.at(-1)
   const works = last !== undefined && isSuccess(last.reply) && isEndToEnd(observations, last)
-  const hopPerBackend = clientPath.backends.flatMap((backend) => {
+  const hopPerBackend = diagnoseEachBackend(observations, backends, candidateCauses)
+  const pathPerBackend = hopPerBackend.map((hop) => [hop])
+  const { hops: backendHops, notes } = works
+    ? combineDespiteSuccess(observations, hopPerBackend)
+    : { hops: combineShares(pathPerBackend, 'endpoints'), notes: [] }
+  // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
+  // intended route.
+  const proxy =
+    clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(observations) : undefined
+  if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
+  const dnsHop = diagnoseName(plan.context, observations)
+  const connection = diagnoseConnection(plan, observations, dnsHop, backendHops, backends, candidateCauses)
+  // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
+  // cluster DNS.
+  const isDnsSecondary =
+    dnsHop?.verdict === 'fails' && observations.clusterIp !== undefined && !isConnected(observations.clusterIp)
+  const hops = [...connection, ...backendHops]
+  if (isDnsSecondary) hops.push(dnsHop)
+  else if (dnsHop !== undefined) hops.unshift(dnsHop)
+  return { hops, works, notes }
+}
+
+/** Returns one hop for each backend about which something was observed. */
+function diagnoseEachBackend(
+  { clientPath, exchanges, direct }: PathObservations,
+  backends: Observations['backends'],
+  candidateCauses: CandidateCauses,
+): readonly Hop[] {
+  const last = exchanges.at(-1)
+  return clientPath.backends.flatMap((backend) => {
     const observed = backends.get(backend) ?? {}
     const hop = diagnoseBackend(clientPath, backend, direct.get(backend), observed, candidateCauses)
     if (hop === undefined) return []
@@ -51,43 +83,30 @@ export function diagnosePath(
       hop.verdict === 'unknown' && confirmsFailure(last.reply, direct.get(backend), observed.forwarded)
     return isConfirmed ? { ...hop, verdict: 'fails' as const } : hop
   })
+}
+
+/** Combines the backends' hops when the real request worked, so that none of them can be an outright failure. */
+function combineDespiteSuccess(
+  { clientPath, direct }: PathObservations,
+  hopPerBackend: readonly Hop[],
+): Pick<PathDiagnosis, 'hops' | 'notes'> {
   const allBackendsFail =
     hopPerBackend.length === clientPath.backendCount && hopPerBackend.every(({ verdict }) => verdict !== 'reaches')
   // The backend checks may differ from real traffic if a controller is in between, or if they only used port-forwards.
-  // If the real request worked although all such checks failed, ignore the checks.
+  // If all such checks failed, ignore them.
   const mayChecksDiffer =
     clientPath.controller !== undefined || [...direct.values()].every((reply) => reply === undefined)
-  const isOverruled = works && allBackendsFail && mayChecksDiffer
-  // If the connection works, count each backend that was not observed as passing (an empty path).
-  const unseen: Hop[][] = works ? Array.from({ length: clientPath.backendCount - hopPerBackend.length }, () => []) : []
-  const combined = isOverruled ? [] : combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints')
-  const backendHops = combined.map(
-    (hop): Hop =>
-      works && hop.verdict === 'fails'
-        ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` }
-        : hop,
-  )
-  // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
-  // intended route.
-  const proxy =
-    clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(observations) : undefined
-  if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
-  const name = diagnoseName(plan.context, observations)
-  const connection = diagnoseConnection(plan, observations, name, backendHops, backends, candidateCauses)
-  // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
-  // cluster DNS.
-  const isDnsSecondary =
-    name?.verdict === 'fails' && observations.clusterIp !== undefined && !isConnected(observations.clusterIp)
-  const hops = [...connection, ...backendHops]
-  if (isDnsSecondary) hops.push(name)
-  else if (name !== undefined) hops.unshift(name)
-  return {
-    hops,
-    works,
-    notes: isOverruled
-      ? hopPerBackend.slice(0, 1).map(({ what }) => `the connection works, although when asked directly, ${what}`)
-      : [],
+  if (allBackendsFail && mayChecksDiffer) {
+    const first = hopPerBackend.slice(0, 1)
+    return { hops: [], notes: first.map(({ what }) => `the connection works, although when asked directly, ${what}`) }
   }
+  // Count each backend that was not observed as passing (an empty path).
+  const unseen: Hop[][] = Array.from({ length: clientPath.backendCount - hopPerBackend.length }, () => [])
+  const hops = combineShares([...hopPerBackend.map((hop) => [hop]), ...unseen], 'endpoints').map(
+    (hop): Hop =>
+      hop.verdict === 'fails' ? { ...hop, verdict: 'partly', what: `one connection worked, but ${hop.what}` } : hop,
+  )
+  return { hops, notes: [] }
 }
 
 /** Reports whether the reply to the real request confirms a failure that the checks of a backend only suggest. */
@@ -126,7 +145,7 @@ function isEndToEnd(observations: PathObservations, { check, reply }: ProbeExcha
 function diagnoseConnection(
   { context, settings }: ProbePlan,
   observations: PathObservations,
-  name: Hop | undefined,
+  dnsHop: Hop | undefined,
   backendHops: readonly Hop[],
   backends: Observations['backends'],
   candidateCauses: CandidateCauses,
@@ -153,20 +172,22 @@ function diagnoseConnection(
   // If the name did not resolve, check the connection to the Service's cluster IP instead.
   const byAddress = clientPath.clusterIp &&
     observations.clusterIp && { check: clientPath.clusterIp, reply: observations.clusterIp }
-  const attempt = name?.verdict === 'fails' ? byAddress : last
+  const attempt = dnsHop?.verdict === 'fails' ? byAddress : last
   const { check, name: controllerName, pod } = clientPath.controller ?? {}
   const unconnected =
     attempt && !isConnected(attempt.reply)
       ? diagnoseUnconnected(context, observations, attempt, backendHops, candidateCauses)
       : undefined
-  if (observations.controllerReply?.outcome === 'refused')
-    return [
-      (unconnected ? fails : unknown)('service', {
-        what: `${controllerName} refuses connections to its port ${check?.port}`,
-        object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
-        fix: "connect to a port of the controller, or correct its Service's targetPort",
-      }),
-    ]
+  // `controllerReply` is the controller's reply through a port-forward. A refusal there is a certain failure only if
+  // the client's own connection failed too.
+  if (observations.controllerReply?.outcome === 'refused') {
+    const finding = {
+      what: `${controllerName} refuses connections to its port ${check?.port}`,
+      object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
+      fix: "connect to a port of the controller, or correct its Service's targetPort",
+    }
+    return [unconnected ? fails('service', finding) : unknown('service', finding)]
+  }
   const controllerHop = check && observations.controllerReply && answer({ check, reply: observations.controllerReply })
   return [unconnected, controllerHop].filter((hop) => hop !== undefined)
 }
@@ -270,6 +291,7 @@ function diagnoseAnswer(
   })
 }
 
+/** Returns a hop if the last reply redirects within the same host, in a loop or to a URL that was not followed. */
 function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: CandidateCauses): Hop | undefined {
   const { check, reply } = exchanges.at(-1) ?? {}
   if (check === undefined || reply?.location === undefined) return undefined

@@ -1,5 +1,8 @@
 // Merges the offline prediction of `explain` with the observations of `--probe` into one diagnosis. Where they
 // disagree, the observation wins.
+//
+// A diagnosis is a list of hops, the steps of the connection. Each has a stage, such as `dns`, `egress` or `backend`, a
+// description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import {
@@ -63,8 +66,13 @@ export function diagnoseProbe(
   // Drop the note about an assumption once its stage has been observed.
   const isSettled = (note: string): boolean =>
     (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
-  const notes = [...predicted.notes.filter((note) => !isSettled(note)), ...diagnoses.flatMap((one) => one.notes)]
-  const merged = merge(predicted.hops, observed, observations, works, notes)
+  const revised = revisePrediction(predicted.hops, observed, observations, works)
+  const notes = [
+    ...predicted.notes.filter((note) => !isSettled(note)),
+    ...diagnoses.flatMap((one) => one.notes),
+    ...revised.notes,
+  ]
+  const merged = merge(revised.hops, observed)
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
@@ -75,11 +83,11 @@ export function diagnoseProbe(
     }),
   )
   const { check, reply } = observations.clientPaths[0]?.exchanges.at(-1) ?? {}
-  const arrival = check && reply && `${printCheck(check)} ${printReply(reply)}`
+  const lastExchangeText = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
   return {
     verdict,
-    summary: `${plan.description}: ${deciding?.what ?? arrival}`,
+    summary: `${plan.description}: ${deciding?.what ?? lastExchangeText}`,
     ...(cause && { cause }),
     ...(fix !== undefined && { fix }),
     hops,
@@ -136,21 +144,23 @@ function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
 }
 
 /**
- * Combines the predicted and observed hops into one path. Two kinds of prediction are appended to `notes`: a failure
- * that the probe refuted, and an `unknown` verdict that an observed failure made irrelevant.
+ * Returns the predicted hops that remain in the light of the observations. Two kinds of prediction become notes: a
+ * failure that the probe refuted, and an `unknown` verdict that an observed failure made irrelevant.
+ *
+ * @param works - whether the connection was observed to work end to end for every client
  */
-function merge(
+function revisePrediction(
   predicted: readonly Hop[],
   observed: readonly UntriedHop[],
   observations: Observations,
   works: boolean,
-  notes: string[],
-): readonly ProbedHop[] {
+): { readonly hops: readonly ProbedHop[]; readonly notes: readonly string[] } {
+  const notes: string[] = []
   const isObserved = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
   const finalReplies = observations.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
-  const kept = predicted.flatMap((hop): readonly ProbedHop[] => {
+  const hops = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
     const isPassed = works || wasPassed(stage, observed, observations)
     // An observed `dns` or `backend` hop replaces the predicted one of that stage.
@@ -174,8 +184,14 @@ function merge(
     const isConfirmed = verdict !== 'unknown' && finalReplies.some((reply) => reply !== undefined && !isSuccess(reply))
     return [{ ...hop, basis: isConfirmed ? 'observed' : 'predicted' }]
   })
+  return { hops, notes }
+}
+
+/** Orders the remaining predicted hops and the observed ones into one path. */
+function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): readonly ProbedHop[] {
   const observedHops = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
+  // The lookup goes first if it passed, or if it is the first observed hop and no failure was predicted.
   const isLeadingDnsHop = (hop: Hop): boolean => {
     if (hop.stage !== 'dns') return false
     return hop.verdict === 'reaches' || (failure === undefined && hop === observedHops[0])

@@ -1,5 +1,8 @@
 // Runs the checks that `explain --probe` planned. It first connects from the clients and lists the backends' sockets,
 // and then investigates failures through port-forwards. The diagnose*.ts files interpret the results.
+//
+// A "check" is one DNS lookup, TCP connection or HTTP request. Its "origin" is where it runs: a Pod, or `here` for this
+// machine. The "caller" is the Pod that connects to the backends: the ingress controller, or else the client.
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {
@@ -37,6 +40,7 @@ export interface PathObservations {
   readonly lookup: ObservedLookup | undefined
   /** The request to the destination, then one for each redirect that was followed. */
   readonly exchanges: readonly ProbeExchange[]
+  /** The result of connecting to the Service's cluster IP, which needs no DNS lookup. */
   readonly clusterIp: ProbeReply | undefined
   /**
    * The result of connecting directly to each backend, from the Pod that normally does so: the controller, or else the
@@ -147,13 +151,11 @@ export function printProbe(plan: ProbePlan): string {
       ...backends.flatMap(({ pod, readiness }) =>
         readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
       ),
-      ...backends
-        .filter(({ skipsRequest }) => !skipsRequest)
-        .flatMap(({ pod, check }) =>
-          (check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]).map((one) =>
-            forwardCommand(settings, pod, one),
-          ),
-        ),
+      ...backends.flatMap(({ pod, check, skipsRequest }) => {
+        if (skipsRequest) return []
+        const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]
+        return variants.map((one) => forwardCommand(settings, pod, one))
+      }),
     ]),
     conditional(
       'Only for at most two Pods that lack a program; their command is then repeated there. The container stays in the spec.',
@@ -215,9 +217,9 @@ async function followRedirects(
 }
 
 /**
- * Lists a backend's sockets. If they and the replies to the direct connections (`directReplies`) are inconclusive, sends the
- * request and variants of it through a port-forward. A backend with `skipsRequest`, such as an unready Pod, gets at
- * most the request of its failing readiness probe.
+ * Lists a backend's sockets. If they and the replies to the direct connections are inconclusive, sends the request and
+ * variants of it through a port-forward. A backend with `skipsRequest`, such as an unready Pod, gets at most the
+ * request of its failing readiness probe.
  */
 async function observeBackend(
   session: ProbeSession,
@@ -227,18 +229,19 @@ async function observeBackend(
   if (pod === undefined) return {}
   // List the sockets without adding an ephemeral container. One is added below only if the list is needed.
   const [knownSockets, direct] = await Promise.all([session.sockets(pod, false), directReplies])
-  const isHttp = check.kind !== 'tcp'
-  const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
-  const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
   if (skipsRequest) {
     const sockets = knownSockets ?? (await session.sockets(pod, true))
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
   }
+  const isHttp = check.kind !== 'tcp'
+  const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
   // The socket list decides a plain TCP check, and any check of a port on which nothing listens.
-  const isDecidedBySockets = isHttp ? isListening === false : isListening !== undefined
+  const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
+  const isDecidedBySockets = knownSockets !== undefined && (!isHttp || !isListening)
   if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }
   const failedHttpReply = direct.find((reply) => reply?.status !== undefined && !isSuccess(reply))
+  // An HTTP error from a direct connection already shows how the backend answers, so it is not repeated.
   const forwarded = failedHttpReply ? undefined : await session.forward(pod, check)
   const { outcome, status = 0, peerProtocol, rejectsHost } = failedHttpReply ?? forwarded ?? {}
   // Retry with the other scheme, or with `Host: localhost`, if the reply suggests that as the cause. No retry is needed

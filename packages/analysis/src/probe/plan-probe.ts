@@ -210,6 +210,7 @@ function clientPathOf(
   from: Peer,
   steps: readonly AnyStep[],
 ): ClientPath {
+  // An external client without an address means that `--from` was omitted.
   const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
   const routeIndex = steps.findIndex(({ hop }) => hop === 'route')
   const stepsBeforeRoute = routeIndex < 0 ? steps : steps.slice(0, routeIndex)
@@ -230,7 +231,8 @@ function clientPathOf(
   // port.
   const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
   const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterAddress
-  const hostPort = target.isService ? serviceHostPort : {}
+  const serviceRequest = serviceHostPort && { ...request, ...serviceHostPort }
+  const destination = target.isService ? serviceRequest : request
   const backends = backendsOf(context, request, steps)
   const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
   const resolved = stepsBeforeRoute.flatMap((step) => (step.hop === 'address' ? step.stepInput.ip.text : []))
@@ -238,7 +240,7 @@ function clientPathOf(
     client,
     lookup: isName ? { ...request, kind: 'resolve' } : undefined,
     addresses: resolved,
-    destination: isTcp && hostPort ? { ...request, ...hostPort } : undefined,
+    destination: isTcp ? destination : undefined,
     service: call?.service,
     clusterIp: isTcp && isName && clusterAddress ? { ...request, ...clusterAddress, kind: 'tcp' } : undefined,
     controller: route && controllerOf(context, route, request, stepsBeforeRoute),
@@ -248,6 +250,7 @@ function clientPathOf(
   }
 }
 
+/** Returns the peer's Pod if it is a real Pod object, rather than one inferred from a workload. */
 function runningPod(peer: Peer): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
@@ -266,6 +269,7 @@ function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: 
   const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address
   const address =
     via === 'loadBalancer' ? externalAddresses(service)[0] : (ofType('ExternalIP') ?? ofType('InternalIP'))
+  // The address becomes an argument of a command, so it must look like an IP address or a host name.
   if (via === 'clusterIP' || address === undefined || !/^\w[\w.:-]*$/.test(address)) return undefined
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
@@ -299,7 +303,9 @@ function controllerOf(
  */
 function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonly AnyStep[]): readonly ProbeBackend[] {
   const backends = new Map<string, ProbeBackend>()
+  // The controller that the path has passed so far, if any.
   let route: StepInputs['route'] | undefined
+  // Set while the path leads from a Pod to its own loopback address.
   let loopback: Ip | undefined
   for (const step of steps) {
     if (step.hop === 'route') route = step.stepInput
@@ -317,33 +323,43 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
     if (beyondEndpoint(context, pod, call?.purpose)) continue
     const key = joinHostPort(pod ? `${pod.namespace}/${pod.name}` : to.ip.text, port)
     if (backends.has(key)) continue
-    const passesController = route !== undefined && request.kind !== 'tcp'
-    const routeResult = passesController ? route?.entryPoint.route(route.controller, route.request) : undefined
-    const terminatesHttp = route?.entryPoint.trafficKind === 'requests'
-    // The request as the controller forwards it, after rewrites. If that is not known, guess plain HTTP.
-    const sent = call && routeResult?.sends?.(call.service)
-    const guess = passesController && terminatesHttp ? { kind: 'http' as const } : {}
-    // A controller that terminates HTTP does not pass the client's TLS server name on.
-    const check = {
-      ...request,
-      ...(sent ?? guess),
-      ...(terminatesHttp && { serverName: undefined }),
-      address: to.ip.text,
-      port,
-    }
+    const { check, isGuess, limits } = forwardedRequest(request, route, call)
     backends.set(key, {
       pod,
       ip: loopback ?? to.ip,
       protocol,
-      check,
+      check: { ...check, address: to.ip.text, port },
       call,
-      isGuess: passesController && (sent === undefined || route?.entryPoint.hasOtherController === true),
+      isGuess,
       skipsRequest: protocol !== 'TCP' || loopback !== undefined,
-      limits: routeResult?.limits,
+      limits,
     })
   }
   const call = steps.findLast((step) => step.hop === 'service')?.stepInput
   return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
+}
+
+/** Returns the client's request as a backend receives it, after the rewrites of the controller (`route`), if any. */
+function forwardedRequest(
+  request: ProbeCheck,
+  route: StepInputs['route'] | undefined,
+  call: ServiceCall | undefined,
+): Pick<ProbeBackend, 'check' | 'isGuess' | 'limits'> {
+  if (route === undefined) return { check: request, isGuess: false }
+  const { entryPoint } = route
+  const terminatesHttp = entryPoint.trafficKind === 'requests'
+  // A controller that terminates HTTP does not pass the client's TLS server name on.
+  const serverNameOverride = terminatesHttp && { serverName: undefined }
+  if (request.kind === 'tcp') return { check: { ...request, ...serverNameOverride }, isGuess: false }
+  const routeResult = entryPoint.route(route.controller, route.request)
+  const sent = call && routeResult?.sends?.(call.service)
+  // If it is not known what the controller sends, guess plain HTTP.
+  const guess = terminatesHttp ? { kind: 'http' as const } : {}
+  return {
+    check: { ...request, ...(sent ?? guess), ...serverNameOverride },
+    isGuess: sent === undefined || entryPoint.hasOtherController === true,
+    limits: routeResult?.limits,
+  }
 }
 
 /**

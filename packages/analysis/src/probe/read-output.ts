@@ -1,5 +1,8 @@
 // Parses the output of the tools that `explain --probe` runs: curl, bash, nc, openssl, getent and the Node.js script.
 // Response bodies are only searched for known messages, and never kept.
+//
+// The probe's scripts add lines of their own, such as `no tool`, `exit N`, `timed out`, `cut N` (N more bytes of the
+// previous line were dropped) and `proxy except NO_PROXY` (an HTTP proxy is configured).
 
 import { type Ip, ipOf, parseIp } from '@kubewire/kube-model'
 
@@ -49,6 +52,7 @@ export function outputOf(stdout: string, index: number): string {
   return lines.map((line) => line.slice(`${index} `.length)).join('\n')
 }
 
+/** Matches the message with which each tool reports an established connection. */
 const connected = /^(?:\* )?(?:Connected|Established connection)|^Ncat: Connected|^SSL_connect:|succeeded!$|\) open$/m
 const timedOut = /timed out|Timeout was reached|Ncat: TIMEOUT|ETIMEDOUT/
 /** The error messages of all tools, by outcome. The first match wins, so the generic messages come last. */
@@ -92,6 +96,7 @@ export function parseReply(output: string, kind: string): ProbeReply | undefined
   if (response !== null) {
     const status = Number(response[1])
     const rest = text.slice(response.index)
+    // The headers end at an empty line, which curl prints as `<` or `< `.
     const [head = ''] = rest.split(/\n<? ?\n/)
     const location = /^(?:< )?location: *(\S+)/im.exec(head)?.[1]
     const peerProtocol = status === 400 ? protocolOfBadRequest(rest) : undefined
@@ -136,6 +141,7 @@ export function lacksTool(output: string): boolean {
 function bytesOfHead(head: string): number {
   const crlfBytes = 2
   const prefix = head.startsWith('< ') ? '< ' : ''
+  // Splits into lines, keeping each `cut N` with the line before it.
   const sizes = head.split(/\n(?!cut \d+$)/m).map((entry) => {
     const [line = '', cut] = entry.split('\ncut ')
     if (!line.startsWith(prefix)) return 0
@@ -146,6 +152,7 @@ function bytesOfHead(head: string): number {
   return sizes.reduce((sum, size) => sum + size, crlfBytes)
 }
 
+/** Returns why curl or openssl rejected the certificate. A name mismatch or expiry is preferred to other errors. */
 function certificateError(text: string): string | undefined {
   const errors = [...text.matchAll(/^(?:curl: \((?:51|60|77)\) |verify error:num=\d+:)(.*)/gm)].map(([, why]) => why)
   // The default certificate of ingress-nginx has "Fake Certificate" in its subject.

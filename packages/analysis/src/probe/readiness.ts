@@ -9,6 +9,7 @@ import { isSuccess, type ListeningSocket, type ProbeReply, printReply } from './
 
 /** The readiness probe of a container that is running but not ready. */
 export interface Readiness {
+  /** The probe's path in the Pod, such as `spec.containers[0].readinessProbe`. */
   readonly field: string
   readonly port: number
   /** The request to repeat. Defined only for an `httpGet` probe that sets no header other than Host. */
@@ -22,14 +23,14 @@ interface Container {
   readonly resources?: { readonly limits?: { readonly cpu?: string } }
   readonly readinessProbe?: {
     readonly timeoutSeconds?: number
-    readonly httpGet?: Action
-    readonly tcpSocket?: Action
-    readonly grpc?: Action
+    readonly httpGet?: ProbeAction
+    readonly tcpSocket?: ProbeAction
+    readonly grpc?: ProbeAction
   }
 }
 
 /** The fields that a probe's `httpGet`, `tcpSocket` and `grpc` actions may have. */
-interface Action {
+interface ProbeAction {
   readonly port?: number | string
   readonly host?: string
   readonly scheme?: string
@@ -37,7 +38,7 @@ interface Action {
   readonly httpHeaders?: readonly { readonly name: string; readonly value: string }[]
 }
 
-interface Status {
+interface PodStatus {
   readonly containerStatuses?: readonly {
     readonly name?: string
     readonly ready?: boolean
@@ -51,7 +52,7 @@ interface Status {
  * probe, or if the probe does not connect to the Pod's own address.
  */
 export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
-  const { containerStatuses = [] } = (pod.object as { readonly status?: Status }).status ?? {}
+  const { containerStatuses = [] } = (pod.object as { readonly status?: PodStatus }).status ?? {}
   // Skip containers that have not started, because their startup probe applies instead.
   const unready = containerStatuses.find(({ ready, started, state }) => !ready && started !== false && state?.running)
   const containers = (pod.spec.containers ?? []) as readonly Container[]
@@ -75,39 +76,42 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
   }
 }
 
-/** Explains why the readiness probe fails. `reply` is the result of its request through a port-forward. */
+/**
+ * Explains why the readiness probe fails, as a hop (one step of the diagnosis). Returns undefined if the observations
+ * do not show it. `reply` is the result of the probe's request through a port-forward.
+ */
 export function diagnoseReadiness(
   pod: KnownPod,
   { field, port, check, timeoutSeconds, cpuLimit }: Readiness,
   sockets: readonly ListeningSocket[] | undefined,
   reply: ProbeReply | undefined,
 ): Hop | undefined {
-  const origin = { object: pod.ref, field }
+  const probeLocation = { object: pod.ref, field }
   const name = printRef(pod.ref)
   if (sockets?.every((one) => one.port !== port || one.protocol !== 'TCP'))
     return fails('backend', {
       what: `${name} does not listen on port ${port}, which its readiness probe uses`,
-      ...origin,
+      ...probeLocation,
       fix: "correct the probe's port",
     })
   if (check === undefined || reply === undefined) return undefined
   const request = `the request of its readiness probe, GET ${check.path} on port ${port}`
-  const ifSlow = `see its logs and its CPU use${cpuLimit ? `, which is limited to ${cpuLimit}` : ''}; if it is only slow, raise timeoutSeconds`
+  const slownessFix = `see its logs and its CPU use${cpuLimit ? `, which is limited to ${cpuLimit}` : ''}; if it is only slow, raise timeoutSeconds`
   if (reply.outcome === 'silent')
     return fails('backend', {
       what: `${name} does not answer ${request}, within ${checkSeconds} s; the kubelet waits ${timeoutSeconds} s`,
-      ...origin,
-      fix: ifSlow,
+      ...probeLocation,
+      fix: slownessFix,
     })
   if (isSuccess(reply))
     return unknown('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,
-      ...origin,
-      fix: ifSlow,
+      ...probeLocation,
+      fix: slownessFix,
     })
   return fails('backend', {
     what: `in ${name}, ${request}, ${printReply(reply)}`,
-    ...origin,
+    ...probeLocation,
     fix: "correct the probe's path, port or scheme, or see the logs for why it is not served",
   })
 }

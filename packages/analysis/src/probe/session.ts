@@ -1,5 +1,6 @@
 // Runs the commands of one `explain --probe` through a function that the caller supplies. It adds ephemeral containers
-// to Pods that lack tools, and records what could not be run.
+// to Pods that lack tools, and records what could not be run. A "check" is one DNS lookup, TCP connection or HTTP
+// request.
 
 import { printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -50,6 +51,7 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   const { settings } = plan
   const gaps = new Set(plan.gaps)
   const changes: string[] = []
+  // The name of the ephemeral container of each Pod that was given one, or undefined if adding it failed.
   const containers = new Map<KnownPod, Promise<string | undefined>>()
   const missingToolMessage = (pod: KnownPod, tools: string): string =>
     `${printRef(pod.ref)} has no ${tools}${settings.image ? '' : '; --probe-image IMAGE adds an ephemeral container'}`
@@ -61,30 +63,31 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       changes.push(
         `the ephemeral container ${container} ${added.failure ? 'may have been' : 'was'} added to ${printRef(pod.ref)}; it ends after a minute, and stays in the spec until the Pod is deleted`,
       )
-    const result = added.failure ? added : await run(wait)
-    if (result.failure === undefined) return container
-    gaps.add(
-      added.failure
-        ? describeFailure(result, pod, 'patch pods/ephemeralcontainers')
-        : `the ephemeral container of ${printRef(pod.ref)} did not start in time; see the Pod's events`,
-    )
+    if (added.failure) {
+      gaps.add(describeFailure(added, pod, 'patch pods/ephemeralcontainers'))
+      return undefined
+    }
+    const started = await run(wait)
+    if (started.failure === undefined) return container
+    gaps.add(`the ephemeral container of ${printRef(pod.ref)} did not start in time; see the Pod's events`)
     return undefined
   }
 
   /**
-   * Runs a command in the Pod's own container. If that lacks the program, runs it in an ephemeral container, provided
-   * that `mayAdd` and `--probe-image` are set. Once a Pod has an ephemeral container, all commands run in it.
+   * Runs a command in the Pod's own container. If that lacks the program, runs it in an ephemeral container, if
+   * `mayAddContainer` and `--probe-image` are set. Once a Pod has an ephemeral container, all commands run in it.
    */
   async function exec(
     pod: KnownPod,
     command: (container?: string) => ProbeCommand,
-    mayAdd: boolean,
+    mayAddContainer: boolean,
   ): Promise<ProbeCommandResult> {
     const existing = await containers.get(pod)
     const result = await run(command(existing))
+    // Either the container runtime could not start the program, or the script found no tool for its first check.
     const lacksProgram =
       missingProgramError.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
-    const canAddContainer = mayAdd && settings.image && !existing
+    const canAddContainer = mayAddContainer && settings.image && !existing
     if (!lacksProgram || !canAddContainer) return result
     if (!containers.has(pod) && containers.size < maxContainers) containers.set(pod, addContainer(pod))
     const container = await containers.get(pod)
@@ -101,7 +104,9 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
           if (failure) gaps.add(failure === 'deadline' ? deadlineMessage : 'Node failed on this machine')
         return results.map(({ stdout, failure }) => (failure ? '' : stdout))
       }
-      const result = await exec(origin, (container) => execCommand(settings, origin, checks, container), true)
+      const mayAddContainer = true
+      const command = (container?: string): ProbeCommand => execCommand(settings, origin, checks, container)
+      const result = await exec(origin, command, mayAddContainer)
       if (result.failure) {
         const hasNoShell = missingProgramError.test(result.stderr + result.stdout)
         gaps.add(hasNoShell ? missingToolMessage(origin, 'shell') : describeFailure(result, origin, 'create pods/exec'))
