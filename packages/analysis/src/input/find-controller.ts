@@ -1,5 +1,7 @@
 // Infers from an input how the ingress controller is installed (its arguments, class and ConfigMap), and translates the
-// Ingresses as that controller would. Every analysis of Ingresses starts here.
+// Ingresses as that controller would. Every analysis of Ingresses starts here. A translation is the nginx configuration
+// model that the controller builds from the objects, with the problems found on the way. An input may have several
+// controllers; the main one serves the class that the user requested, by default `nginx`.
 
 import {
   type ClusterSnapshot,
@@ -54,24 +56,15 @@ export function findController(input: Input, userOptions: IngressOptions = {}): 
 
 function readController(input: Input, userOptions: IngressOptions): InferredController {
   const objects = input.objects.filter(isReadKind)
-  const installedControllers = objects.flatMap(argumentsOf)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
-  const namedControllerClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)?.spec
-    ?.controller
-  // Prefers the controller in the input that has the requested class, by default `nginx`. Failing that, takes the
-  // controller that the requested IngressClass names. If no class was requested, the fallback is the first controller.
-  const hasRequestedClass = ({ ingressClass = 'nginx' }: IngressOptions): boolean =>
-    ingressClass === (userOptions.ingressClass ?? 'nginx')
-  const isFallback = ({ controllerClass }: IngressOptions): boolean => {
-    if (userOptions.ingressClass === undefined) return true
-    return namedControllerClass !== undefined && controllerClass === namedControllerClass
-  }
-  const installedArgs = installedControllers.find(hasRequestedClass) ?? installedControllers.find(isFallback)
+  const requestedClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)
+  const controllerClass = requestedClass?.spec?.controller
+  const installedArgs = chooseInstalled(objects.flatMap(argumentsOf), userOptions.ingressClass, controllerClass)
   // The port flags are dropped, because requests go to the controller's Service regardless of the ports that its
   // container listens on.
   const { httpPort: _http, httpsPort: _https, ...installedFlags } = installedArgs ?? {}
   const flags = {
-    ...(namedControllerClass === undefined ? {} : { controllerClass: namedControllerClass }),
+    ...(controllerClass === undefined ? {} : { controllerClass }),
     ...installedFlags,
     ...definedOptions(userOptions),
   }
@@ -85,16 +78,35 @@ function readController(input: Input, userOptions: IngressOptions): InferredCont
     ...flags,
     gateway: {
       ...offlineGatewayOptions,
+      // Files, and a cluster narrowed by `-n` or `-l`, are not required to contain the listeners' Secrets.
       assumesCertificates: !input.isCluster || input.selected !== undefined,
       ...flags.gateway,
     },
     configMap: flags.configMap ?? findConfigMap(snapshot, flags.ingressClass),
   }
   const translation = translateInput(snapshot, options)
+  // `translateInput` reports each Ingress of another class with the code `CLI_NOT_OURS`.
   const ignoredIngresses = translation.problems.flatMap(({ code, object }) =>
     code === 'CLI_NOT_OURS' ? (snapshot.ingresses.get(object.name, object.namespace) ?? []) : [],
   )
   return { snapshot, translation, options, ignoredIngresses, args: installedArgs }
+}
+
+/**
+ * Chooses among the controllers that are installed in the input, each given by its arguments.
+ *
+ * @param ingressClass - the class that the user requested, if any
+ * @param controllerClass - the `spec.controller` of that IngressClass, if the input contains it
+ */
+function chooseInstalled(
+  installed: readonly IngressOptions[],
+  ingressClass: string | undefined,
+  controllerClass: string | undefined,
+): IngressOptions | undefined {
+  const byClassName = installed.find((args) => (args.ingressClass ?? 'nginx') === (ingressClass ?? 'nginx'))
+  if (byClassName !== undefined) return byClassName
+  if (ingressClass === undefined) return installed[0]
+  return controllerClass === undefined ? undefined : installed.find((args) => args.controllerClass === controllerClass)
 }
 
 /**
@@ -149,11 +161,11 @@ export function configMapNamed({ configMaps }: ClusterSnapshot, key = ''): Confi
   return configMaps.get(name, namespace)
 }
 
+/** Guesses the `NAMESPACE/NAME` of the controller's ConfigMap. One whose name suggests the class is preferred. */
 function findConfigMap(snapshot: ClusterSnapshot, ingressClass = 'nginx'): string | undefined {
   const keys = controllerConfigMaps(snapshot).map(keyOf)
-  return (
-    keys.find((key) => key.includes(ingressClass === 'nginx' ? '/ingress-nginx-controller' : ingressClass)) ?? keys[0]
-  )
+  const expectedPart = ingressClass === 'nginx' ? '/ingress-nginx-controller' : ingressClass
+  return keys.find((key) => key.includes(expectedPart)) ?? keys[0]
 }
 
 /** Returns the options of each container in the workload that runs an ingress-nginx compatible controller. */

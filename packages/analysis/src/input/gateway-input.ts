@@ -1,5 +1,7 @@
 // Helpers for the Gateway API objects of an input: they validate the objects, list the rules and backends that Gateways
 // serve, and find parentRefs that the controller does not handle. Used by `explain`, `diff` and `lint`.
+// A `Resolved...` object has its references followed: a listener lists its attached routes, and a rule has one `target`
+// for each backendRef with a positive weight.
 
 import { type KubeObject, type ObjectRef, type Problem, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import {
@@ -31,7 +33,8 @@ export function checkGatewayObject(
   positionOf: ManifestObject['positionOf'],
 ): { readonly object?: KubeObject; readonly problems: readonly Problem[] } {
   const rejected = { code: 'CLI_REFUSED', severity: 'error', fallback: `the API server rejects this ${kind}` } as const
-  const effects = {
+  // The problem to report for each kind of schema error. `fallback` tells the user what happens to the object.
+  const problemByReason = {
     Malformed: { code: 'CLI_OBJECT_SHAPE', severity: 'error', fallback: 'this object is skipped' },
     InvalidName: rejected,
     TooMany: rejected,
@@ -39,7 +42,7 @@ export function checkGatewayObject(
   } as const
   const errors = gatewaySchemaFaults(kind, object)
   const problems = errors.map(({ reason, path, message }) => ({
-    ...effects[reason],
+    ...problemByReason[reason],
     object: refOf(withDefaultNamespace(object)),
     path,
     message,
@@ -154,20 +157,12 @@ export function servedStreams(
   return listeners.flatMap((listener) =>
     listener.routes
       .filter(({ ref }) => isStreamKind(ref.kind))
-      .flatMap(({ ref, object, hostnames, rules }) => {
+      .flatMap((route) => {
+        const { ref, object, hostnames } = route
         const served = listener.object.protocol === 'TLS' ? servedHostnames(hostnames, listener.hostname) : ['*']
         const { port } = listener.object
         const isPortKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
-        const backends = rules.flatMap(({ index, targets }) =>
-          weighted(object.spec?.rules?.[index]?.backendRefs)
-            .filter((_, targetIndex) => !targets[targetIndex]?.lacksGrant)
-            .map(({ reference: { kind = 'Service', namespace = ref.namespace ?? '', name, port } }) => ({
-              kind,
-              namespace,
-              name,
-              port,
-            })),
-        )
+        const backends = permittedBackends(route)
         return served.flatMap((hostname) =>
           backends.map((backend) => ({
             route: ref,
@@ -177,6 +172,18 @@ export function servedStreams(
             backend,
           })),
         )
+      }),
+  )
+}
+
+/** Returns a route's backendRefs that have a positive weight and, if they need one, a ReferenceGrant. */
+function permittedBackends({ ref, object, rules }: ResolvedRoute): readonly ServedStream['backend'][] {
+  return rules.flatMap(({ index, targets }) =>
+    weighted(object.spec?.rules?.[index]?.backendRefs)
+      .filter((_, targetIndex) => !targets[targetIndex]?.lacksGrant)
+      .map(({ reference }) => {
+        const { kind = 'Service', namespace = ref.namespace ?? '', name, port } = reference
+        return { kind, namespace, name, port }
       }),
   )
 }

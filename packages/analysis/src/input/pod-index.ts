@@ -33,6 +33,7 @@ export interface KnownPod {
   readonly nodeName: string | undefined
   /** Empty for a template. */
   readonly addresses: readonly Ip[]
+  /** True if the input gives no address for the Pod, so that any in `addresses` was invented. */
   readonly isAddressAssumed: boolean
   readonly isReady: boolean
 }
@@ -49,15 +50,15 @@ export interface PodIndex {
 /** Returns the Pod index for a list of objects. The result is cached. */
 export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((inputObjects) => {
   const all = knownPods(inputObjects)
-  // Pods are indexed by namespace, by namespace and label, and by label alone, with `*` as the namespace.
-  const byKey = new Map<string, KnownPod[]>()
+  const byNamespace = groupBy(all, ({ namespace }) => namespace)
+  // The keys are `NAMESPACE KEY=VALUE` and, for a lookup in all namespaces, `* KEY=VALUE`.
+  const byLabel = new Map<string, KnownPod[]>()
   const add = (key: string, pod: KnownPod): void => {
-    const pods = byKey.get(key)
-    if (pods === undefined) byKey.set(key, [pod])
+    const pods = byLabel.get(key)
+    if (pods === undefined) byLabel.set(key, [pod])
     else pods.push(pod)
   }
   for (const pod of all) {
-    add(pod.namespace, pod)
     for (const [key, value] of Object.entries(pod.labels)) {
       add(`${pod.namespace} ${key}=${value}`, pod)
       add(`* ${key}=${value}`, pod)
@@ -75,9 +76,9 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((i
     select: (namespace, selector) => {
       // Starts from the smallest index entry that contains all matches, and then applies the full selector.
       const [smallest] = Object.entries(selector.matchLabels ?? {})
-        .map(([key, value]) => byKey.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
+        .map(([key, value]) => byLabel.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
         .sort((a, b) => a.length - b.length)
-      const inNamespace = namespace === undefined ? all : (byKey.get(namespace) ?? [])
+      const inNamespace = namespace === undefined ? all : (byNamespace.get(namespace) ?? [])
       const candidates = smallest ?? inNamespace
       const requirements = selectorOf(selector)
       return requirements === undefined ? [] : candidates.filter(({ labels }) => matchesSelector(requirements, labels))
@@ -149,6 +150,7 @@ export function mentionsPort(pod: KnownPod, port: number): boolean {
   return mention.test(withoutImages)
 }
 
+/** Returns the Pod template of a workload, Job or CronJob. For a Pod, returns the Pod itself. */
 function templateOf(object: KubeObject): Pod | undefined {
   const { spec } = object as { readonly spec?: { template?: Pod; jobTemplate?: { spec?: { template?: Pod } } } }
   if (object.kind === 'Job') return spec?.template
@@ -168,6 +170,8 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
   const podSources = hasPods
     ? [...objects.values()].filter((object) => !isWorkloadFromCluster(object))
     : [...objects.values()]
+  // `assumedPods` returns the real Pods and those inferred from workloads, which it places on the Nodes. A Pod's
+  // `origin` is the `printRef` of the object that defines it, like the keys of `objects`.
   const podsByOrigin = groupBy(assumedPods(podSources), ({ origin }) => origin)
   return [...objects].flatMap(([key, object]): readonly KnownPod[] => {
     const template = templateOf(object)
@@ -175,10 +179,6 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
     const ref = refOf(object)
     const { namespace = 'default', name } = ref
     const base = { ref, object, namespace, spec: template.spec ?? {} }
-    const labels = {
-      ...(object.kind === 'Job' ? { 'job-name': name, 'batch.kubernetes.io/job-name': name } : {}),
-      ...template.metadata?.labels,
-    }
     const pods = podsByOrigin.get(key)
     if (pods !== undefined)
       return pods.map((pod) => ({
@@ -190,12 +190,14 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
         isAddressAssumed: pod.isAddressAssumed,
         isReady: pod.isReady && !pod.isTerminating,
       }))
-    // A workload without inferred Pods, such as a CronJob, is represented by its template.
+    // A workload without inferred Pods, such as a CronJob, is represented by its template. The Job controller adds the
+    // Job's name as a label.
+    const jobLabels = object.kind === 'Job' ? { 'job-name': name, 'batch.kubernetes.io/job-name': name } : {}
     return [
       {
         ...base,
         name: object.kind === 'Pod' ? name : `${name}-template`,
-        labels,
+        labels: { ...jobLabels, ...template.metadata?.labels },
         nodeName: base.spec.nodeName,
         addresses: [],
         isAddressAssumed: true,

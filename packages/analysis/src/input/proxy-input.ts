@@ -83,7 +83,9 @@ export function withAssumedPod(settings: ProxySettings, node: Node | undefined, 
   const { clusterCidrs, detectLocalMode } = configurationOf(node, settings)
   const texts = detectLocalMode === 'NodeCIDR' ? (node?.spec?.podCIDRs ?? []) : clusterCidrs
   const networks = texts.flatMap((text) => parseCidr(text) ?? []).filter(({ family }) => family === pod.family)
-  if (!detectLocalMode.endsWith('CIDR') || networks.every((network) => contains(network, pod))) return settings
+  // The other modes recognize Pod traffic by its interface, so the address does not matter.
+  const detectsByAddress = detectLocalMode.endsWith('CIDR')
+  if (!detectsByAddress || networks.every((network) => contains(network, pod))) return settings
   return { ...settings, clusterCidrs: [`${pod.text}/${familyBits(pod.family)}`] }
 }
 
@@ -102,10 +104,12 @@ function allAddresses(node: Node | undefined): Ip[] {
   return (node?.status?.addresses ?? []).map(({ address }) => parseIp(address)).filter((ip) => ip !== undefined)
 }
 
+/** Returns the kube-proxy configuration of the settings, or a default one, with the settings' overrides applied. */
 function configurationOf(node: Node | undefined, settings: ProxySettings): ProxyConfiguration {
   const { podCIDR, podCIDRs = podCIDR === undefined ? [] : [podCIDR] } = node?.spec ?? {}
-  const modeSetting = new Map(settings.nftablesLayout === undefined ? [] : [['mode', 'nftables']])
-  const { clusterCidrs = [], configuration = { ...withDefaults(modeSetting), clusterCidrs: podCIDRs } } = settings
+  const explicitFields = new Map(settings.nftablesLayout === undefined ? [] : [['mode', 'nftables']])
+  const configuration = settings.configuration ?? { ...withDefaults(explicitFields), clusterCidrs: podCIDRs }
+  const { clusterCidrs = [] } = settings
   const invalid = clusterCidrs.find((text) => parseCidr(text) === undefined)
   if (invalid !== undefined)
     throw new ArgumentError(`expected a network such as 10.244.0.0/16, found ${JSON.stringify(invalid)}`)

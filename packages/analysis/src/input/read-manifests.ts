@@ -1,5 +1,6 @@
 // Implements `readManifests`, which turns manifest text into an `Input`. Reading does not stop at an error: whatever
-// cannot be used is recorded in `problems` or `skipped`.
+// cannot be used is recorded in `problems` or `skipped`. A "placed" object is a parsed object with its position in a
+// file (a `ManifestObject`).
 
 import {
   clusterScopedKinds,
@@ -63,17 +64,8 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     }
     for (const problem of parsed.problems) state.problems.push(problem)
     const namespace = kustomizations.namespaceOf(file.name) ?? file.namespace ?? options.namespace
-    // If the file is rendered output (of Helm or kustomize), an object is reported at its definition in the source
-    // files, provided that exactly one definition has its kind and name.
-    const sources = groupBy(
-      (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
-      ({ object }) => `${object.kind} ${object.metadata?.name}`,
-    )
-    for (const placed of parsed.placed) {
-      const [source, ...otherSources] = sources.get(`${placed.object.kind} ${placed.object.metadata?.name}`) ?? []
-      const located = source === undefined || otherSources.length > 0 ? inRealFile(placed, file) : source
-      readObject({ ...located, object: inNamespace(placed.object, namespace) }, file, options, state)
-    }
+    for (const placed of withSourcePositions(parsed.placed, file))
+      readObject({ ...placed, object: inNamespace(placed.object, namespace) }, file, options, state)
   }
   return inputOf(state)
 }
@@ -82,7 +74,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
 interface ReadObject extends ManifestObject {
   /**
    * The directory of the file that was read. For rendered text, `position` points to a source file that may be
-   * elsewhere.
+   * elsewhere. If the file has a cluster, ` for CLUSTER` is appended, so that each cluster gets its own input.
    */
   readonly directory: string
   readonly cluster: string | undefined
@@ -117,6 +109,7 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
   for (const problem of duplicateKeyProblems(placed)) state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
+/** Validates an object. `isReadKind` is true for the kinds that are analysed; others only have their type checked. */
 function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
   const { object, positionOf } = placed
   const checked = isReadKind(object) && validate ? validate(placed) : { object: receivedObject(object), problems: [] }
@@ -139,8 +132,25 @@ function checkObject(placed: ManifestObject, { validate }: ReadOptions): Checked
   return isReadKind(object) && checked.problems.length === 0 ? { ...checked, problems } : { problems }
 }
 
+/**
+ * If the file is rendered output (of Helm or kustomize), gives each object the position of its definition in the source
+ * files, provided that exactly one definition has its kind and name. Other objects are located by their line.
+ */
+function withSourcePositions(objects: readonly ManifestObject[], file: ManifestFile): readonly ManifestObject[] {
+  const kindAndName = ({ object }: ManifestObject): string => `${object.kind} ${object.metadata?.name}`
+  const definitions = groupBy(
+    (file.sources ?? []).flatMap(({ text, name }) => parseManifests(text, name).placed),
+    kindAndName,
+  )
+  return objects.map((placed) => {
+    const [definition, ...others] = definitions.get(kindAndName(placed)) ?? []
+    const isUnique = definition !== undefined && others.length === 0
+    return isUnique ? { ...definition, object: placed.object } : locatedByLine(placed, file)
+  })
+}
+
 /** Maps the positions of an object in rendered text back to the source file. */
-function inRealFile(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
+function locatedByLine(placed: ManifestObject, { locate }: ManifestFile): ManifestObject {
   if (locate === undefined) return placed
   return {
     ...placed,
@@ -169,7 +179,7 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   const byName = new Map([...others, ...analysed].map((one) => [nameOf(one), one]))
   const repeated = [...groupBy(analysed, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...analysed].map(({ object }) => object))
-  const directoryAt = ({ directory }: ReadObject): string => directory
+
   // If two directories define the same object, they are taken to be different environments. A repeated Namespace object
   // does not count.
   const hasEnvironments = repeated.some(
@@ -177,19 +187,8 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   )
   let parts: readonly Input[] | undefined
   const directories = (): readonly Input[] => {
-    parts ??= splitByDirectory()
+    parts ??= splitByDirectory(placed, sharedGatewayObjects(analysed))
     return parts
-  }
-  const splitByDirectory = (): readonly Input[] => {
-    const shared = sharedGatewayObjects(analysed)
-    return [...groupBy(placed, directoryAt)].map(([directory, part]) => ({
-      directory,
-      ...(part[0]?.cluster === undefined ? {} : { cluster: part[0].cluster }),
-      ...inputOf(
-        { placed: [...part], problems: [], skipped: [] },
-        part.some(({ object }) => gatewayKindOf(object)) ? shared.filter((one) => directoryAt(one) !== directory) : [],
-      ),
-    }))
   }
   return {
     objects: [...analysed, ...others].map(({ object }) => object),
@@ -204,6 +203,19 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
     skipped,
     ...(hasEnvironments ? { directories } : {}),
   }
+}
+
+const directoryAt = ({ directory }: ReadObject): string => directory
+
+/** Returns one input per directory. A directory with Gateway API objects borrows the `shared` ones of the others. */
+function splitByDirectory(placed: readonly ReadObject[], shared: readonly ReadObject[]): readonly Input[] {
+  return [...groupBy(placed, directoryAt)].map(([directory, part]) => {
+    const cluster = part[0]?.cluster
+    const usesGatewayApi = part.some(({ object }) => gatewayKindOf(object))
+    const borrowed = usesGatewayApi ? shared.filter((one) => one.directory !== directory) : []
+    const input = inputOf({ placed: [...part], problems: [], skipped: [] }, borrowed)
+    return { directory, ...(cluster === undefined ? {} : { cluster }), ...input }
+  })
 }
 
 /**

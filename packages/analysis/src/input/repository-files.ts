@@ -35,6 +35,12 @@ export interface ManifestFile {
 /** Matches the placeholders of Helm, Jinja, envsubst, Flux and kustomize variables, and ones like `<HOST_NAME>`. */
 export const placeholder: RegExp = /\{\{|\{%|\$\{\w|\$\(?[A-Z][A-Z0-9_]|<[A-Z][A-Z0-9_-]+>/
 
+/** Matches a top-level `apiVersion` or `kind` in YAML, or `apiVersion` in JSON or flow style. */
+const typeField = /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m
+
+/** Matches the placeholders that can break YAML syntax: those of Helm and Jinja, and `${` at the start of a line. */
+const templateSyntax = /\{\{|\{%|^[ \t]*\$\{/m
+
 /**
  * Returns the reason to skip a file that was found in a directory, or `undefined` if it should be read as a manifest.
  */
@@ -44,11 +50,10 @@ export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manif
   if (isToolFile && !hasYamlError) return 'not-manifest'
   if (problems.length === 0) return undefined
   // The file has errors. It counts as a broken manifest only if it still looks like one.
-  const keys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
-  const isUnparsedManifest = (): boolean => hasYamlError && /^(?:apiVersion|kind):|^\s*\{[^{]*apiVersion/m.test(text)
-  const isManifest = objects.length > 0 || keys.size > 1 || isUnparsedManifest()
+  const topLevelKeys = new Set(text.match(/^(?:apiVersion|kind|metadata)(?=:)/gm))
+  const isManifest = objects.length > 0 || topLevelKeys.size > 1 || (hasYamlError && typeField.test(text))
   if (!isManifest) return 'not-manifest'
-  return hasYamlError && /\{\{|\{%|^[ \t]*\$\{/m.test(text) ? 'template' : undefined
+  return hasYamlError && templateSyntax.test(text) ? 'template' : undefined
 }
 
 /**
@@ -79,6 +84,7 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
   }
 }
 
+/** Matches a YAML or JSON key that suggests networking, such as `ingress:`, or an exposed Service type. */
 const networkingKey =
   /^[\s"-]*(?:ingress\w*|\w*routes?|gateway|network_?polic\w+|host(?:_?name)?s?|host_?network|(?:container|host|node|target|service|extra|https?)?_?ports?|service|expose|o?auth(?:2|entication|orization)?|oidc|\w*(?:allow|white|deny)_?list|\w*source_?ranges?)"?:|LoadBalancer|NodePort/im
 
@@ -139,7 +145,7 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
     roles.set(normalPath(name), 'kustomization')
     const [document] = decodeDocuments(text)
     const fields = (document !== undefined && 'value' in document ? document.value : {}) as Record<string, unknown>
-    // An entry is a path, or an object with a `path`. Both are relative to the kustomization.
+    // An entry is a path, or an object with a `path`. Both are relative to the kustomization's directory, `NAME/..`.
     const paths = (key: string): readonly string[] =>
       [fields[key] ?? []]
         .flat()

@@ -63,8 +63,9 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
   ])
   const isKept = (object: KubeObject): boolean =>
     !isSelectableKind(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
+  // A snapshot has one collection per kind, such as `httpRoutes`. Those of route kinds are optional.
   const kept: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
-  const collections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
+  const routeCollections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
   return {
     ...input,
@@ -75,9 +76,12 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
       ingresses: kept.ingresses,
       // `kept` has no collection for a kind whose routes were all filtered out. An empty collection of any kind can
       // stand in, so that of Ingresses is used.
-      ...Object.fromEntries(collections.map((name) => [name, kept[name] ?? emptySnapshot.ingresses])),
+      ...Object.fromEntries(routeCollections.map((name) => [name, kept[name] ?? emptySnapshot.ingresses])),
     },
-    problems: input.problems.filter(({ object }) => isKept(byRef.get(printRef(object)) ?? {})),
+    problems: input.problems.filter((problem) => {
+      const object = byRef.get(printRef(problem.object))
+      return object === undefined || isKept(object)
+    }),
     selected: { whole: input, holds: refSelector(input, selection, isSelected) },
   }
 }

@@ -2,7 +2,7 @@
 // `diff` and `lint`. Implementation-specific fields are removed first, so that the limitations of ingress-ts do not
 // apply. Indexes in `listeners`, `rules` and `backendRefs` are preserved.
 
-import { groupBy, keyOf, refOf, snapshotOf } from '@kubewire/kube-model'
+import { groupBy, keyOf, refOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import {
   type Gateway,
   type GatewayResolution,
@@ -46,6 +46,7 @@ export function resolveOtherGateways(
 type OwnGateways = Pick<GatewayResolution, 'gateways'>
 
 const noGateways: OwnGateways = { gateways: [] }
+// A cache with two keys: the snapshot, then the Gateways of ingress-ts.
 const resolvedIn = oncePer((snapshot: GatewaySnapshot) =>
   oncePer((ownGateways: OwnGateways) => resolve(snapshot, ownGateways)),
 )
@@ -54,8 +55,7 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
   const handled = new Set(ownGateways.gateways.map(({ object }) => keyOf(object)))
   const routes = routesOf(snapshot)
   const absent = absentGateways(snapshot, routes)
-  // A "portable" object has only the fields that every implementation treats alike. A Service's `appProtocol` is not
-  // one of them.
+  // A "portable" object has only the fields that every implementation treats alike.
   const portable: GatewaySnapshot = snapshotOf([
     ...wellFormed('Gateway', snapshot.gateways)
       .filter((one) => !handled.has(keyOf(one)))
@@ -63,14 +63,12 @@ function resolve(snapshot: GatewaySnapshot, ownGateways: OwnGateways): SpecGatew
     ...wellFormed('ListenerSet', snapshot.listenerSets).map(portableListenerSet),
     ...absent,
     ...routes.map(portableRoute),
-    ...[...(routes.length > 0 ? snapshot.services : [])].map((service) => ({
-      ...service,
-      spec: { ...service.spec, ports: (service.spec?.ports ?? []).map(({ appProtocol: _, ...port }) => port) },
-    })),
+    ...(routes.length > 0 ? [...snapshot.services].map(portableService) : []),
     ...(snapshot.referenceGrants ?? []),
   ])
   const resolution = resolveGateways(
     { ...portable, namespaces: snapshot.namespaces, secrets: snapshot.secrets },
+    // Resolves as a controller that accepts every class and supports every optional feature.
     {
       controllerName: '',
       assumedClasses: ['*'],
@@ -119,6 +117,11 @@ function portableGateway({ spec, ...gateway }: Gateway): Gateway {
   return { ...gateway, spec: { ...rest, listeners: (spec.listeners ?? []).map(portableListener) } }
 }
 
+function portableService(service: Service): Service {
+  const ports = (service.spec?.ports ?? []).map(({ appProtocol: _, ...port }) => port)
+  return { ...service, spec: { ...service.spec, ports } }
+}
+
 function portableListenerSet(set: ListenerSet): ListenerSet {
   return set.spec ? { ...set, spec: { ...set.spec, listeners: (set.spec.listeners ?? []).map(portableListener) } } : set
 }
@@ -141,6 +144,7 @@ function portableRoute(route: GatewayRoute): GatewayRoute {
 function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
   const references = routes.flatMap((route) =>
     (route.spec?.parentRefs ?? [])
+      // A parent key is `Kind namespace/name`, so this keeps the parents that are Gateways.
       .filter((one) => parentKey(refOf(route), one).startsWith('Gateway '))
       .map((one) => ({
         ...one,
@@ -151,13 +155,11 @@ function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayR
   )
   return [...groupBy(references, ({ name, namespace }) => `${namespace}/${name}`).values()].map((group) => {
     const { name = '', namespace = '' } = group[0] ?? {}
-    const sections = [
-      ...groupBy(
-        group,
-        ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
-      ),
-    ]
-    const listeners = sections.map(([section, parents], index) => ({
+    const byListenerName = groupBy(
+      group,
+      ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
+    )
+    const listeners = [...byListenerName].map(([section, parents], index) => ({
       name: section,
       // If no route names a port, any distinct number will do.
       port: parents.find(({ port }) => port !== undefined)?.port ?? index + 1,

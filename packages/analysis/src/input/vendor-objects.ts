@@ -1,5 +1,6 @@
 // Recognizes the networking objects and annotations of other products, such as Istio and Traefik. Kubewire does not
 // simulate them, so `explain`, `diff` and `lint` use this file to say when a result may be incomplete.
+// `isReadKind` is true for the kinds that Kubewire does analyse. An API group without a dot is built into Kubernetes.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
 import { isReadKind } from './api-versions.ts'
@@ -124,7 +125,8 @@ export function vendorObjectForHost(objects: readonly KubeObject[], host: string
 export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Service): ObjectRef | undefined {
   const route = otherRoutes(objects).find((object) => {
     const { hosts, gateways = ['mesh'] } = (object as { spec?: { hosts?: unknown; gateways?: unknown } }).spec ?? {}
-    // A short host name is relative to the namespace of the VirtualService.
+    // A short host name is relative to the namespace of the VirtualService. With that namespace appended, `tea`,
+    // `tea.shop` and `tea.shop.svc.cluster.local` all start with `tea.shop.`.
     const isNamed = (host: unknown): boolean =>
       `${host}.${object.metadata?.namespace}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)
     return object.kind === 'VirtualService' && [gateways].flat().includes('mesh') && [hosts].flat().some(isNamed)

@@ -1,5 +1,6 @@
 // Checks the targets of the `auth-url` and `auth-signin` annotations: whether the auth Service can be reached, and
-// whether the sign-in page causes a redirect loop. Used by `explain` and `lint`.
+// whether the sign-in page causes a redirect loop. Used by `explain` and `lint`. A `Model` is the nginx configuration
+// that the ingress controller builds, and `simulateIngresses` routes a request through it without running nginx.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -28,6 +29,7 @@ export function authServiceOf({ services }: ClusterSnapshot, url: string): AuthS
   if (name === undefined || namespace === undefined) return undefined
   const target = { ref: { kind: 'Service', namespace, name }, port: Number(urlPort ?? (scheme === 'https' ? 443 : 80)) }
   const service = services.get(name, namespace)
+  // Without the Service, only these suffixes show that the URL means this cluster and not an external host.
   if (service === undefined)
     return /^\.svc(?:\.cluster\.local\.?)?$/.test(suffix) ? { ...target, error: 'absent' } : undefined
   const { type, clusterIP, ports = [] } = service.spec ?? {}
@@ -69,6 +71,7 @@ export function runsIngressNginx(objects: readonly KubeObject[]): boolean | unde
 export function protectedSignIn(model: Model, request: SimulatedRequest): string | undefined {
   const { host = '', scheme = 'http' } = request
   const requestAuth = externalAuthOf(model, request)
+  // Drops the query and expands the nginx variables for the host and scheme. Other variables cannot be evaluated.
   const signInUrl = requestAuth?.signIn
     ?.replace(/\?.*/, '')
     .replaceAll(/\$\{?(?:best_http_host|http_host|host|server_name)\b\}?/g, host)
@@ -95,6 +98,7 @@ function externalAuthOf(
   model: Model,
   request: SimulatedRequest,
 ): { readonly url: string; readonly signIn: string | undefined; readonly server: string | undefined } | undefined {
+  // `features` are the parsed annotations of the matched Ingress. `model.plain` has those of an Ingress without any.
   const { trace, decision, features = model.plain, target } = simulateIngresses(model, request)
   // The last argument of the innermost `location` directive is its path, with a leading `^` if it is a regex.
   const path = trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '') ?? ''

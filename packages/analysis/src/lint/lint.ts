@@ -71,7 +71,8 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const rules = chooseRules(options)
   const input = toInput(source)
   // If `-n` or `-l` narrowed the input, the rules still see all of it, and only the findings are filtered.
-  const { whole = input, holds: isSelected = () => true } = input.selected ?? {}
+  const whole = input.selected?.whole ?? input
+  const isSelected = input.selected?.holds ?? (() => true)
   // A part is a set of objects that is checked on its own. If several directories define the same object, each
   // directory is a part. Otherwise, or with `isComplete`, the whole input is one part.
   const parts = (options.isComplete ? undefined : whole.directories?.()) ?? [whole]
@@ -159,7 +160,8 @@ interface PartResult {
 }
 
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
-  // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served.
+  // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served, and is
+  // skipped if the user says that the controller does serve them.
   const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
   const [main] = controllers
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)
@@ -168,18 +170,14 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
   const otherIngresses = main.ignoredIngresses.filter(
     ({ metadata }) => !snapshots.some(({ ingresses }) => ingresses.get(metadata?.name ?? '', metadata?.namespace)),
   )
-  const otherSnapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
-  otherControllerSnapshots.add(otherSnapshot)
-  const findings = [
-    ...snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, runOptions)),
-    ...(otherIngresses.length === 0
-      ? []
-      : runLint(
-          { ...input, snapshot: otherSnapshot },
-          wanted.filter(({ id }) => anyClassRules.includes(id)),
-          runOptions,
-        )),
-  ]
+  const findings = snapshots.flatMap((snapshot) => runLint({ ...input, snapshot }, wanted, runOptions))
+  if (otherIngresses.length > 0) {
+    const snapshot = { ...main.snapshot, ingresses: snapshotOf(otherIngresses).ingresses }
+    // The rules look the snapshot up in this set, and then do not assume the behaviour of ingress-nginx.
+    otherControllerSnapshots.add(snapshot)
+    const generalRules = wanted.filter(({ id }) => anyClassRules.includes(id))
+    for (const finding of runLint({ ...input, snapshot }, generalRules, runOptions)) findings.push(finding)
+  }
   return {
     findings: withoutDuplicates(findings),
     foreignGateways: foreignGateways(main),

@@ -217,39 +217,40 @@ export function hostNetworkCaveat({ namespace, name }: KnownPod): string {
   return `${namespace}/${name} uses the host network, which network plugins treat differently`
 }
 
-const parseBlock = oncePer(({ cidr = '', except = [] }: NonNullable<PolicyPeer['ipBlock']>) => ({
+type IpBlock = NonNullable<PolicyPeer['ipBlock']>
+
+const parseBlock = oncePer(({ cidr = '', except = [] }: IpBlock) => ({
   cidr,
   block: parseCidrSloppy(cidr),
   excepted: except.flatMap((text) => parseCidrSloppy(text) ?? []),
 }))
 
+/** Matches an `ipBlock` against a peer. A possible match of a Pod is undecided if the network plugin may ignore it. */
+function matchBlock(ipBlock: IpBlock, other: Peer, environment: PolicyEnvironment): PolicyMatch {
+  const match = matchAddress(ipBlock, other, environment)
+  const isPod = other.kind !== 'address'
+  return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
+}
+
 /**
- * Matches an `ipBlock` against a peer. If the peer's address is unknown, the result is decided only if the block
- * contains all or none of its possible addresses: the Pod networks for a Pod, and the public addresses otherwise.
+ * Reports whether the peer's address is in an `ipBlock`. If the address is unknown, the result is decided only if the
+ * block contains all or none of its possible values: the Pod networks for a Pod, and the public addresses otherwise.
  */
-function matchBlock(
-  ipBlock: NonNullable<PolicyPeer['ipBlock']>,
-  other: Peer,
-  environment: PolicyEnvironment,
-): PolicyMatch {
+function matchAddress(ipBlock: IpBlock, other: Peer, { podNetworks }: PolicyEnvironment): PolicyMatch {
   const { cidr, block, excepted } = parseBlock(ipBlock)
   if (block === undefined) return false
-  const isPod = other.kind !== 'address'
+  // Of an address that was invented for a Pod, only the family counts.
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
-  const family = other.ip?.family ?? (isPod ? environment.podNetworks[0]?.family : 4)
-  let match: PolicyMatch
-  if (ip !== undefined) match = contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
-  else if (block.family !== family) match = false
-  else {
-    const undecided = `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
-    const ranges = isPod ? environment.podNetworks.filter(({ family }) => family === block.family) : []
-    const coverages = isPod
-      ? ranges.map((range) => coverage(range, block, excepted))
-      : [publicCoverage(block, excepted)]
-    if (coverages.every((covered) => covered === 'none')) match = false
-    else match = coverages.every((covered) => covered === 'all') ? true : undecided
-  }
-  return match !== false && isPod ? (environment.ipBlockCaveat ?? match) : match
+  if (ip !== undefined) return contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
+  const isPod = other.kind !== 'address'
+  const family = other.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
+  if (block.family !== family) return false
+  const coverages = isPod
+    ? podNetworks.filter((range) => range.family === family).map((range) => coverage(range, block, excepted))
+    : [publicCoverage(block, excepted)]
+  if (coverages.every((covered) => covered === 'none')) return false
+  if (coverages.every((covered) => covered === 'all')) return true
+  return `it depends on whether ${isPod ? "the Pod's address" : 'the address'} is in ipBlock ${cidr}`
 }
 
 const within = (inner: Cidr, outer: Cidr): boolean =>

@@ -58,6 +58,7 @@ export function couldApply(
   // Istio applies a policy in its root namespace to the whole mesh.
   const isMeshWide = group === 'security.istio.io' && namespace === 'istio-system'
   if (isNamespaced && namespace !== pod.namespace && !isMeshWide) return false
+  // A Cilium policy may have a list `specs` as well as, or instead of, `spec`.
   const { spec, specs } = policy as { readonly spec?: OtherSpec; readonly specs?: readonly OtherSpec[] }
   try {
     return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, environment))
@@ -70,7 +71,7 @@ export function couldApply(
 /**
  * Reports whether a policy of this kind can allow traffic that NetworkPolicy denies. An Istio AuthorizationPolicy sees
  * only traffic that the network has let through, and a BaselineAdminNetworkPolicy yields to every NetworkPolicy that
- * selects the Pod.
+ * selects the Pod. `kind` may be followed by `.GROUP`.
  */
 export function mayOverrule(kind: string): boolean {
   return !/^(?:AuthorizationPolicy|BaselineAdminNetworkPolicy)\b/.test(kind)
@@ -85,39 +86,46 @@ function specApplies(
 ): boolean {
   if (group === 'security.istio.io')
     return direction === 'ingress' && selects(spec.selector as LabelSelector, pod.labels)
-  const hasRules = spec[direction] !== undefined || spec[`${direction}Deny`] !== undefined
-  if (group === 'cilium.io') {
-    if (spec.nodeSelector !== undefined) return pod.spec.hostNetwork === true
-    const isDefaultDeny = (spec['enableDefaultDeny'] as OtherSpec | undefined)?.[direction] === true
-    return (
-      (hasRules || isDefaultDeny) &&
-      selects(ciliumSelector(spec.endpointSelector ?? {}), { ...pod.labels, [ciliumNamespace]: pod.namespace })
-    )
-  }
-  if (group.endsWith('projectcalico.org')) {
-    // Without `types`, Calico restricts the directions that have rules, or ingress if neither has any.
-    const defaultTypes = ['ingress', 'egress'].filter((type) => spec[type] !== undefined)
-    if (!spec['egress']) defaultTypes.push('ingress')
-    const { types = defaultTypes } = spec
-    // Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match.
-    const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
-    const isRuledOut = terms.some((term) => {
-      const [, key = '', value] = /^\s*([\w./-]+)\s*==\s*['"]([^'"]*)['"]\s*$/.exec(term) ?? []
-      return value !== undefined && !key.includes('projectcalico.org/') && pod.labels[key] !== value
-    })
-    return !isRuledOut && types.some((type) => type.toLowerCase() === direction)
-  }
+  if (group === 'cilium.io') return ciliumSpecApplies(spec, pod, direction)
+  if (group.endsWith('projectcalico.org')) return calicoSpecApplies(spec, pod, direction)
   // The remaining kinds are the admin network policies and Antrea's. Without a `subject`, every Pod may be selected.
   const { namespaces, pods } = spec.subject ?? {}
   const namespaceSelector = namespaces ?? pods?.namespaceSelector ?? {}
   return (
-    hasRules &&
+    hasRules(spec, direction) &&
     matchNamespace(namespaceSelector, pod.namespace, environment) !== false &&
     selects(pods?.podSelector, pod.labels)
   )
 }
 
-const ciliumNamespace = 'io.kubernetes.pod.namespace'
+/** Reports whether a spec has rules for a direction. Cilium keeps its deny rules in `ingressDeny` and `egressDeny`. */
+function hasRules(spec: OtherSpec, direction: Direction): boolean {
+  return spec[direction] !== undefined || spec[`${direction}Deny`] !== undefined
+}
+
+function calicoSpecApplies(spec: OtherSpec, pod: KnownPod, direction: Direction): boolean {
+  // Without `types`, Calico restricts the directions that have rules, or ingress if neither has any.
+  const defaultTypes = ['ingress', 'egress'].filter((type) => spec[type] !== undefined)
+  if (!spec['egress']) defaultTypes.push('ingress')
+  const { types = defaultTypes } = spec
+  // Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match.
+  const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
+  const isRuledOut = terms.some((term) => {
+    const [, key = '', value] = /^\s*([\w./-]+)\s*==\s*['"]([^'"]*)['"]\s*$/.exec(term) ?? []
+    // Calico derives the `projectcalico.org/` labels itself, so the Pod does not carry them.
+    return value !== undefined && !key.includes('projectcalico.org/') && pod.labels[key] !== value
+  })
+  return !isRuledOut && types.some((type) => type.toLowerCase() === direction)
+}
+
+function ciliumSpecApplies(spec: OtherSpec, pod: KnownPod, direction: Direction): boolean {
+  // A policy with a `nodeSelector` applies to the host network.
+  if (spec.nodeSelector !== undefined) return pod.spec.hostNetwork === true
+  const isDefaultDeny = (spec['enableDefaultDeny'] as OtherSpec | undefined)?.[direction] === true
+  if (!hasRules(spec, direction) && !isDefaultDeny) return false
+  const labels = { ...pod.labels, 'io.kubernetes.pod.namespace': pod.namespace }
+  return selects(ciliumSelector(spec.endpointSelector ?? {}), labels)
+}
 
 /**
  * Converts a Cilium endpoint selector to a plain label selector. Drops requirements on labels that Cilium derives and

@@ -86,13 +86,15 @@ export const networkPolicies: (objects: readonly KubeObject[]) => readonly Netwo
  */
 export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const all = networkPolicies(input.objects)
+  // The key is `NAMESPACE KEY=VALUE`. A policy without `matchLabels` has an empty label.
   const byLabel = groupBy(all, ({ metadata, spec }) => {
-    const [label = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
-    return `${metadata?.namespace} ${label.join('=')}`
+    const [firstLabel = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
+    return `${metadata?.namespace} ${firstLabel.join('=')}`
   })
   // Policies of other APIs, such as CiliumNetworkPolicy or AdminNetworkPolicy. They are recognized but not evaluated.
   const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
   const kinds = ['NetworkPolicy', ...otherPolicyKinds.map(({ kind, group }) => `${kind}.${group}`)]
+  // The kinds that RBAC did not allow to be listed in all namespaces.
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
   const environment = environmentOf(input, isComplete)
   const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
@@ -109,28 +111,28 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const generators = input.isCluster ? [] : policyGenerators(input.objects)
 
   /**
-   * Returns an undecided result if a policy of another API could apply, and one for each policy kind that RBAC hides.
+   * Returns an undecided result if a policy of another API could apply, or if RBAC hides a kind of policy.
+   *
+   * @param isAllowed - the result of the NetworkPolicies alone
    */
-  const unevaluatedPolicies = (
+  const undecidedByUnevaluated = (
     pod: KnownPod,
     direction: Direction,
     isAllowed: PolicyMatch,
-  ): readonly PartialDecision[] => {
+  ): PartialDecision | undefined => {
     // If the connection is already denied, only a kind that can override NetworkPolicy could change the result.
     const matters = (kind = ''): boolean => isAllowed !== false || mayOverrule(kind)
     const applicable = otherPolicies.filter(
       (policy) => matters(policy.kind) && couldApply(policy, pod, direction, environment),
     )
-    const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
-    return [
-      ...applicable.slice(0, 1).map((undecidedPolicy) => ({
-        undecidedPolicy,
-        isAllowed: `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`,
-      })),
-      ...partlyRead
-        .filter((kind) => matters(kind) && !hasAllOfKind(input, false, kind, pod.namespace))
-        .map((kind) => ({ isAllowed: `it needs permission to list ${kind} objects for namespace ${pod.namespace}` })),
-    ]
+    if (applicable.length > 0) {
+      const names = [...new Set(applicable.map((policy) => printRef(otherApiPolicyRef(policy))))].slice(0, 5)
+      const reason = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
+      return { undecidedPolicy: applicable[0], isAllowed: reason }
+    }
+    const hiddenKind = partlyRead.find((kind) => matters(kind) && !hasAllOfKind(input, false, kind, pod.namespace))
+    if (hiddenKind === undefined) return undefined
+    return { isAllowed: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
   }
 
   /**
@@ -154,6 +156,28 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       })),
   ]
 
+  /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `other` is its peer. */
+  const decideByRules = (
+    pod: KnownPod,
+    other: Peer,
+    direction: Direction,
+    policies: readonly NetworkPolicy[],
+    rules: readonly RuleResult[],
+  ): PartialDecision => {
+    const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
+    if (results.includes(true)) return { isAllowed: true }
+    const [unread] = unreadablePolicies(pod, direction)
+    if (unread !== undefined) return unread
+    if (policies.length === 0) return { isAllowed: true }
+    // No rule allows the connection for certain, so look for an undecided one.
+    const undecidedIndex = results.findIndex((one) => one !== false)
+    if (undecidedIndex >= 0)
+      return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
+    if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
+    const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
+    return typeof isAllowed === 'string' ? { isAllowed, undecidedPolicy: policies[0] } : { isAllowed }
+  }
+
   const decide = (flow: Flow, direction: Direction): PolicyDecision => {
     const [selectedEnd, other] = direction === 'egress' ? [flow.from, flow.to] : [flow.to, flow.from]
     if (selectedEnd.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
@@ -169,23 +193,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
           ports: matchPorts(rule, flow),
         })),
       )
-    const decideByRules = (): PartialDecision => {
-      const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
-      if (results.includes(true)) return { isAllowed: true }
-      const [unread] = unreadablePolicies(pod, direction)
-      if (unread !== undefined) return unread
-      if (policies.length === 0) return { isAllowed: true }
-      // No rule allows the connection for certain, so look for an undecided one.
-      const undecidedIndex = results.findIndex((one) => one !== false)
-      if (undecidedIndex >= 0)
-        return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
-      if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
-      const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
-      return typeof isAllowed === 'string' ? { isAllowed, undecidedPolicy: policies[0] } : { isAllowed }
-    }
-    const result = decideByRules()
-    // An unevaluated policy, if there is one, makes the result undecided.
-    const [decision = result] = unevaluatedPolicies(pod, direction, result.isAllowed)
+    const byRules = decideByRules(pod, other, direction, policies, rules)
+    const decision = undecidedByUnevaluated(pod, direction, byRules.isAllowed) ?? byRules
     return { isolating: policies, rules, ...decision }
   }
   return { all, environment, isolating, decide }

@@ -65,8 +65,9 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   // Prints an object's spec or data as declared.
   const declaredSection = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
-    return [nameOfObject(object), [...fields(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
+    return [nameOfObject(object), [...fieldLines(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
   }
+  // `rejected`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests.
   const refusalOf = (ingress: Ingress): 'rejected' | 'denied' | undefined => {
     if (rejected.has(nameOfObject(ingress))) return 'rejected'
     return controllers.some((controller) => isDenied(controller, pathsOf(ingress))) ? 'denied' : undefined
@@ -108,6 +109,7 @@ interface WithParameters {
 /** Returns the ConfigMaps that Gateways and GatewayClasses name in `parametersRef`. */
 function parameterConfigMaps({ gateways, gatewayClasses, configMaps }: GatewaySnapshot): readonly KubeObject[] {
   return [...(gateways ?? []), ...(gatewayClasses ?? [])].flatMap(({ metadata, spec = {} }) => {
+    // A GatewayClass has the reference in its spec, and a Gateway under `infrastructure`.
     const { infrastructure, parametersRef = infrastructure?.parametersRef } = spec as WithParameters
     if (!parametersRef) return []
     return configMaps.get(parametersRef.name, parametersRef.namespace ?? metadata?.namespace) ?? []
@@ -147,7 +149,7 @@ function isDenied(
 }
 
 /** Prints one line for each field that is set. A list of objects gets one line for each item. */
-function fields(value: object): readonly string[] {
+function fieldLines(value: object): readonly string[] {
   return Object.entries(withSortedKeys(value)).flatMap(([key, part]: [string, unknown]) => {
     if (part === undefined) return []
     const items = Array.isArray(part) && typeof part[0] === 'object' ? part : [part]
@@ -156,7 +158,7 @@ function fields(value: object): readonly string[] {
 }
 
 function annotations(object: KubeObject): readonly string[] {
-  return fields(trafficAnnotations(object))
+  return fieldLines(trafficAnnotations(object))
 }
 
 function ingressSection(
@@ -168,6 +170,7 @@ function ingressSection(
   const byField = groupBy(served, ({ field }) => field)
   const paths = rulesIn([ingress]).map((rule) => {
     const { host, path, pathType, backend, field } = rule
+    // The line says where the rule is served only if that differs from its declared host and path.
     const hostPaths = (byField.get(field) ?? []).map(hostPathOf).sort().join(', ')
     const servedAt = hostPaths === '' ? ', not served' : `, served at ${hostPaths}`
     const note = hostPaths === hostPathOf(rule) ? '' : servedAt
@@ -177,12 +180,13 @@ function ingressSection(
   })
   return [
     `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${outcome ? `, ${outcome} by the controller` : ''}`,
-    [...paths.sort(), ...fields({ tls: ingress.spec?.tls }), ...annotations(ingress)],
+    [...paths.sort(), ...fieldLines({ tls: ingress.spec?.tls }), ...annotations(ingress)],
   ]
 }
 
 function routeLines(route: GatewayRoute): readonly string[] {
   const { parentRefs = [], hostnames = ['*'], rules = [], ...rest } = route.spec ?? {}
+  // `parentKey` is `Kind namespace/name`, or empty for a parent of another API group.
   const parents = parentRefs.map((one) =>
     [parentKey(refOf(route), one) || `${one.kind} ${one.name}`, one.sectionName ?? [], one.port ?? []].flat().join(' '),
   )
@@ -194,18 +198,18 @@ function routeLines(route: GatewayRoute): readonly string[] {
         [
           `${kind} ${namespace ? `${namespace}/` : ''}${name}:${port}`,
           ...(backendRefs.length > 1 || weight === 0 ? [`weight ${weight}`] : []),
-          ...fields(more),
+          ...fieldLines(more),
         ].join(' '),
       )
-      const hostPaths = matches.map(({ path, ...more }) =>
-        [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fields(more)].join(' '),
+      const conditions = matches.map(({ path, ...more }) =>
+        [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fieldLines(more)].join(' '),
       )
       return [
-        `${hostPaths.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
-        ...fields(settings).map((line) => `  ${line}`),
+        `${conditions.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
+        ...fieldLines(settings).map((line) => `  ${line}`),
       ]
     }),
-    ...fields(rest),
+    ...fieldLines(rest),
   ]
 }
 
@@ -223,7 +227,7 @@ function serviceSections(service: Service): readonly Section[] {
     ({ port, protocol = 'TCP', targetPort = port, nodePort }) =>
       `${protocol} ${port}${nodePort ? `, node port ${nodePort}` : ''} → ${targetPort}`,
   )
-  return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fields(spec), ...annotationLines]]]
+  return [[`${nameOfObject(service)}, ${type}`, [...lines, ...fieldLines(spec), ...annotationLines]]]
 }
 
 /** Returns a section for each workload that uses the host network or host ports. */

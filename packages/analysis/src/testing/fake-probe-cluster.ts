@@ -1,4 +1,6 @@
 // A fake cluster for the tests of `explain --probe`: its objects, and a fake kubectl that returns scripted output.
+// A "check" is one DNS lookup, TCP connection or HTTP request of the probe. The probe passes it to its scripts as six
+// arguments: kind, address, port, Host header, path and TLS server name.
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Question } from '../engine/read-question.ts'
 import { explain } from '../explain/explain.ts'
@@ -79,12 +81,12 @@ function resultOf(
   const { kubectl = [], node } = command
   const find = (table: typeof outputs, line: string): string | undefined =>
     Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
-  const serverName = ([, , , host = '', , name = '']: readonly string[]): readonly string[] =>
-    name === hostNameOf(host) ? [] : ['as', name]
-  const outputOf = (origin: string, args: readonly string[]): string =>
-    find(outputs, [origin, ...args.slice(0, 5), ...serverName(args)].join(' ')) ??
-    { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[args[0] ?? ''] ??
-    answer(200)
+  const outputOf = (origin: string, args: readonly string[]): string => {
+    const [kind = '', address, port, host = '', path, serverName = ''] = args
+    const suffix = serverName === hostNameOf(host) ? [] : ['as', serverName]
+    const scripted = find(outputs, [origin, kind, address, port, host, path, ...suffix].join(' '))
+    return scripted ?? { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[kind] ?? answer(200)
+  }
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
@@ -99,6 +101,7 @@ function resultOf(
   // The script's name, the method and the headers are followed by six arguments for each check.
   const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
   const origin = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
+  // The script prefixes each line of output with the index of its check.
   const checks = Array.from({ length: args.length / 6 }, (_, index) =>
     outputOf(origin, args.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
   )

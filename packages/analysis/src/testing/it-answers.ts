@@ -48,12 +48,15 @@ type Case = readonly [
 
 /** Defines one test for each case. `common` and `base` are the objects and settings that all cases share. */
 export function itAnswers(common: readonly KubeObject[], base: CaseSettings, cases: readonly Case[]): void {
-  for (const [title, objects, overrides, outcome, { says, fix, shows, notes, ...exact } = {}] of cases)
+  for (const [title, objects, overrides, outcome, details = {}] of cases)
     it(title, async () => {
+      const { says, fix, shows, notes, ...exact } = details
       const settings = { to: '', ...base, ...(typeof overrides === 'string' ? { to: overrides } : overrides) }
       const input = inputOf([...common, ...objects], settings)
       // Only a case that checks the fix needs the full `explain`, which simulates candidate fixes.
-      const diagnosis = await (fix ? explain : explainWithoutFixes)(input, settings, settings)
+      const run = fix ? explain : explainWithoutFixes
+      // `settings` has the fields of both the question and the options.
+      const diagnosis = await run(input, settings, settings)
       const text = printDiagnosis(diagnosis, { isVerbose: true })
       const patterns = Object.entries({ says, fix, shows, notes }).flatMap(([key, pattern]) =>
         pattern ? [[key, expect.stringMatching(pattern)]] : [],
@@ -80,10 +83,12 @@ async function explainWithoutFixes(input: Input, question: Question, options: Ex
   return diagnosisOf(context, question.to, accountForUnreadInput(input, await followQuestion(context, question)))
 }
 
+/** Summarizes a diagnosis under the keys of `Details`, plus `outcome` and the malformed texts (`flaws`). */
 function answerOf(diagnosis: Diagnosis): object {
   const { verdict, hops, cause, fix, notes, backends = [] } = diagnosis
   const deciding = decidingHop(hops)
   const brief = (ref: ObjectRef): string => printRef(ref).replace('default/', '')
+  // `outcomeOf` returns the verdict followed by the cause, if there is one.
   const causeText = outcomeOf(diagnosis).slice(verdict.length)
   return {
     outcome: deciding ? `${verdict} at ${deciding.stage}${causeText && ':'}${causeText}` : outcomeOf(diagnosis),

@@ -14,17 +14,17 @@ const block = (head: string, body: string): string => `${head} {\n${body.replace
 const ciphers = ['AES128-GCM-SHA256', 'AES256-GCM-SHA384', 'CHACHA20-POLY1305'].map(
   (one) => `ECDHE-ECDSA-${one}:ECDHE-RSA-${one}`,
 )
-const inHttp =
+const httpDirectives =
   aligned(`keepalive_timeout 75s, keepalive_requests 1000, client_header_buffer_size 1k, client_header_timeout 60s,
   large_client_header_buffers 4 8k, client_body_buffer_size 8k, client_body_timeout 60s, underscores_in_headers off,
   ignore_invalid_headers on, limit_req_status 503, limit_conn_status 503, server_tokens off, port_in_redirect off,
   ssl_protocols TLSv1.2 TLSv1.3, ssl_session_cache shared:SSL:10m, ssl_session_timeout 10m, ssl_session_tickets off,
   ssl_buffer_size 4k, ssl_ciphers '${ciphers.join(':')}:DHE-RSA-AES128-GCM-SHA256', ssl_prefer_server_ciphers on, ssl_ecdh_curve auto`)
-const headers = `Host $best_http_host, Upgrade $http_upgrade, Connection $connection_upgrade, X-Request-ID $req_id,
+const proxyHeaders = `Host $best_http_host, Upgrade $http_upgrade, Connection $connection_upgrade, X-Request-ID $req_id,
   X-Real-IP $remote_addr, X-Forwarded-For $remote_addr, X-Forwarded-Host $best_http_host, X-Forwarded-Port $pass_port,
   X-Forwarded-Proto $pass_access_scheme, X-Forwarded-Scheme $pass_access_scheme, X-Scheme $pass_access_scheme,
   X-Original-Forwarded-For $http_x_forwarded_for, Proxy ""`
-const proxying = `connect_timeout 5s, send_timeout 60s, read_timeout 60s, buffering off, buffer_size 4k, buffers 4 4k,
+const proxyDirectives = `connect_timeout 5s, send_timeout 60s, read_timeout 60s, buffering off, buffer_size 4k, buffers 4 4k,
   max_temp_file_size 1024m, request_buffering on, http_version 1.1, cookie_domain off, cookie_path off,
   next_upstream error timeout, next_upstream_timeout 0, next_upstream_tries 3, redirect off`
 
@@ -32,14 +32,17 @@ const proxying = `connect_timeout 5s, send_timeout 60s, read_timeout 60s, buffer
 export function upstreamLocation(match: string, backend: string, more = '', minor = 14): string {
   const flags = ['force_ssl_redirect', 'ssl_redirect', 'force_no_ssl_redirect', 'preserve_trailing_slash']
   const isOn = (name: string): boolean => name === 'ssl_redirect' && backend !== 'upstream-default-backend'
-  const fields = `${flags.map((name) => `\t${name} = ${isOn(name)},\n`).join('')}\tglobal_throttle = { namespace = "", limit = 0 },\n`
+  const luaFields = `${flags.map((name) => `\t${name} = ${isOn(name)},\n`).join('')}\tglobal_throttle = { namespace = "", limit = 0 },\n`
   const lines = [
     minor < 12
-      ? block('rewrite_by_lua_block', `lua_ingress.rewrite({\n${fields}})\nbalancer.rewrite()`)
+      ? block('rewrite_by_lua_block', `lua_ingress.rewrite({\n${luaFields}})\nbalancer.rewrite()`)
       : `${flags.map((name) => `set $${name} "${isOn(name)}";\n`).join('')}rewrite_by_lua_file /etc/nginx/lua/nginx/ngx_rewrite.lua;`,
     aligned(`$proxy_upstream_name "${backend}", $pass_access_scheme $scheme, $best_http_host $http_host`, 'set '),
-    aligned('client_max_body_size 1m') + aligned(proxying, 'proxy_'),
-    aligned(minor < 13 ? headers : `${headers}, X-Original-Forwarded-Host $http_x_forwarded_host`, 'proxy_set_header '),
+    aligned('client_max_body_size 1m') + aligned(proxyDirectives, 'proxy_'),
+    aligned(
+      minor < 13 ? proxyHeaders : `${proxyHeaders}, X-Original-Forwarded-Host $http_x_forwarded_host`,
+      'proxy_set_header ',
+    ),
   ]
   return block(`location ${match}`, [...lines, more, 'proxy_pass http://upstream_balancer;'].join('\n'))
 }
@@ -47,15 +50,18 @@ export function upstreamLocation(match: string, backend: string, more = '', mino
 /** Builds a `server` block that listens on ports 80 and 443. */
 export function upstreamServer(name: string, body: string, minor = 14): string {
   const options = name === '_' ? 'default_server reuseport backlog=4096' : ''
-  const listen = (port: number, last: string): string =>
-    ['', '[::]:'].map((ip) => `listen ${ip}${port} ${options} ${last};\n`).join('')
-  const secure = minor < 10 ? listen(443, 'ssl http2 ') : `${listen(443, 'ssl')}http2 on;\n`
-  return block('server', `server_name "${name}" ;\n${listen(80, '')}${secure}set $proxy_upstream_name "-";\n${body}`)
+  const listen = (port: number, protocols: string): string =>
+    ['', '[::]:'].map((ip) => `listen ${ip}${port} ${options} ${protocols};\n`).join('')
+  const httpsListen = minor < 10 ? listen(443, 'ssl http2 ') : `${listen(443, 'ssl')}http2 on;\n`
+  return block(
+    'server',
+    `server_name "${name}" ;\n${listen(80, '')}${httpsListen}set $proxy_upstream_name "-";\n${body}`,
+  )
 }
 
 /** Builds a complete nginx.conf with the default server followed by `servers`. */
 export function upstreamConfig(servers: string, minor = 14): string {
-  const fallback = upstreamServer('_', upstreamLocation('/', 'upstream-default-backend', '', minor), minor)
+  const defaultServer = upstreamServer('_', upstreamLocation('/', 'upstream-default-backend', '', minor), minor)
   const ajp = minor < 9 ? aligned('ajp_temp_path /tmp/nginx/ajp-temp') : ''
-  return `events {}\n${block('http', `${inHttp}${ajp}upstream upstream_balancer { server 0.0.0.1; }\n${fallback}${servers}`)}`
+  return `events {}\n${block('http', `${httpDirectives}${ajp}upstream upstream_balancer { server 0.0.0.1; }\n${defaultServer}${servers}`)}`
 }

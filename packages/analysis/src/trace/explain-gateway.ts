@@ -1,5 +1,6 @@
 // Turns the simulation of a request to a Gateway into the explanation that `ingress explain` prints, and explains why
-// other routes for the host do not get the request.
+// other routes for the host do not get the request. An `Explanation` is a tree of steps, each with a label (`where`), a
+// text (`what`) and the objects that cause it (`origin`). A branch is the outcome for one weighted backend of a rule.
 
 import {
   type ClusterSnapshot,
@@ -33,7 +34,14 @@ export function explainGateway(
   const secrets = (listener.object.tls?.certificateRefs ?? []).map(
     ({ name, namespace = listener.ref.namespace ?? '' }) => ({ kind: 'Secret', namespace, name }),
   )
-  const notes: readonly (Explanation | false)[] = [
+  // `policy` is the ConfigMap that the Gateway names in `parametersRef`. Its `source` is `ConfigMap NAMESPACE/NAME`.
+  const { policy } = port
+  const optionalSteps: readonly (Explanation | false)[] = [
+    policy !== undefined && {
+      where: 'Gateway',
+      what: `parametersRef applies ${policy.source}: ${extensionKeys(model, policy.source.replace('ConfigMap ', '')).join(', ')}`,
+      origin: [port.gateway],
+    },
     others.length > 0 && {
       where: 'other Gateways',
       what: 'also have a rule for this request; choose one with --gateway',
@@ -45,6 +53,7 @@ export function explainGateway(
       what: 'unknown: the client certificate decides; the simulation continues',
     },
     isUncertain && { where: 'unknown', what: 'a regex of this host cannot be simulated, and is taken not to match' },
+    rules.length === 0 && { where: 'rule', what: "no rule of this listener's routes matches" },
   ]
   return {
     where: `${method} ${scheme}://${host}${path}`,
@@ -58,17 +67,7 @@ export function explainGateway(
         what: `${listener.object.name} (port ${port.port}, hostname ${listener.hostname})`,
         origin: [listener.ref],
       },
-      ...(port.policy === undefined
-        ? []
-        : [
-            {
-              where: 'Gateway',
-              what: `parametersRef applies ${port.policy.source}: ${extensionKeys(model, port.policy.source.replace('ConfigMap ', '')).join(', ')}`,
-              origin: [port.gateway],
-            },
-          ]),
-      ...notes.filter((note) => note !== false),
-      ...(rules.length === 0 ? [{ where: 'rule', what: "no rule of this listener's routes matches" }] : []),
+      ...optionalSteps.filter((step) => step !== false),
       // Show the winning rule and up to three that it takes precedence over.
       ...rules.slice(0, 4).map(({ route, rule, match }, index) => ({
         where: index === 0 ? 'rule' : 'lower precedence',
@@ -138,23 +137,15 @@ function branchSteps(
   )
   const { externalAuth } = target.filters
   const tls = target.backend?.tls
-  return [
-    ...(isExempt
-      ? [
-          {
-            where: 'ACME',
-            what: "the rule only answers challenges, so it passes allow lists and the Gateway's authentication",
-          },
-        ]
-      : []),
-    ...(externalAuth === undefined
-      ? []
-      : [
-          {
-            where: 'filter',
-            what: `ExternalAuth asks ${printBackend(externalAuth.backend)} for ${externalAuth.pathPrefix}${request.path ?? '/'}; only 200 lets the request pass`,
-          },
-        ]),
+  const optionalSteps: readonly (Explanation | false)[] = [
+    isExempt === true && {
+      where: 'ACME',
+      what: "the rule only answers challenges, so it passes allow lists and the Gateway's authentication",
+    },
+    externalAuth !== undefined && {
+      where: 'filter',
+      what: `ExternalAuth asks ${printBackend(externalAuth.backend)} for ${externalAuth.pathPrefix}${request.path ?? '/'}; only 200 lets the request pass`,
+    },
     ...target.filters.extensions.map(({ name }) => ({
       where: 'filter',
       what: `ExtensionRef applies ConfigMap ${name}: ${extensionKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
@@ -163,18 +154,14 @@ function branchSteps(
       where: 'filter',
       what: `${printPercent(fraction)} is mirrored to ${printBackend(backend)}`,
     })),
-    ...(tls === undefined
-      ? []
-      : [
-          {
-            where: 'TLS',
-            what: tls.isUnverified
-              ? 'the certificate of the backend is not verified'
-              : `the backend must have a certificate for ${tls.hostname}`,
-          },
-        ]),
-    ...steps,
+    tls !== undefined && {
+      where: 'TLS',
+      what: tls.isUnverified
+        ? 'the certificate of the backend is not verified'
+        : `the backend must have a certificate for ${tls.hostname}`,
+    },
   ]
+  return [...optionalSteps.filter((step) => step !== false), ...steps]
 }
 
 /** Returns the keys of a ConfigMap (`NAMESPACE/NAME`) that a Gateway or route refers to. */
@@ -183,7 +170,11 @@ function extensionKeys({ gateway }: Model, key: string): readonly string[] {
   return Object.keys(configMap?.data ?? {}).sort()
 }
 
-/** Explains why routes that match the request's host do not receive it. Returns at most 10 steps. */
+/**
+ * Explains why routes that match the request's host do not receive it. Returns at most 10 steps.
+ *
+ * @param gatewayTrace - undefined if no Gateway got the request, so that it went to the Ingresses
+ */
 export function routeHints(
   snapshot: ClusterSnapshot,
   model: Model,

@@ -1,5 +1,6 @@
 // The public `explainIngress` function, behind `kubewire ingress explain`. It simulates one HTTP request against the
-// nginx configuration generated from manifests, and adds hints on why the request fails.
+// nginx configuration generated from manifests, and adds hints on why the request fails. The explanation is a tree of
+// steps, each with a label (`where`), a text (`what`) and the objects that cause it (`origin`).
 
 import { predictSnippetFaults, type Trace } from '@kubewire/nginx-gen'
 import { simulateController } from '@kubewire/nginx-gen/internal'
@@ -57,7 +58,9 @@ export function explainIngress(
     parseConnectionEnd(client.text, client.snapshot).ip.text,
   )
   const { snapshot, translation } = findController(input, options)
+  // The translation has the controller's model of the nginx configuration, and the problems found while building it.
   const { value: model, problems } = translation
+  // There is one branch for each weighted backend. `gatewayTrace` is set only if a Gateway got the request.
   const { gateway: gatewayTrace, branches } = simulateController(model, request, httpRequest.gateway || undefined)
   if (httpRequest.gateway && gatewayTrace === undefined)
     throw new ArgumentError(

@@ -35,29 +35,32 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const input = toInput(source)
   const { protocol = '', rules } = connection
   const namespace = connection.namespace || input.namespace
+  // Each end is resolved to `text`, which `packetOf` can parse. If that needs an inferred Pod, the Pod is added to the
+  // returned `snapshot`, and `notes` says so.
   const from = resolveClientOrDestination(connection.from, input, namespace)
   const to = resolveClientOrDestination(connection.to, { ...input, snapshot: from.snapshot }, namespace)
   const { snapshot } = to
   const ends = { from: from.text, to: to.text, protocol }
   checkNode([snapshot], connection)
-  const onNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
-  const node = nodeOf(snapshot, onNode)
+  const withNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
+  const node = nodeOf(snapshot, withNode)
   const packet = packetOf(ends, snapshot, node)
   // If the source Pod's address was assumed, make kube-proxy treat that address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
-  const settings = isSourceAssumed ? withAssumedPod(onNode, node, packet.source) : onNode
+  const settings = isSourceAssumed ? withAssumedPod(withNode, node, packet.source) : withNode
   const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
-  const isTranslated = accepted.some((outcome) => outcome.packet.isDnat)
-  const hasArrived = isTranslated && accepted.length === trace.outcomes.length
+  const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
+  const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
   // The hints are derived from the manifests, so they do not apply to saved rules.
-  const reasons = hasArrived || rules !== undefined ? [] : packetHints({ ...input, snapshot }, settings, packet)
-  const policies = policyHints(
+  const failureHints =
+    alwaysReachesEndpoint || rules !== undefined ? [] : packetHints({ ...input, snapshot }, settings, packet)
+  const policySteps = policyHints(
     input,
     packet,
     accepted.map((one) => one.packet),
   )
-  const [policy] = policies
+  const [firstPolicyStep] = policySteps
   // If the user named no node, a note says which one was used: the node derived from the packet's source or
   // destination, or else (`settings.node` is empty) the first of several Nodes.
   const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
@@ -67,8 +70,10 @@ export function explainProxy(source: Source, connection: Connection): Explained 
     explanation: {
       ...explanation,
       what:
-        policy === undefined ? explanation.what : `${policy.what}; by the Service rules alone it ${explanation.what}`,
-      steps: [...(explanation.steps ?? []), ...reasons, ...policies],
+        firstPolicyStep === undefined
+          ? explanation.what
+          : `${firstPolicyStep.what}; by the Service rules alone it ${explanation.what}`,
+      steps: [...(explanation.steps ?? []), ...failureHints, ...policySteps],
     },
     problems: [...input.problems, ...problems],
     notes: [

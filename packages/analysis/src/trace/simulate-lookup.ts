@@ -37,6 +37,7 @@ export interface TriedName {
  * Queries the candidates from the search list in turn, until one has records. Without a client Pod, the name is treated
  * as fully qualified.
  *
+ * @param listener - The simulated DNS server, built from the cluster's Corefile.
  * @param objects - The objects in which to find the client Pod, or the workload that would create it.
  * @throws ArgumentError if the record type, the client or the name is invalid
  */
@@ -52,15 +53,15 @@ export async function simulateLookup(
   checkName(lookup.name)
   const { address, pod } = clientOf(lookup.client, snapshot)
   // The client's port is arbitrary.
-  const extra = address === undefined ? {} : { client: { address, port: 53_000 } }
-  const spec = pod === undefined ? {} : podSpecOf(objects, pod.namespace, pod.name)
-  const resolver = pod && podResolver(spec, pod.namespace)
+  const queryOptions = address === undefined ? {} : { client: { address, port: 53_000 } }
+  const podSpec = pod === undefined ? {} : podSpecOf(objects, pod.namespace, pod.name)
+  const resolver = pod && podResolver(podSpec, pod.namespace)
   const names = resolver === undefined ? [absolute(lookup.name)] : searchNames(lookup.name, resolver)
-  if (!usesClusterDns(spec, snapshot))
+  if (!usesClusterDns(podSpec, snapshot))
     return { isWalk: false, tried: [], notes: [...(resolver?.notes ?? []), `it queries ${names.join(', then ')}`] }
   const tried: TriedName[] = []
   for (const name of names) {
-    const query = queryOf(name, type, extra)
+    const query = queryOf(name, type, queryOptions)
     const explanation = await explainQuery(listener, query)
     tried.push({ name, query, explanation })
     if (explanation.outcome === 'records') break

@@ -22,9 +22,9 @@ export function ingressChanges(
 ): ReadonlyMap<VersionChange, readonly string[]> {
   const { snapshot, options, translation } = controller
   const data = configMapNamed(snapshot, options.configMap)?.data ?? {}
-  const classIngresses = [...translation.accepted, ...translation.refused]
+  const ingressesOfClass = [...translation.accepted, ...translation.refused]
   const ingresses = new Map(
-    classIngresses.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]),
+    ingressesOfClass.map((ref) => [printRef(ref), snapshot.ingresses.get(ref.name, ref.namespace) ?? {}]),
   )
   // The ConfigMap and all annotations as `name: value` lines, against which each change's `appliesIf` pattern is
   // tested.
@@ -43,17 +43,17 @@ export function ingressChanges(
   const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
     hasErrors ? withSettings(input, controller, applied).translation.problems : []
-  const keyOf = ({ object, path, code, effect, needsSetting }: Problem): string =>
+  const problemKey = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
   // setting adds a problem.
-  const remaining = new Set(problemsWith(testable).map(keyOf))
+  const remaining = new Set(problemsWith(testable).map(problemKey))
   const ingressesNeeding = (change: VersionChange): readonly string[] => {
     // This setting affects only the admission webhook, so the translation does not show it.
     if (change.setting?.[0] === 'strict-validate-path-type')
       return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
     const added = problemsWith(testable.filter((one) => one !== change)).filter(
-      (one) => one.effect && !remaining.has(keyOf(one)),
+      (one) => one.effect && !remaining.has(problemKey(one)),
     )
     return [...new Set(added.map(({ object }) => printRef(object)))]
   }
@@ -77,8 +77,9 @@ export function withSettings(
 ): InferredController {
   const { configMap = 'ingress-nginx/ingress-nginx-controller' } = options
   const [namespace = '', name = ''] = configMap.split('/')
-  const keys = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))
-  const data = { ...Object.fromEntries(keys), ...configMapNamed(input.snapshot, configMap)?.data }
+  // A `setting` is a name and a value. The name of a flag starts with `--`.
+  const configMapEntries = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))
+  const data = { ...Object.fromEntries(configMapEntries), ...configMapNamed(input.snapshot, configMap)?.data }
   const settings: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
   const { configMaps } = snapshotOf([...input.snapshot.configMaps, settings])
   return findController(
@@ -87,6 +88,7 @@ export function withSettings(
   )
 }
 
+/** Returns the controller options for the settings that are flags. The parser ignores the ConfigMap keys among them. */
 function flagsOf(changes: readonly VersionChange[]): IngressOptions {
   return controllerOptionsOfArgs(changes.map(({ setting = [] }) => setting.join('=')))
 }

@@ -1,7 +1,14 @@
 // Lint rule `ingress-backend-missing`: reports an Ingress path that refers to a Service or port that does not exist.
 // ingress-nginx answers such requests with 503.
 
-import { type ClusterSnapshot, groupBy, type IngressBackend, isOneEditAway, sortedObjects } from '@kubewire/kube-model'
+import {
+  type ClusterSnapshot,
+  groupBy,
+  type Ingress,
+  type IngressBackend,
+  isOneEditAway,
+  sortedObjects,
+} from '@kubewire/kube-model'
 import { findServicePort } from '@kubewire/nginx-gen'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 import { otherControllerSnapshots } from '../translation-of.ts'
@@ -26,13 +33,7 @@ spec:
     const similar = similarServices(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const namespace = ingress.metadata?.namespace
-      const backends: [string, IngressBackend | undefined][] = [['spec.defaultBackend', ingress.spec?.defaultBackend]]
-      for (const [ruleIndex, rule] of (ingress.spec?.rules ?? []).entries()) {
-        for (const [pathIndex, path] of (rule.http?.paths ?? []).entries()) {
-          backends.push([`spec.rules[${ruleIndex}].http.paths[${pathIndex}].backend.service`, path.backend])
-        }
-      }
-      return backends.flatMap(([path, backend]) => {
+      return backendsOf(ingress).flatMap(({ path, backend }) => {
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
@@ -41,19 +42,23 @@ spec:
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const intended = similar(namespace, name)
         if (intended !== undefined) return [finding(ingress, path, `${message}; did you mean ${intended}?`)]
-        // The Service may be defined elsewhere. Unless the input is known to be the whole cluster, this finding is
-        // therefore only a note, with the last argument as its text.
-        return [
-          finding(
-            ingress,
-            path,
-            message,
-            `Service ${namespace}/${name} is not in the files; it must be defined elsewhere`,
-          ),
-        ]
+        // Unless the input is known to be the whole cluster, the finding is only a note with this text.
+        const noteIfIncomplete = `Service ${namespace}/${name} is not in the files; it must be defined elsewhere`
+        return [finding(ingress, path, message, noteIfIncomplete)]
       })
     })
   },
+}
+
+/** Returns the default backend and the backend of each Ingress path, with the field path at which to report it. */
+function backendsOf({ spec }: Ingress): readonly { path: string; backend: IngressBackend | undefined }[] {
+  const ofRules = (spec?.rules ?? []).flatMap((rule, ruleIndex) =>
+    (rule.http?.paths ?? []).map(({ backend }, pathIndex) => ({
+      path: `spec.rules[${ruleIndex}].http.paths[${pathIndex}].backend.service`,
+      backend,
+    })),
+  )
+  return [{ path: 'spec.defaultBackend', backend: spec?.defaultBackend }, ...ofRules]
 }
 
 /**
@@ -74,6 +79,7 @@ function similarServices({
     byNamespace.get(namespace)?.find((one) => isOneEditAway(one.name, name) && stem(one.name) !== stem(name))?.name
 }
 
+/** Describes the Service or port that a backend lacks, or returns `undefined` if it lacks nothing. */
 function whatIsMissing(
   snapshot: ClusterSnapshot,
   namespace: string | undefined,
@@ -89,6 +95,7 @@ function whatIsMissing(
   // For an ExternalName Service, a port number that the Service does not list is used as it is (ingress-nginx
   // externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
+  // `findServicePort` also matches the `targetPort`, as only ingress-nginx does.
   const hasPort = otherControllerSnapshots.has(snapshot)
     ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))
     : findServicePort(service, String(name || number)) !== undefined

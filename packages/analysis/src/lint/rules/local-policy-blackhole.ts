@@ -64,40 +64,23 @@ function checkService(snapshot: ClusterSnapshot, service: Service): LintFinding[
   if (endpoints.length === 0 || endpoints.some(({ nodeName }) => nodeName === undefined)) return []
   const serviceSnapshot = snapshotOf([service, ...slices])
   const nodes = sortedObjects(snapshot.nodes)
-  const droppingNodeNames = (
-    destinationOf: (node: Node) => Ip | undefined,
-    port: number,
-    entry: 'arriving' | 'local',
-  ): string =>
-    nodes
-      .filter((node) => drops(serviceSnapshot, node, destinationOf(node), port, entry))
-      .map(({ metadata }) => metadata?.name)
-      .join(', ')
-  const findings: LintFinding[] = []
   // One TCP port is enough, because the traffic policy applies to all ports.
-  const [first] = ports.filter(({ protocol = 'TCP' }) => protocol === 'TCP')
-  if (first === undefined) return []
-  if (externalTrafficPolicy === 'Local' && first.nodePort !== undefined) {
-    const names = droppingNodeNames(addressOf, first.nodePort, 'arriving')
-    if (names !== '')
-      findings.push(
-        finding(
-          service,
-          'spec.externalTrafficPolicy',
-          `node port ${first.nodePort} is dropped on ${names}: no ready endpoint there`,
-        ),
-      )
+  const tcpPort = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')
+  if (tcpPort === undefined) return []
+  const { port, nodePort } = tcpPort
+  const findings: LintFinding[] = []
+  const report = (path: string, destination: string, droppingNodes: readonly Node[]): void => {
+    const names = droppingNodes.map(({ metadata }) => metadata?.name).join(', ')
+    if (names === '') return
+    findings.push(finding(service, path, `${destination} is dropped on ${names}: no ready endpoint there`))
+  }
+  if (externalTrafficPolicy === 'Local' && nodePort !== undefined) {
+    const dropping = nodes.filter((node) => drops(serviceSnapshot, node, addressOf(node), nodePort, 'arriving'))
+    report('spec.externalTrafficPolicy', `node port ${nodePort}`, dropping)
   }
   if (internalTrafficPolicy === 'Local') {
-    const names = droppingNodeNames(() => parseIp(clusterIP), first.port, 'local')
-    if (names !== '')
-      findings.push(
-        finding(
-          service,
-          'spec.internalTrafficPolicy',
-          `its cluster IP is dropped on ${names}: no ready endpoint there`,
-        ),
-      )
+    const dropping = nodes.filter((node) => drops(serviceSnapshot, node, parseIp(clusterIP), port, 'local'))
+    report('spec.internalTrafficPolicy', 'its cluster IP', dropping)
   }
   return findings
 }
@@ -114,6 +97,7 @@ function drops(
   entry: 'arriving' | 'local',
 ): boolean {
   const nodeIp = addressOf(node)
+  // An arbitrary external client, from the address ranges reserved for documentation.
   const source = parseIp(destination?.family === 6 ? '2001:db8:ffff::fe' : '198.51.100.254')
   if (destination === undefined || source === undefined) return false
   const { family } = destination

@@ -3,7 +3,13 @@
 
 import { groupBy, keyOf, type LabelSelector, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, type PodIndex, podIndex } from '../../input/pod-index.ts'
-import { matchPorts, type PolicyRule, rulesOf } from '../../policy/network-policy.ts'
+import {
+  type Direction,
+  matchPorts,
+  type NetworkPolicy,
+  type PolicyRule,
+  rulesOf,
+} from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
 
@@ -32,54 +38,62 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     if (policies.length === 0) return []
     const pods = podIndex(objects)
     const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
-    const servicesOf = groupBy(served, ({ pod }) => pod)
-    // Returns a message if the rule's port at `portIndex` is a port of one of the Pod's Services, and the rule does not
-    // allow the corresponding targetPort.
-    const describeMistake = (rule: PolicyRule, portIndex: number, pod: KnownPod): string | undefined => {
-      const { port, protocol = 'TCP', endPort } = rule.ports[portIndex] ?? {}
-      const isSinglePort = port !== undefined && endPort === undefined
-      if (!isSinglePort) return undefined
-      const declared = declaredPorts(pod)
-      const servicePorts = (servicesOf.get(pod) ?? []).flatMap(({ service }) =>
-        (service.spec?.ports ?? []).map((one) => ({ ...one, service })),
-      )
-      if (servicePorts.some((one) => (one.targetPort ?? one.port) === port)) return undefined
-      const servicePort = servicePorts.find(
-        (one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === protocol,
-      )
-      const { targetPort = servicePort?.port } = servicePort ?? {}
-      const target =
-        typeof targetPort === 'number' ? targetPort : declared.find(({ name }) => name === targetPort)?.port
-      if (servicePort === undefined || target === undefined) return undefined
-      const to = { kind: 'pod', pod } as const
-      if (matchPorts(rule, { from: to, to, port: target, protocol }) === true) return undefined
-      return `${port} is a port of Service ${keyOf(servicePort.service)}; its Pods get these connections on port ${target}, which the rule does not allow`
-    }
+    const servedByPod = groupBy(served, ({ pod }) => pod)
+    const servicesOf = (pod: KnownPod): Service[] => (servedByPod.get(pod) ?? []).map(({ service }) => service)
     return policies.flatMap((policy) =>
       (['ingress', 'egress'] as const).flatMap((direction) =>
         (rulesOf(policy, direction) ?? []).flatMap((rule) => {
-          // The selectors of the destination Pods. For egress, only peers in the policy's own namespace are checked.
-          const selectors: readonly LabelSelector[] =
-            direction === 'ingress'
-              ? [policy.spec?.podSelector ?? {}]
-              : rule.peers.flatMap(({ podSelector, namespaceSelector }) =>
-                  namespaceSelector === undefined ? (podSelector ?? []) : [],
-                )
-          const targets =
-            rule.ports.length === 0
-              ? []
-              : selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))
+          if (rule.ports.length === 0) return []
+          const targets = destinationSelectors(policy, direction, rule).flatMap((selector) =>
+            pods.select(policy.metadata?.namespace, selector),
+          )
           return rule.ports.flatMap(({ port }, portIndex) => {
             // If any selected Pod declares the port, the rule is probably meant for that Pod.
             if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
               return []
-            const message = targets.map((pod) => describeMistake(rule, portIndex, pod)).find(Boolean)
+            const message = targets.map((pod) => describeMistake(rule, portIndex, pod, servicesOf(pod))).find(Boolean)
             return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
           })
         }),
       ),
     )
   },
+}
+
+/** Returns the selectors of a rule's destination Pods. For egress, only peers in the policy's own namespace count. */
+function destinationSelectors(policy: NetworkPolicy, direction: Direction, rule: PolicyRule): readonly LabelSelector[] {
+  if (direction === 'ingress') return [policy.spec?.podSelector ?? {}]
+  return rule.peers.filter((peer) => peer.namespaceSelector === undefined).flatMap((peer) => peer.podSelector ?? [])
+}
+
+/**
+ * Returns a message if the rule's port at `portIndex` is a port of one of the `services` that select the Pod, and the
+ * rule does not allow the corresponding targetPort.
+ */
+function describeMistake(
+  rule: PolicyRule,
+  portIndex: number,
+  pod: KnownPod,
+  services: readonly Service[],
+): string | undefined {
+  const { port, protocol = 'TCP', endPort } = rule.ports[portIndex] ?? {}
+  const isSinglePort = port !== undefined && endPort === undefined
+  if (!isSinglePort) return undefined
+  const servicePorts = services.flatMap((service) => (service.spec?.ports ?? []).map((one) => ({ ...one, service })))
+  const isTargetPort = servicePorts.some((one) => (one.targetPort ?? one.port) === port)
+  if (isTargetPort) return undefined
+  const servicePort = servicePorts.find(
+    (one) => (one.port === port || one.name === port) && (one.protocol ?? 'TCP') === protocol,
+  )
+  if (servicePort === undefined) return undefined
+  const { targetPort = servicePort.port } = servicePort
+  const podPort =
+    typeof targetPort === 'number' ? targetPort : declaredPorts(pod).find(({ name }) => name === targetPort)?.port
+  if (podPort === undefined) return undefined
+  // `matchPorts` ignores the source of the connection, so the Pod stands for both ends.
+  const peer = { kind: 'pod', pod } as const
+  if (matchPorts(rule, { from: peer, to: peer, port: podPort, protocol }) === true) return undefined
+  return `${port} is a port of Service ${keyOf(servicePort.service)}; its Pods get these connections on port ${podPort}, which the rule does not allow`
 }
 
 function podsOf(pods: PodIndex, { metadata, spec }: Service): readonly KnownPod[] {
