@@ -113,8 +113,16 @@ function readLong(parser: ParserState, body: string, queue: string[]): void {
   const name = parser.hasWordSeparators ? written.replaceAll('_', '-') : written
   const flag = flagOf(parser.table, name)
   if (flag === undefined) {
-    // `--name=value` already has its value, so the next argument must stay in the queue.
-    handleUnknownFlag(parser, name, inline === undefined ? queue : [])
+    if (name === 'help' || name === 'h') {
+      parser.isHelp = true
+      return
+    }
+    const isPflag = parser.dialect === 'pflag'
+    const message = isPflag ? `unknown flag: --${name}` : `flag provided but not defined: -${name}`
+    addProblem(parser, name, 'KIT_FLAG_UNKNOWN', message)
+    // Skip the unknown flag's value, if it seems to have one, so that it is not taken for a positional argument.
+    const isValueNext = inline === undefined && queue[0] !== undefined && !queue[0].startsWith('-')
+    if (isPflag && isValueNext) queue.shift()
     return
   }
   const text = inline ?? (flag.kind === 'bool' ? 'true' : queue.shift())
@@ -127,6 +135,7 @@ function readShorthands(parser: ParserState, letters: string, queue: string[]): 
   for (let rest = letters; rest !== ''; ) {
     const letter = rest.charAt(0)
     rest = rest.slice(1)
+    // A flag with a one-letter name is its own shorthand.
     const entry = Object.entries(parser.table).find(([key, { shorthand }]) => (shorthand ?? key) === letter)
     if (entry === undefined) {
       if (letter === 'h') parser.isHelp = true
@@ -149,22 +158,6 @@ function flagOf(table: FlagTable, name: string): FlagDefinition | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-function handleUnknownFlag(parser: ParserState, name: string, queue: string[]): void {
-  if (name === 'help' || name === 'h') {
-    parser.isHelp = true
-    return
-  }
-  const isPflag = parser.dialect === 'pflag'
-  addProblem(
-    parser,
-    name,
-    'KIT_FLAG_UNKNOWN',
-    isPflag ? `unknown flag: --${name}` : `flag provided but not defined: -${name}`,
-  )
-  // Skip the unknown flag's value, if it seems to have one, so that it is not taken for a positional argument.
-  if (isPflag && queue[0] !== undefined && !queue[0].startsWith('-')) queue.shift()
-}
-
 function needsArgument(parser: ParserState, name: string): string {
   return parser.dialect === 'pflag' ? `flag needs an argument: --${name}` : `flag needs an argument: -${name}`
 }
@@ -175,9 +168,11 @@ function addProblem(parser: ParserState, name: string, code: string, message: st
 }
 
 function setFlag(parser: ParserState, name: string, flag: FlagDefinition, text: string): void {
+  // The parser gets the value of an earlier occurrence, because a repeated list flag accumulates.
   const before = parser.given.has(name) ? parser.values[name] : undefined
   const result = flagParsers[flag.kind](text, before)
-  const reason = result.error ?? (flag.check as ((value: unknown) => string | undefined) | undefined)?.(result.value)
+  // TypeScript cannot tell that `check` takes the type that this flag's parser returns, hence the cast.
+  const reason = result.error ?? flag.check?.(result.value as never)
   if (reason !== undefined) {
     addProblem(parser, name, 'KIT_FLAG_VALUE', invalidValue(parser, name, flag, text, reason))
     return
@@ -192,6 +187,7 @@ function invalidValue(parser: ParserState, name: string, flag: FlagDefinition, t
     const short = flag.shorthand === undefined ? '' : `-${flag.shorthand}, `
     return `invalid argument ${quoted} for "${short}--${name}" flag: ${reason}`
   }
+  // Unlike pflag, Go's `flag` does not print the `strconv.ParseInt: parsing "x": ` prefix.
   const shortReason = reason.replace(/^strconv\.\w+: parsing .*: /, '')
   if (flag.kind === 'bool') return `invalid boolean value ${quoted} for -${name}: ${shortReason}`
   return `invalid value ${quoted} for flag -${name}: ${shortReason}`

@@ -4,7 +4,7 @@
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, ListenOptions } from 'node:net'
 import type { Log } from './log.ts'
 
 /** The request that a handler receives. */
@@ -88,11 +88,7 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
   tlsServer?.on('tlsClientError', (_error, socket) => socket.destroy())
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
-    const { address, port, isIpv6Only: ipv6Only = false } = options
-    // Without a host, Node listens on `::` and falls back to `0.0.0.0`.
-    const isAnyAddress = /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address)
-    const listensOnBothFamilies = address === '' || (isAnyAddress && !ipv6Only)
-    server.listen({ port, ipv6Only, ...(listensOnBothFamilies ? {} : { host: address }) }, resolve)
+    server.listen(listenOptionsOf(options), resolve)
   })
   server.on('error', (error) => options.log?.error(`http endpoint: ${error.message}`))
   return {
@@ -104,6 +100,14 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
         server.closeAllConnections()
       }),
   }
+}
+
+function listenOptionsOf({ address, port, isIpv6Only: ipv6Only = false }: EndpointOptions): ListenOptions {
+  // Matches `0.0.0.0` and any spelling of `::`.
+  const isWildcard = /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address)
+  const listensOnBothFamilies = address === '' || (isWildcard && !ipv6Only)
+  // Without a host, Node listens on `::` and falls back to `0.0.0.0`.
+  return listensOnBothFamilies ? { port, ipv6Only } : { port, ipv6Only, host: address }
 }
 
 async function handleRequest(

@@ -52,20 +52,18 @@ export function readManifestDirectory(
     const parsed = parseManifests(text, file)
     problems.push(...parsed.problems)
     // If the file has parse errors, keep the objects that it declared before.
-    const before = isWholeManifest(parsed.problems) ? undefined : previous.declared.get(file)
-    declared.set(file, before ?? parsed.objects)
+    const isIntact = isWholeManifest(parsed.problems)
+    declared.set(file, isIntact ? parsed.objects : (previous.declared.get(file) ?? parsed.objects))
   }
   const wanted = mergeFiles(declared, problems)
   const changes: ManifestChange[] = []
   const objects = new Map<string, KubeObject>()
   let version = previous.version
-  const recordChange = (before: KubeObject | undefined, after: KubeObject | undefined): void => {
-    changes.push({ before, after, version })
-  }
   for (const [key, before] of previous.objects) {
     if (wanted.has(key)) continue
     version += 1
-    recordChange(withIdentity(before, before.metadata?.uid ?? '', version), undefined)
+    // As in the API server, a deleted object carries the resourceVersion of its deletion.
+    changes.push({ before: withIdentity(before, before.metadata?.uid ?? '', version), after: undefined, version })
   }
   for (const [key, object] of wanted) {
     const before = previous.objects.get(key)
@@ -79,7 +77,7 @@ export function readManifestDirectory(
     version += 1
     const after = withIdentity(object, uid, version)
     objects.set(key, after)
-    recordChange(before, after)
+    changes.push({ before, after, version })
   }
   return { directory: { version, objects, declared, problems }, changes }
 }

@@ -33,9 +33,9 @@ export interface ManifestClusterOptions extends WatchFileOptions {
 export async function manifestCluster(directory: string, options: ManifestClusterOptions = {}): Promise<Cluster> {
   const state: DirectoryState = { directory: emptyManifestDirectory, history: [], changed: new Subject() }
   let reportedProblems = ''
-  let ready: () => void = () => {}
+  let resolveFirstScan: () => void = () => {}
   const firstScan = new Promise<void>((resolve) => {
-    ready = resolve
+    resolveFirstScan = resolve
   })
   const subscription = watchDirectory(directory, { ...options, match: isManifestName }).subscribe((files) => {
     const texts = new Map([...files].map(([name, bytes]) => [name, decodeText(bytes)]))
@@ -45,7 +45,7 @@ export async function manifestCluster(directory: string, options: ManifestCluste
     const problems = JSON.stringify(scan.directory.problems)
     if (problems !== reportedProblems) options.onProblems?.(scan.directory.problems)
     reportedProblems = problems
-    ready()
+    resolveFirstScan()
     state.changed.next()
   })
   await firstScan
@@ -82,6 +82,7 @@ function manifestSource<T extends KubeObject>(
   scope: Scope,
 ): ResourceSource<T> {
   const matches = scopeFilter(resource, scope)
+  // Returns the object as the informer should get it, or `undefined` if it is outside the resource or scope.
   const select = (object: KubeObject | undefined): T | undefined => {
     if (object === undefined || !matches(object)) return undefined
     const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
@@ -91,7 +92,7 @@ function manifestSource<T extends KubeObject>(
   return {
     list: async (_options: ListOptions) => ({ items: current(), resourceVersion: String(state.directory.version) }),
     watch: async (options: WatchOptions, signal) =>
-      cancellable(signal, (end) => frames(state, select, current, options, end)),
+      cancellable(signal, (end) => watchEvents(state, select, current, options, end)),
   }
 }
 
@@ -117,7 +118,7 @@ function cancellable<T>(
 }
 
 /** Yields the events of one watch until it times out or is aborted. */
-async function* frames<T extends KubeObject>(
+async function* watchEvents<T extends KubeObject>(
   state: DirectoryState,
   select: (object: KubeObject | undefined) => T | undefined,
   current: () => readonly T[],
@@ -132,6 +133,7 @@ async function* frames<T extends KubeObject>(
   }
   const untilMs = Date.now() + (options.timeoutSeconds ?? 300) * 1000
   while (!signal.aborted && Date.now() < untilMs) {
+    // Versions are consecutive, so the history must reach back to `version + 1`.
     const oldest = state.history[0]?.version ?? state.directory.version + 1
     const isHistoryIncomplete = version < oldest - 1 && version < state.directory.version
     if (isHistoryIncomplete) {
@@ -140,8 +142,8 @@ async function* frames<T extends KubeObject>(
     }
     for (const change of state.history.filter((entry) => entry.version > version)) {
       version = change.version
-      const frame = frameOf(select(change.before), select(change.after), version)
-      if (frame !== undefined) yield frame
+      const event = eventOf(select(change.before), select(change.after), version)
+      if (event !== undefined) yield event
     }
     // If more changes arrived while the consumer was reading, send them without waiting.
     if (state.directory.version > version) continue
@@ -149,7 +151,8 @@ async function* frames<T extends KubeObject>(
   }
 }
 
-function frameOf<T>(before: T | undefined, after: T | undefined, version: number): WatchFrame<T> | undefined {
+/** Converts a change to a watch event. `before` and `after` are undefined if the object is absent or not selected. */
+function eventOf<T>(before: T | undefined, after: T | undefined, version: number): WatchFrame<T> | undefined {
   if (after !== undefined) return { type: before === undefined ? 'ADDED' : 'MODIFIED', object: after }
   if (before === undefined) return undefined
   const object = before as T & KubeObject
@@ -177,10 +180,10 @@ function scopeFilter<T extends KubeObject>(resource: Resource<T>, scope: Scope):
   const labels = parseSelector(scope.labelSelector ?? '') ?? []
   const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
   // The core group has no prefix: its `apiVersion` is just the version.
-  const group = resource.group === '' ? resource.version : `${resource.group}/`
+  const apiVersionPrefix = resource.group === '' ? resource.version : `${resource.group}/`
   return (object) =>
     object.kind === resource.kind &&
-    (object.apiVersion ?? '').startsWith(group) &&
+    (object.apiVersion ?? '').startsWith(apiVersionPrefix) &&
     (scope.namespace === undefined || object.metadata?.namespace === scope.namespace) &&
     matchesSelector(labels, object.metadata?.labels) &&
     fields.every((field) => matchesField(field, object))

@@ -134,24 +134,23 @@ export function runCommand(
       timeoutMs,
     )
     signal?.addEventListener('abort', abort)
-    const end = (settle: () => void): void => {
+    const cleanUp = (): void => {
       clearTimeout(timer)
       signal?.removeEventListener('abort', abort)
-      settle()
     }
-    child.on('close', (exitCode, exitSignal) =>
-      end(() => {
-        if (killError) return reject(killError)
-        resolve(resultOf(exitCode ?? undefined, exitSignal ?? undefined))
-      }),
-    )
+    child.on('close', (exitCode, exitSignal) => {
+      cleanUp()
+      if (killError) reject(killError)
+      else resolve(resultOf(exitCode ?? undefined, exitSignal ?? undefined))
+    })
     // The time and output limits still apply after `doneLine`. They can kill the program, but no longer change the
     // result.
     if (options.doneLine !== undefined)
       onLine(child.stdout, options.doneLine, () => resolve({ ...resultOf(), isDone: true }))
     writeInput(child, input, options.inputAfter).catch((error: unknown) => {
       child.kill('SIGKILL')
-      end(() => reject(error))
+      cleanUp()
+      reject(error)
     })
   })
 }
@@ -164,15 +163,15 @@ async function writeInput(
 ): Promise<void> {
   if (after !== undefined) await after
   if (typeof input === 'string' || input instanceof Uint8Array) return void stdin.end(input)
-  let wake = (): void => {}
-  const wakeUp = (): void => wake()
-  stdin.on('drain', wakeUp)
-  stdin.on('close', wakeUp)
+  // While the pipe is full, the loop waits until it drains or closes. `resume` ends the current wait.
+  let resume = (): void => {}
+  stdin.on('drain', () => resume())
+  stdin.on('close', () => resume())
   for (const piece of input) {
     if (stdin.destroyed) return
     if (!stdin.write(piece))
       await new Promise<void>((resolve) => {
-        wake = resolve
+        resume = resolve
       })
   }
   stdin.end()
@@ -187,6 +186,7 @@ function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void
   })
 }
 
+/** Passes each line on instead of keeping it, so `text` is always empty. */
 function passLines(input: NodeJS.ReadableStream, onOutputLine: (line: string) => void): { text(): string } {
   createInterface({ input }).on('line', onOutputLine)
   return { text: () => '' }

@@ -38,10 +38,13 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
   const { clock = systemClock } = options
   const closing = new AbortController()
   let state: SyncState = initialSyncState
+  // Cancels the timer for the next run, if one is set.
   let sleeping: AbortController | undefined
-  let waiters: (() => void)[] = []
+  // Resolve the promises that `idle` has returned.
+  let idleWaiters: (() => void)[] = []
   let running: Promise<void> | undefined
 
+  // Passes an event to the state machine, and executes its command: start a run, set a timer, or do nothing.
   const dispatch = (event: SyncEvent): void => {
     if (closing.signal.aborted) {
       releaseWaiters()
@@ -70,15 +73,15 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
     dispatch(await runOnce(options, clock, closing.signal, state.failures))
   }
   const releaseWaiters = (): void => {
-    for (const release of waiters) release()
-    waiters = []
+    for (const release of idleWaiters) release()
+    idleWaiters = []
   }
   return {
     markDirty: () => dispatch({ type: 'dirty' }),
     idle: () => {
       // `state` is not updated after `close`, and a pending run never starts.
       if (closing.signal.aborted) return running ?? Promise.resolve()
-      return state.isRunning || state.isDirty ? new Promise((resolve) => waiters.push(resolve)) : Promise.resolve()
+      return state.isRunning || state.isDirty ? new Promise((resolve) => idleWaiters.push(resolve)) : Promise.resolve()
     },
     close: async () => {
       closing.abort()

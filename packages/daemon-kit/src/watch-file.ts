@@ -78,6 +78,10 @@ interface Scan<T> {
   readonly directories: readonly string[]
 }
 
+/**
+ * Emits the value of the first scan, and of each later one whose fingerprint differs. `followDirectories` does the
+ * timing: it calls `read` at the start, every `pollMs`, and `settleMs` after an event in one of the scan's directories.
+ */
 function observeChanges<T>(options: WatchFileOptions, scan: () => Promise<Scan<T>>): Observable<T> {
   const { pollMs = 2000, settleMs = 50 } = options
   return new Observable((subscriber) => {
