@@ -93,10 +93,10 @@ function compareSection(
       ? []
       : [`${section}: expected in order ${formatList(expected)}, got ${formatList(printed)}`]
   }
-  const absent = expected.filter((text) => !printed.includes(text))
+  const missing = expected.filter((text) => !printed.includes(text))
   const extra = [...new Set(printed)].filter((text) => !expected.includes(text))
   return [
-    ...(absent.length === 0 ? [] : [`${section}: expected ${formatList(absent)}`]),
+    ...(missing.length === 0 ? [] : [`${section}: expected ${formatList(missing)}`]),
     ...(extra.length === 0 ? [] : [`${section}: unexpected ${formatList(extra)}`]),
   ]
 }

@@ -55,7 +55,8 @@ function startLibrary(scenario: DnsCase): CaseServer {
   const preEncoded = new HotAnswers()
   let server: DnsServer | undefined
   const listenerAt = (port: number): Listener | undefined => server?.listeners.find((l) => l.port === port)
-  const serverPorts: Ports = {
+  // `Ports` are the plugins' I/O interface, not port numbers. `plainPorts` is its in-memory implementation.
+  const inMemoryIo: Ports = {
     ...plainPorts({
       localAddresses: scenario.serverAddresses,
       files: Object.fromEntries(Object.entries(scenario.files).map(([name, text]) => [`/case/${name}`, text])),
@@ -73,24 +74,15 @@ function startLibrary(scenario: DnsCase): CaseServer {
     },
     exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
   }
-  server = createDnsServer(plans.value, serverPorts)
+  server = createDnsServer(plans.value, inMemoryIo)
   return {
     ask: (query) => queryListener(listenerAt(listenerPorts.port), preEncoded, query),
     async change(step) {
       // SOA serials are timestamps in seconds, so time must pass for a change to increase the serial.
       clock.nowMs += 3000
-      for (const { kind, namespace, object, name } of changesOf(step, objects)) {
-        for (const [sink, resource] of sinks) {
-          if (!isOfResource(resource, object ?? { kind })) continue
-          applyToSink(resource, sink, objectKey(namespace, name), object)
-        }
-        for (const { request, index } of watches) {
-          for (const watchedKind of watchedKindsOf(kind)) {
-            const isSelected = object !== undefined && isWatched(request, watchedKind, object)
-            const change = isSelected ? { namespace, name, object } : { namespace, name }
-            applyObject(index, request, watchedKind, change, clock.nowMs)
-          }
-        }
+      for (const change of changesOf(step, objects)) {
+        updateSinks(sinks, change)
+        updateIndexes(watches, change, clock.nowMs)
       }
     },
     close: async () => server?.close(),
@@ -122,6 +114,24 @@ function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterab
     objects.set(idOf(object), object)
     const { namespace = '', name = '' } = object.metadata ?? {}
     yield { kind: object.kind ?? '', namespace, name, object }
+  }
+}
+
+function updateSinks(sinks: ReadonlyMap<ObjectSink, WatchedResource>, change: ObjectChange): void {
+  const { kind, namespace, name, object } = change
+  for (const [sink, resource] of sinks) {
+    if (isOfResource(resource, object ?? { kind })) applyToSink(resource, sink, objectKey(namespace, name), object)
+  }
+}
+
+function updateIndexes(watches: readonly IndexWatch[], change: ObjectChange, nowMs: number): void {
+  const { kind, namespace, name, object } = change
+  for (const { request, index } of watches) {
+    for (const watchedKind of watchedKindsOf(kind)) {
+      // An object that the watch does not select is applied as a deletion, because it may have been selected before.
+      const isSelected = object !== undefined && isWatched(request, watchedKind, object)
+      applyObject(index, request, watchedKind, isSelected ? { namespace, name, object } : { namespace, name }, nowMs)
+    }
   }
 }
 

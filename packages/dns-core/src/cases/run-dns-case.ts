@@ -1,5 +1,6 @@
 // Runs one DNS test case, for `kubewire test` and the conformance suites. It starts a server, sends the queries, then
-// applies each step and sends the step's queries. Each query yields one `ProbeResult`.
+// applies each step and sends the step's queries. Each query yields one `ProbeResult`, in which `probe` is the query's
+// label. A "bench" is the factory that starts the server, either in this process or as a real daemon.
 
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -16,7 +17,6 @@ export async function runDnsCase(
   file: Pick<CaseFile, 'data'>,
 ): Promise<readonly ProbeResult[]> {
   const scenario = readDnsCase(file.data)
-  const results: ProbeResult[] = []
   let server: CaseServer
   try {
     server = await bench.start(scenario)
@@ -33,18 +33,16 @@ export async function runDnsCase(
     // Maps each query's text (`q`) to the SOA serial in its last reply, with which `expect.serial` compares the next
     // one.
     const serials = new Map<string, number | undefined>()
-    for (const [i, query] of scenario.queries.entries()) {
-      results.push(await runQuery(server, query, `queries[${i}]`, serials))
-    }
+    const results = await runQueries(server, scenario.queries, '', serials)
     for (const [stepIndex, step] of scenario.steps.entries()) {
       await bench.live?.pause(stepTimes.pauseBeforeChangeMs)
       await server.change(step)
       results.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${stepIndex}].`, serials)))
     }
+    return results
   } finally {
     await server.close()
   }
-  return results
 }
 
 /** The timing of a step on a real server. */
@@ -65,20 +63,13 @@ async function runStepQueries(
   prefix: string,
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult[]> {
-  const queryAll = async (attemptSerials: Map<string, number | undefined>): Promise<ProbeResult[]> => {
-    const results: ProbeResult[] = []
-    for (const [i, query] of queries.entries()) {
-      results.push(await runQuery(server, query, `${prefix}queries[${i}]`, attemptSerials))
-    }
-    return results
-  }
   const { live } = bench
   const beginMs = live?.nowMs() ?? 0
   await live?.pause(stepTimes.firstQueryDelayMs)
   for (;;) {
     // Each attempt works on a copy, so that a retry still compares with the serials from before the change.
     const attemptSerials = new Map(serials)
-    const results = await queryAll(attemptSerials)
+    const results = await runQueries(server, queries, prefix, attemptSerials)
     const isAsExpected = results.every((result) => result.outcome === 'passed')
     const canRetry = live !== undefined && live.nowMs() - beginMs <= stepTimes.retryDeadlineMs
     if (isAsExpected || !canRetry) {
@@ -89,6 +80,20 @@ async function runStepQueries(
   }
 }
 
+/** Sends the queries in order. `prefix` starts their labels, and is empty or a step's path such as `steps[0].`. */
+async function runQueries(
+  server: CaseServer,
+  queries: readonly DnsCaseQuery[],
+  prefix: string,
+  serials: Map<string, number | undefined>,
+): Promise<ProbeResult[]> {
+  const results: ProbeResult[] = []
+  for (const [i, query] of queries.entries()) {
+    results.push(await runQuery(server, query, `${prefix}queries[${i}]`, serials))
+  }
+  return results
+}
+
 async function runQuery(
   server: CaseServer,
   query: DnsCaseQuery,
@@ -96,6 +101,7 @@ async function runQuery(
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult> {
   const name = `${prefix} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
+  // A malformed `expect`, such as one with only unknown keys, fails without sending the query.
   const problem = expectProblem(query.expect, expectKeys)
   if (problem !== undefined) return { probe: name, outcome: 'failed', detail: problem }
   let reply: SeenReply | undefined

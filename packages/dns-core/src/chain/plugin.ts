@@ -2,7 +2,9 @@
 // (plugin-definition.ts) creates the plugin.
 //
 // Several members exist for pre-encoded responses (see hot/): stored response bytes with which the server answers a
-// repeated query without running the plugin chain.
+// repeated query without running the plugin chain. They come from the kubernetes plugin (`ServerFacts.hot`) or from the
+// cache plugin (`ResendPermit`). The other plugins declare through `isTransparent`, `ignores` and `treatsAlike` when it
+// is safe to bypass them. `Eventually<T>` is a T or a promise of one.
 
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { ZoneOptions } from '../kube/zone-options.ts'
@@ -26,7 +28,7 @@ export interface Plugin {
    * serve the zone.
    */
   transfer?(zone: Name): readonly DnsRecord[] | undefined
-  /** COMPAT: whether an IXFR client whose serial is newer than the zone's counts as up to date. */
+  /** Whether an IXFR client whose serial is newer than the zone's counts as up to date. CoreDNS's plugins differ. */
   readonly takesLaterSerials?: boolean
   /** Adds metadata labels for plugins such as `log` and `rewrite`. Their values are computed on demand. */
   metadata?(query: Query, labels: MetadataLabels): void

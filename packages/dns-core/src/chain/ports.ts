@@ -111,7 +111,7 @@ export interface Ports {
   fileStamp(path: string): string | undefined
   /** Returns the paths of the files below a directory, relative to that directory. */
   listDirectory(path: string): readonly string[]
-  /** Feeds the objects of a cluster into an index until closed. */
+  /** Feeds the objects of a cluster into the index from which the kubernetes plugin answers, until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
    * If present, it is used instead of `watchCluster`. Returns an index that the daemon keeps up to date, and that may
@@ -119,7 +119,7 @@ export interface Ports {
    * of endpoints. `close` removes the listeners that this caller registered.
    */
   sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
-  /** Feeds objects to the plugin of this name in a server block, until closed. */
+  /** Feeds a resource's objects to `sink` until closed. `reader` identifies the calling plugin and its server block. */
   watchObjects?(
     resource: WatchedResource,
     sink: ObjectSink,
@@ -132,6 +132,7 @@ export interface Ports {
    * Absent offline.
    */
   resolveHost?(name: Name): Promise<readonly string[]>
+  /** Sends one query to an upstream and waits for its response. */
   exchange(upstream: Upstream, query: Query, options: ExchangeOptions): Promise<ExchangeResult>
   /** Frees the socket of an exchange whose result is no longer wanted. */
   abandonExchange?(upstream: Upstream, query: Query): void
@@ -143,7 +144,10 @@ export interface Ports {
   /** Returns the addresses of the server's interfaces, except loopback. */
   localAddresses(): readonly string[]
   hostName(): string
-  /** Called after each internal lookup (`Context.lookup`), so that it can be counted in metrics. */
+  /**
+   * Called after each query that a plugin sends to its own server (`Context.lookup`), so that it can be counted in
+   * metrics. `facts` has the metric labels: the listener, zone and view.
+   */
   askedItself?(
     query: Query,
     facts: ServerFacts,

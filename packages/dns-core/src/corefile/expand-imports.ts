@@ -26,15 +26,17 @@ interface Expansion {
   readonly tokensByFile: Map<string, readonly Token[]>
   /** The files and snippets that are being expanded, to detect cycles. */
   readonly inProgress: Set<string>
+  /** The numbers of snippets and files imported so far, including repeats. */
   snippetCount: number
   fileCount: number
 }
 
 /** The tokens of a file or snippet, with the read position and the brace depth at that position. */
 interface TokenSource {
+  /** The snippet's name or the file's path. Empty for the Corefile itself. */
   readonly name: string
   readonly tokens: readonly Token[]
-  at: number
+  position: number
   depth: number
 }
 
@@ -65,15 +67,16 @@ export function expandImports(tokens: readonly Token[], files: ImportFiles, prob
       tokenCount += imported.tokens.length
       sourceStack.push(imported)
     }
-    if (tokenCount <= maxTokens) continue
-    problems.push(corefileProblem(`imports expand to more than ${maxTokens} words`, target))
-    return []
+    if (tokenCount > maxTokens) {
+      problems.push(corefileProblem(`imports expand to more than ${maxTokens} words`, target))
+      return []
+    }
   }
   return out
 }
 
 function sourceOf(name: string, tokens: readonly Token[]): TokenSource {
-  return { name, tokens, at: 0, depth: 0 }
+  return { name, tokens, position: 0, depth: 0 }
 }
 
 /**
@@ -82,7 +85,7 @@ function sourceOf(name: string, tokens: readonly Token[]): TokenSource {
  */
 function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion): Token | undefined {
   const { tokens } = source
-  for (let i = source.at; i < tokens.length; i++) {
+  for (let i = source.position; i < tokens.length; i++) {
     const token = tokens[i]
     if (token === undefined) break
     const startsDirective = token.startsLine || tokens[i - 1]?.text === '{'
@@ -95,7 +98,7 @@ function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion
     }
     if (startsDirective && token.text === 'import') {
       const target = tokens[i + 1]
-      source.at = i + 2
+      source.position = i + 2
       if (target !== undefined && !target.startsLine) return target
       expansion.problems.push(corefileProblem(`Wrong argument count or unexpected line ending after 'import'`, token))
       continue
@@ -107,11 +110,11 @@ function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion
   return undefined
 }
 
-/** Records the snippet whose `(name)` token is at `at`, and returns the index of its closing brace. */
-function defineSnippet(tokens: readonly Token[], at: number, name: string, expansion: Expansion): number {
-  const nameToken = tokens[at]
+/** Records the snippet whose `(name)` token is at `position`, and returns the index of its closing brace. */
+function defineSnippet(tokens: readonly Token[], position: number, name: string, expansion: Expansion): number {
+  const nameToken = tokens[position]
   let depth = 0
-  let end = at + 1
+  let end = position + 1
   for (; end < tokens.length; end++) {
     if (tokens[end]?.text === '{') depth++
     else if (tokens[end]?.text === '}' && --depth === 0) break
@@ -119,7 +122,7 @@ function defineSnippet(tokens: readonly Token[], at: number, name: string, expan
   if (nameToken !== undefined && expansion.snippets.has(name)) {
     expansion.problems.push(corefileProblem(`redeclaration of previously declared snippet ${name}`, nameToken))
   }
-  const body = tokens.slice(at + 2, end)
+  const body = tokens.slice(position + 2, end)
   // The body may start on the line of its `{`, but must begin a new directive where it is imported.
   expansion.snippets.set(
     name,

@@ -63,6 +63,7 @@ class TokenReader {
     return this.tokens[this.at++]
   }
 
+  /** Returns the token that was taken most recently. */
   last(): DirectiveToken {
     return this.tokens[Math.min(this.at, this.tokens.length) - 1] ?? { text: '', file: '', line: 1 }
   }
@@ -75,21 +76,21 @@ class TokenReader {
 /** Reads a server block: its addresses (keys), and then its directives. */
 function readBlock(reader: TokenReader): CorefileBlock {
   const keys: DirectiveToken[] = []
-  let isExpectingKey = true
+  let endsWithComma = false
   while (!reader.isAtEnd()) {
     const token = reader.peek()
     if (token === undefined || token.text === '{') break
     // The addresses continue on the next line only after a trailing comma.
-    const isListComplete = keys.length > 0 && !isExpectingKey
+    const isListComplete = keys.length > 0 && !endsWithComma
     if (isListComplete && token.startsLine) break
     reader.take()
 
     for (const key of token.text.split(',')) if (key !== '') keys.push({ ...token, text: key })
-    isExpectingKey = token.text.endsWith(',')
+    endsWithComma = token.text.endsWith(',')
   }
   // A Corefile with a single server block may omit the braces.
   if (reader.peek()?.text !== '{') return { keys, directives: readDirectives(reader, 'file') }
-  if (isExpectingKey && keys.length > 0) {
+  if (endsWithComma && keys.length > 0) {
     reader.fail(`Expected another address but had '{' - check for extra comma`, reader.peek())
   }
   reader.take()
@@ -99,14 +100,17 @@ function readBlock(reader: TokenReader): CorefileBlock {
 /**
  * Reads directives up to the closing brace or the end of the file. As in CoreDNS, the last server block may omit its
  * closing brace if the file ends with the closing brace of a directive.
+ *
+ * @param enclosing - what contains the directives: a server block in braces, the block of another directive, or the
+ * whole file if its only server block has no braces
  */
-function readDirectives(reader: TokenReader, enclosing: 'server block' | 'braces' | 'file', depth = 0): Directive[] {
+function readDirectives(reader: TokenReader, enclosing: 'server block' | 'directive' | 'file', depth = 0): Directive[] {
   const directives: Directive[] = []
   for (;;) {
     const token = reader.peek()
     if (token === undefined) {
       const { text } = reader.last()
-      if (enclosing === 'braces') reader.fail(`Unexpected EOF`)
+      if (enclosing === 'directive') reader.fail(`Unexpected EOF`)
       if (enclosing === 'server block' && text !== '}')
         reader.fail(`Syntax error: Unexpected token '${text}', expecting '}'`)
       return directives
@@ -134,7 +138,7 @@ function readDirective(reader: TokenReader, depth: number): Directive {
     reader.take()
     if (token.text === '{') {
       if (depth >= maxDepth) reader.fail(`blocks are nested more than ${maxDepth} levels deep`, token)
-      block = readDirectives(reader, 'braces', depth + 1)
+      block = readDirectives(reader, 'directive', depth + 1)
       break
     }
     args.push(token)

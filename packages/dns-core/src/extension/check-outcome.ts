@@ -57,6 +57,7 @@ function copyData(data: RecordData): RecordData {
 }
 
 function checkRecord(pluginRecord: DnsRecord): DnsRecord {
+  // A plugin may also write records as the `dns-packet` library does. `toDnsRecord` converts those.
   const record = toDnsRecord(pluginRecord)
   check(typeof record?.data?.kind === 'string', 'a record, such as the result of addressRecord()', record)
   checkName(record.name)
@@ -72,6 +73,7 @@ function checkData({ type, data }: DnsRecord): void {
     check(isAddressOfType(data.address, type), 'an IP address that fits the record type', data.address)
     return
   }
+  // An A or AAAA record may otherwise only have raw bytes (`opaque`), which `checkEncodable` validates.
   const isAddressType = type === rrType.A || type === rrType.AAAA
   if (isAddressType) check(data.kind === 'opaque', 'an IP address in the record', data)
   switch (data.kind) {

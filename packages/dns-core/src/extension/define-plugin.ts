@@ -103,16 +103,18 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
       try {
         const config = spec.configure?.(input) as C
         // Called only to validate `watch`, so that a mistake in it is reported as a Corefile problem.
-        resourcesFor(spec, config)
+        watchedResources(spec, config)
         return config
       } catch (cause) {
         input.failPlain(messageOf(cause))
+        // The Corefile is rejected, so this configuration is never used.
         return undefined as C
       }
     },
+    // The API server that the plugin needs: `undefined` for none, and `{}` for the default one.
     connection(config) {
       const kubeconfig = spec.kubeconfig?.(config)
-      if (resourcesFor(spec, config).length === 0) return undefined
+      if (watchedResources(spec, config).length === 0) return undefined
       return kubeconfig ? { kubeconfig } : {}
     },
     create: (config, ports, block) => startPlugin(spec, config, ports, block),
@@ -121,11 +123,11 @@ export function definePlugin<C = undefined>(spec: PluginSpec<C>): PluginDefiniti
 
 const anyArity: Arity = { min: 0, max: Number.POSITIVE_INFINITY }
 
-function resourcesFor<C>(spec: PluginSpec<C>, config: C): readonly WatchedResource[] {
-  return resourcesOf(watchesFor(spec, config))
+function watchedResources<C>(spec: PluginSpec<C>, config: C): readonly WatchedResource[] {
+  return resourcesOf(watchOption(spec, config))
 }
 
-function watchesFor<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
+function watchOption<C>({ watch = [] }: PluginSpec<C>, config: C): readonly PluginWatch[] {
   return typeof watch === 'function' ? watch(config) : watch
 }
 
@@ -135,8 +137,8 @@ function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: Blo
   const timers = createOwnTimers(ports, (cause) =>
     ports.log('error', `plugin/${name}: a timer failed: ${messageOf(cause)}`),
   )
-  const resources = resourcesFor(spec, config)
-  for (const key of unknownWatchKeys(watchesFor(spec, config)))
+  const resources = watchedResources(spec, config)
+  for (const key of unknownWatchKeys(watchOption(spec, config)))
     ports.log(
       'warning',
       `plugin/${name}: ignoring the unknown key ${key} in watch; it takes namespace and labelSelector`,

@@ -10,6 +10,7 @@ import type { Name } from '../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
 import { rcode } from '../message/record-types.ts'
+import type { Reply } from '../message/reply.ts'
 import { AbandonedCalls } from './abandoned-calls.ts'
 import { checkOutcome, copyReply } from './check-outcome.ts'
 
@@ -32,6 +33,7 @@ export function guardHandle(
   onError: (cause: unknown) => Outcome,
   ignores?: (query: Query) => boolean,
 ): Handle {
+  // All plugins share the memory budget. Each one reserves from it through a holder of its own.
   const budget = ports.pendingQueries?.holder()
   const budgetBytes = ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY
   const abandoned = new AbandonedCalls(budgetBytes / waitingQueryBytes)
@@ -58,7 +60,7 @@ function shedQuery({ metrics }: Ports): Outcome {
 
 /** Returns a context whose `next` and `lookup` give the plugin copies of replies, and record their response codes. */
 function contextFor(call: PluginCall, context: Context): Context {
-  const relay: typeof copyReply = (reply) => {
+  const relay = (reply: Reply): Reply => {
     call.relayedCodes.push(reply.rcode)
     return copyReply(reply)
   }
@@ -153,6 +155,7 @@ class PluginCall {
     this.abandon(shedQuery(this.ports))
   }
 
+  /** Ends the query with this outcome, although the plugin's promise is still pending. */
   private abandon(outcome: Eventually<Outcome>): void {
     this.abandoned.add(this, this.name)
     this.end(outcome)

@@ -1,5 +1,9 @@
 // Implements `ports.cluster` for a custom plugin: a store of the Kubernetes objects that the plugin watches, with the
-// indexes that it defines. define-plugin.ts creates one for each plugin instance.
+// indexes that it defines. define-plugin.ts creates one for each plugin instance. An object's `id` is its
+// `namespace/name`, whereas a "key" is a value that an index function returned for it.
+//
+// The server stores responses and must drop them when they may be outdated. The store therefore notifies its listeners
+// of a change, but only if the plugin has read the kind or index that changed.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { ClusterInputs } from '../chain/plugin.ts'
@@ -39,7 +43,7 @@ interface KindStore {
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
   /**
-   * The keys of the objects that need this kind. It applies to a resource with `onlyFor`, which is watched on demand:
+   * The IDs of the objects that need this kind. It applies to a resource with `onlyFor`, which is watched on demand:
    * only while an object of another kind satisfies `onlyFor.when`.
    */
   readonly neededBy: Set<string>
@@ -79,56 +83,57 @@ export function createClusterReader(
     }),
   )
   const listeners: (() => void)[] = []
+  // Set by `start`, after the plugin's `create` has returned.
   let startWatch: StartWatch | undefined
-  const hasSynced = (): boolean => stores.every((kind) => kind.hasSynced || !kind.blocksReadiness)
-  const storeOf = (name: string): KindStore => {
-    const kind = stores.find(({ resource }) => resource.kind === name)
-    if (kind === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(name)}`)
-    return kind
+  const hasSynced = (): boolean => stores.every((store) => store.hasSynced || !store.blocksReadiness)
+  const storeOf = (kind: string): KindStore => {
+    const store = stores.find(({ resource }) => resource.kind === kind)
+    if (store === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(kind)}`)
+    return store
   }
-  // Checks that a kind can be read, and marks the kind or index as read, so that its changes notify the listeners.
-  const beginRead = (kind: KindStore, readTarget: KindStore | ObjectIndex = kind): KindStore => {
+  // Checks that a store can be read, and marks the store or index as read, so that its changes notify the listeners.
+  const beginRead = (store: KindStore, readTarget: KindStore | ObjectIndex = store): KindStore => {
     if (startWatch === undefined) throw new Error('objects cannot be read in create; read them in handle')
     readTarget.wasRead = true
-    if (!kind.hasSynced) throw new NotSyncedError(`the ${kind.resource.kind} objects have not been loaded`)
-    return kind
+    if (!store.hasSynced) throw new NotSyncedError(`the ${store.resource.kind} objects have not been loaded`)
+    return store
   }
   const notify = (): void => {
     for (const listener of listeners) listener()
   }
   // Starts or stops the watch of an `onlyFor` kind, depending on whether any object still requires it.
-  const updateOnDemandWatch = (kind: KindStore): void => {
-    const isNeeded = kind.neededBy.size > 0
-    const isWatching = kind.watch !== undefined
+  const updateOnDemandWatch = (store: KindStore): void => {
+    const isNeeded = store.neededBy.size > 0
+    const isWatching = store.watch !== undefined
     if (isNeeded === isWatching) return
-    kind.watch?.close()
-    for (const id of kind.objects.keys()) sinkOf(kind).apply(id, undefined)
+    store.watch?.close()
+    for (const id of store.objects.keys()) sinkOf(store).apply(id, undefined)
     // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
-    kind.blocksReadiness = isNeeded && !hasSynced()
-    kind.hasSynced = false
-    kind.watch = isNeeded ? startWatch?.(kind.resource, sinkOf(kind)) : undefined
+    store.blocksReadiness = isNeeded && !hasSynced()
+    store.hasSynced = false
+    store.watch = isNeeded ? startWatch?.(store.resource, sinkOf(store)) : undefined
   }
-  const sinkOf = (kind: KindStore): ObjectSink => ({
+  const sinkOf = (store: KindStore): ObjectSink => ({
     apply(id, object) {
-      if (object === undefined) kind.objects.delete(id)
-      else kind.objects.set(id, deepFreeze(object))
-      const report = (cause: unknown): void => onError(`${kind.resource.kind} ${id}`, cause)
-      const affectedIndexes = kind.indexes.filter((index) => updateIndex(index, id, object, report))
-      if (kind.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
+      if (object === undefined) store.objects.delete(id)
+      else store.objects.set(id, deepFreeze(object))
+      const report = (cause: unknown): void => onError(`${store.resource.kind} ${id}`, cause)
+      const affectedIndexes = store.indexes.filter((index) => updateIndex(index, id, object, report))
+      if (store.wasRead || affectedIndexes.some(({ wasRead }) => wasRead)) notify()
       // This object may start or stop requiring a kind that is watched on demand.
       for (const dependent of stores) {
-        if (dependent.resource.onlyFor?.kind !== kind.resource.kind) continue
+        if (dependent.resource.onlyFor?.kind !== store.resource.kind) continue
         if (isNeededBy(dependent, object, report)) dependent.neededBy.add(id)
         else dependent.neededBy.delete(id)
         updateOnDemandWatch(dependent)
       }
     },
     markFailed() {
-      if (kind.resource.onlyFor) kind.blocksReadiness = false
+      if (store.resource.onlyFor) store.blocksReadiness = false
     },
     markSynced() {
-      if (kind.hasSynced) return
-      kind.hasSynced = true
+      if (store.hasSynced) return
+      store.hasSynced = true
       notify()
     },
   })
@@ -137,20 +142,20 @@ export function createClusterReader(
       get: <T>(kind: string, name: string, namespace?: string) =>
         beginRead(storeOf(kind)).objects.get(objectKey(namespace, name)) as T | undefined,
       list: <T>(kind: string) => [...beginRead(storeOf(kind)).objects.values()] as T[],
-      index<T>(name: string, keysOf: (object: T) => readonly string[]) {
+      index<T>(kind: string, keysOf: (object: T) => readonly string[]) {
         if (startWatch !== undefined) throw new Error('an index can only be made in create')
-        const kind = storeOf(name)
+        const store = storeOf(kind)
         const index = { keysOf, keysByObject: new Map(), objectsByKey: new Map(), wasRead: false } as ObjectIndex
-        kind.indexes.push(index)
+        store.indexes.push(index)
         return (key: string) => {
-          beginRead(kind, index)
+          beginRead(store, index)
           return [...(index.objectsByKey.get(key)?.values() ?? [])] as T[]
         }
       },
     },
     start(watch) {
       startWatch = watch
-      for (const kind of stores) if (!kind.resource.onlyFor) kind.watch = watch(kind.resource, sinkOf(kind))
+      for (const store of stores) if (!store.resource.onlyFor) store.watch = watch(store.resource, sinkOf(store))
     },
     hasSynced,
     onChange: (listener) => void listeners.push(listener),

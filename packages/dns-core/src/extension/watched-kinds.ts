@@ -23,6 +23,7 @@ export type PluginWatch =
       readonly plural?: string
     } & Pick<WatchedResource, 'trim' | 'onlyFor'>)
 
+/** The kinds that can be watched by name alone, with their API groups. */
 const apiGroups: { readonly [kind: string]: string } = {
   ConfigMap: '',
   Namespace: '',
@@ -40,6 +41,7 @@ const apiGroups: { readonly [kind: string]: string } = {
   TLSRoute: gatewayGroup,
 }
 const clusterScoped: readonly string[] = ['Namespace', 'Node', 'IngressClass', 'GatewayClass']
+/** The versions to try, in order, if the cluster does not serve `v1`. */
 const olderVersions: { readonly [kind: string]: readonly string[] } = {
   Gateway: ['v1beta1'],
   HTTPRoute: ['v1beta1'],
@@ -80,15 +82,8 @@ export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' |
 }
 
 function resourceOf(watch: PluginWatch): WatchedResource {
-  const {
-    kind,
-    namespace = '',
-    labelSelector = '',
-    apiVersion,
-    plural,
-    trim,
-    onlyFor,
-  } = typeof watch === 'string' ? { kind: watch } : watch
+  const entry: Exclude<PluginWatch, string> = typeof watch === 'string' ? { kind: watch } : watch
+  const { kind, namespace = '', labelSelector = '', apiVersion, plural, trim, onlyFor } = entry
   if (labelSelector !== '' && parseSelector(labelSelector) === undefined)
     throw new Error(`expected a label selector, got ${JSON.stringify(labelSelector)}`)
   if (namespace !== '' && clusterScoped.includes(kind)) throw new Error(`a ${kind} has no namespace`)

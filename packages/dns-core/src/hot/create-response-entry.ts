@@ -1,5 +1,6 @@
 // Encodes a reply as a `ResponseEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
-// running the plugin chain.
+// running the plugin chain. The reply comes either from the kubernetes plugin, and then has a `cluster`, or from the
+// cache plugin. To "fold" a name is to convert it to lower case. response-entry.ts describes each field of an entry.
 
 import { foldName, isUnder, joinName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
@@ -45,7 +46,9 @@ export function createResponseEntry(
   // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
   const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
   const replyToEncode = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
-  const bytes = borrowEncodedReply(canonicalQuery, replyToEncode, isCached || coversSubtree ? 'original' : 'compressed')
+  // `original` compresses only where CoreDNS would. The bytes are in the encoder's buffer, so they are copied below.
+  const compression = isCached || coversSubtree ? 'original' : 'compressed'
+  const bytes = borrowEncodedReply(canonicalQuery, replyToEncode, compression)
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   const questionLength = questionEnd - headerBytes
   const recordsLength = bytes.length - questionEnd
@@ -100,6 +103,7 @@ export function isRotatable({ answer }: Reply): boolean {
 }
 
 const noOffsets: readonly number[] = []
+/** Differs from every serial and TTL, so that the first response writes the current one into the stored bytes. */
 const notPatched = -1
 const maxTtlSeconds = 3600
 
@@ -113,6 +117,7 @@ function writeFlagsAndCounts(bytes: Uint8Array, memory: Uint8Array, at: number):
   // Keep QR, AA and TC in the first byte, and all but Z and CD in the second. RD and CD are copied from each query.
   memory[at] = (bytes[2] as number) & 0x86
   memory[at + 1] = (bytes[3] as number) & 0xaf
+  // The counts of the three record sections are bytes 6 to 11 of the header.
   for (let i = 2; i < flagsAndCountsBytes; i++) memory[at + i] = bytes[4 + i] as number
 }
 
@@ -161,7 +166,8 @@ function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOff
   let start = questionEnd
   while (start < bytes.length) {
     const data = skipName(bytes, start) + recordFieldsBytes
-    const end = data + readUint16(bytes, data - 2)
+    const dataLength = readUint16(bytes, data - 2)
+    const end = data + dataLength
     records.push({ start, data, end })
     start = end
   }

@@ -58,7 +58,7 @@ const minUdpBytes = 512
  * the result to `learn`.
  */
 export class HotAnswers {
-  /** The metric labels of the last response. */
+  /** The metric labels of the last response. Valid only after `answer` has returned a response. */
   answered: HotGroup = {
     facts: undefined as unknown as ServerFacts,
     rcode: 0,
@@ -81,6 +81,7 @@ export class HotAnswers {
     dnssecBits: 0,
   }
   private readonly options: HotOptions
+  /** Present only with `onlyRepeated`. */
   private readonly seenNames: SeenNames | undefined
   private readonly groups = new Map<ServerFacts, Map<string, HotGroup>>()
   /** The indexes and plugins on which a change listener has been registered. */
@@ -148,6 +149,7 @@ export class HotAnswers {
     if (!isPlainReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
     // `repeat` is the cache's `ResendPermit` for this reply.
     if (answer.repeat !== undefined) this.learnCached(query, answer)
+    // `hasOtherInputs` means that the reply depends on more than the objects behind its name, as with a CNAME target.
     else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
   }
 
@@ -189,10 +191,12 @@ export class HotAnswers {
     // Except in A and AAAA records, names in the record data copy the question's letter case. Such responses are
     // learned only from lower-case questions.
     if (name !== query.name && reply.answer.some((record) => record.data.kind !== 'address')) return
+    // If an ancestor of the name does not exist either, one entry for that ancestor answers for all names below it.
     const mayCoverSubtree = reply.rcode === rcode.NXDOMAIN && name === query.name
     const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined
     const entryName = ancestor ?? name
     if (this.seenNames?.add(entryName, query.type) === 'new') return
+    // The eviction key names what the response depends on, such as `NAMESPACE/SERVICE`. A change to that evicts it.
     const evictionKey = watchedEvictionKeyOf(entryName, source)
     if (evictionKey === undefined) return
     const coversSubtree = ancestor !== undefined

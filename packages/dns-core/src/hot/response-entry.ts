@@ -1,6 +1,7 @@
 // The layout of one pre-encoded response, and the code with which `HotAnswers` matches and sends it. An entry stores
 // three parts: the lower-case question, the header's flags and record counts, and all records except OPT.
 // Sending it is a byte copy. SOA serials and TTLs are patched in the stored bytes when they change.
+// A response comes from the kubernetes plugin (`cluster` is set) or from the cache plugin (`repeat` is set).
 
 import type { ClusterSource } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendCondition, ResendPermit, ServerFacts } from '../chain/plugin.ts'
@@ -12,6 +13,7 @@ import { foldedByte, type RawQuestion } from './raw-question.ts'
 
 /** The metric labels that a set of pre-encoded responses share. */
 export interface HotGroup {
+  /** The listener, zone and view. */
   readonly facts: ServerFacts
   readonly rcode: number
   readonly type: number
@@ -132,6 +134,7 @@ export function writeResponse(
   const flagsAt = entry.at + entry.questionLength
   out[2] = (memory[flagsAt] as number) | ((bytes[2] as number) & 1)
   out[3] = (memory[flagsAt + 1] as number) | ((bytes[3] as number) & 0x10)
+  // The counts of the three record sections are bytes 6 to 11 of the header.
   for (let i = 2; i < flagsAndCountsBytes; i++) out[4 + i] = memory[flagsAt + i] as number
   writeRecords(entry, out, end)
   if (hasOpt) appendOpt(out, recordsEnd, question)
@@ -159,6 +162,7 @@ function patchStoredBytes(entry: ResponseEntry): boolean {
     writeUint32(memory, recordsAt + entry.recordsLength - 20, entry.patchedValue)
   }
   if (repeat === undefined) return true
+  // `take` counts a cache hit and returns the remaining TTL, or `undefined` once the response may not be resent.
   const ttlSeconds = repeat.take()
   if (ttlSeconds === undefined) return false
   if (ttlSeconds !== entry.patchedValue) {

@@ -1,5 +1,6 @@
 // Reduces Kubernetes objects to the fields that DNS needs, before zone-index.ts stores them (CoreDNS
-// plugin/kubernetes/object). This keeps an index of 50,000 endpoints small.
+// plugin/kubernetes/object). This keeps an index of 50,000 endpoints small. An absent text field becomes an empty
+// string. `recordFamily` classifies a text as `A`, `AAAA`, or `name` if it is not an IP address.
 
 import { type EndpointSlice, type Pod, type Service, type ServiceImport, serviceNameLabel } from '@kubewire/kube-model'
 import { foldName } from '../message/name.ts'
@@ -24,7 +25,9 @@ export interface ClusterService {
   readonly name: string
   readonly namespace: string
   readonly kind: 'clusterIP' | 'headless' | 'externalName'
+  /** The cluster IPs. A headless Service has `None` here, and an ExternalName Service normally an empty string. */
   readonly addresses: readonly string[]
+  /** The external IPs, and the IP addresses or host names of the load balancer. */
   readonly externalAddresses: readonly string[]
   readonly externalName: string
   readonly ports: readonly ClusterPort[]

@@ -1,5 +1,6 @@
 // Resolves names to the external addresses of Services, and builds their records, for the k8s_external plugin (CoreDNS
-// plugin/kubernetes/external.go).
+// plugin/kubernetes/external.go). `recordFamily` classifies a host as `A`, `AAAA`, or `name` if it is not an IP
+// address. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
@@ -36,11 +37,13 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   const { index, options } = source
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const [namespace = '', serviceName, ...prefixLabels] = labels.toReversed()
+  // A namespace is exposed if it exists and the kubernetes plugin is configured to serve it.
   if (!isExposed(index, options, namespace)) return undefined
   // The name of a namespace exists, but has no records.
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
   if (service === undefined || prefixLabels.length > 2) return undefined
+  // An empty string means that the name does not specify that part, so any value matches.
   const { endpoint = '', protocol = '', port = '' } = parsePrefix(prefixLabels)
   const matchesPort = (candidate: ClusterPort): boolean =>
     (port === '' || port === candidate.name.toLowerCase()) &&

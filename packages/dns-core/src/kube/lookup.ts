@@ -1,6 +1,10 @@
 // Answers a query in a cluster zone with records, NODATA or NXDOMAIN, for the kubernetes plugin (CoreDNS
 // plugin/kubernetes/handler.go and plugin/backend_lookup.go). It does no I/O, except that CNAME targets outside the
 // zone are resolved through `ZoneLookup.lookup`.
+//
+// A name is first resolved to "entries", its hosts and ports, from which the records of the queried type are built. An
+// entry's `family` is `A`, `AAAA`, or `name` if its host is not an IP address. `missing` means that the name does not
+// exist, and `noEntries` that it exists without any. `whenReady` is `then` for a value that may not be a promise.
 
 import { absoluteName, foldName, isUnder, labelsOf, type Name } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -82,13 +86,20 @@ export function lookupZone(zoneLookup: ZoneLookup, query: Query): Eventually<Loo
     case rrType.IXFR:
       return { kind: 'refused' }
     case rrType.NS:
-      // Only the apex has NS records, and only if the query spells it in lower case. Any other NS query leaves the
-      // `switch`, and is treated like an unsupported type.
-      if (name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone)
-        return nameServerAnswer(zoneLookup, query)
+      // Only the apex has NS records, and only if the query spells it in lower case.
+      return name === zoneLookup.zone && zoneLookup.queryZone === zoneLookup.zone
+        ? nameServerAnswer(zoneLookup, query)
+        : negativeAnswer(zoneLookup, query, name)
+    default:
+      return negativeAnswer(zoneLookup, query, name)
   }
-  // COMPAT: any other type is looked up as A, so that an existing name gets NODATA and an unknown name NXDOMAIN
-  // (CoreDNS plugin/kubernetes/handler.go).
+}
+
+/**
+ * Answers a query for a type that the name cannot have. COMPAT: the name is looked up as A, so that an existing name
+ * gets NODATA and an unknown name NXDOMAIN (CoreDNS plugin/kubernetes/handler.go).
+ */
+function negativeAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Eventually<LookupResult> {
   return whenReady(addressAnswer(zoneLookup, withQuestion(query, query.name, rrType.A), name), (result) =>
     result.kind === 'nxdomain' ? nxdomain : nodata,
   )

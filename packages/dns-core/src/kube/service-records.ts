@@ -1,5 +1,7 @@
 // Resolves the name of a Service, endpoint or port to hosts and ports, from which lookup.ts builds records
-// (findServices in CoreDNS plugin/kubernetes/kubernetes.go).
+// (findServices in CoreDNS plugin/kubernetes/kubernetes.go). Each host and port is an "entry", and its `target` is the
+// name to which an SRV record points. In a `ServiceRequest`, the parsed query name, an absent part is an empty string.
+// The result `missing` means NXDOMAIN.
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'

@@ -1,6 +1,7 @@
 // The in-memory index of cluster objects from which the kubernetes plugin answers. Watches update it one object at a
 // time, and it reports which names each change affects, so that stored responses can be evicted. The caller passes the
-// time of each change, for the SOA serials.
+// time of each change, for the SOA serials. There are three: `internal` for the cluster zones, `external` for the zones
+// of k8s_external, and `multicluster` for those of ServiceImports.
 
 import type { EndpointSlice, KubeObject, Pod, Service, ServiceImport } from '@kubewire/kube-model'
 import {
@@ -135,6 +136,7 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
   }
 }
 
+/** Applies a change, and returns the names that it affects, or `undefined` if it affects none. */
 function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number): ChangedNames | undefined {
   const key = `${change.namespace}/${change.name}`
   switch (change.kind) {
@@ -146,7 +148,15 @@ function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number):
     }
     case 'Service': {
       const after = change.object && clusterService(change.object as Service)
-      return replace(stores.services, key, after, stores.serials, nowSeconds, serialsAdvancedByService, serviceNames)
+      return updateStore(
+        stores.services,
+        key,
+        after,
+        stores.serials,
+        nowSeconds,
+        serialsAdvancedByService,
+        serviceNames,
+      )
     }
     case 'EndpointSlice': {
       const after =
@@ -154,20 +164,20 @@ function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number):
         clusterSlice(change.object as EndpointSlice, { isImported: false, keepsZones: stores.keepsZones })
       const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
         sliceAdvancesSerial(a, b) ? ['internal'] : []
-      return replace(stores.slices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
+      return updateStore(stores.slices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
     }
     case 'ImportedSlice': {
       const after =
         change.object && clusterSlice(change.object as EndpointSlice, { isImported: true, keepsZones: false })
       const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
         sliceAdvancesSerial(a, b) ? ['multicluster'] : []
-      return replace(stores.importedSlices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
+      return updateStore(stores.importedSlices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
     }
     case 'ServiceImport': {
       const after = change.object && importedService(change.object as ServiceImport)
       const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
         importAdvancesSerial(a, b) ? ['multicluster'] : []
-      return replace(stores.imports, key, after, stores.serials, nowSeconds, advancedSerials, serviceNames)
+      return updateStore(stores.imports, key, after, stores.serials, nowSeconds, advancedSerials, serviceNames)
     }
     case 'Pod':
       return applyPod(stores, key, change.object as Pod | undefined, nowSeconds)
@@ -185,7 +195,7 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSecon
   }
   const advancedSerials = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] =>
     podAdvancesSerial(a, b) ? ['internal'] : []
-  return replace(stores.pods, key, after, stores.serials, nowSeconds, advancedSerials, podNames)
+  return updateStore(stores.pods, key, after, stores.serials, nowSeconds, advancedSerials, podNames)
 }
 
 /**
@@ -193,7 +203,7 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSecon
  * changed. An update advances the serials that `serialsAdvancedBy` returns. An addition or deletion always advances the
  * internal serial. The new serial is `nowSeconds`, the Unix time.
  */
-function replace<T extends { readonly version: string }>(
+function updateStore<T extends { readonly version: string }>(
   store: GroupedStore<T>,
   key: string,
   after: T | undefined,

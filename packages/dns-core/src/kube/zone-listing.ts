@@ -1,4 +1,5 @@
 // Lists all records of a cluster zone in the order of a CoreDNS zone transfer, for AXFR and `dns render`.
+// `recordFamily` returns `name` for any text that is not an IP address. `target` is a Service's DNS name.
 
 import { compareText } from '@kubewire/kube-model'
 import { absoluteName, foldName, joinName, type Name } from '../message/name.ts'
@@ -73,6 +74,7 @@ function headlessListing(slices: Iterable<ClusterSlice>, options: ZoneOptions, t
   const { ttlSeconds, usesPodNames } = options
   const records: DnsRecord[] = []
   for (const slice of slices) {
+    // The endpoints of a slice share a total SRV weight of 100, but each gets at least 1.
     const weight = Math.max(1, Math.floor(100 / slice.addresses.length))
     for (const endpoint of slice.addresses) {
       // COMPAT: an FQDN endpoint gets no address records, and the target of its SRV records is `.` (CoreDNS xfr.go).

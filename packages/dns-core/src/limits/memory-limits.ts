@@ -1,5 +1,6 @@
 // Divides the daemon's memory limit among the structures that grow with traffic. The remainder is left for the runtime,
-// the cluster's objects and uncollected garbage.
+// the cluster's objects and uncollected garbage. The file also defines `ByteBudget`, which tracks the use of one such
+// part. Bytes are reserved from it directly with `take`, or through a `holder`, whose reservations can be evicted.
 
 import { createFairHolder, type FairHolder, type HolderState } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'

@@ -110,7 +110,7 @@ export function compareNames(a: Name, b: Name): number {
 }
 
 function isEscapedAt(text: string, index: number): boolean {
-  let slashes = 0
-  while (text[index - 1 - slashes] === '\\') slashes++
-  return slashes % 2 === 1
+  let backslashes = 0
+  while (text[index - 1 - backslashes] === '\\') backslashes++
+  return backslashes % 2 === 1
 }

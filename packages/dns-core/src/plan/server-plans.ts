@@ -1,10 +1,11 @@
 // Turns a Corefile into one *plan* for each server block: its normalized keys, and its plugins in chain order with
 // their parsed configuration. `createDnsServer` starts the plans. The CLI also uses them to validate a Corefile.
+// A key is one of the addresses before a block's opening brace, such as `example.org:53` or `tls://.`.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
 import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
 import { corefileProblem, pluginProblem } from '../corefile/corefile-problem.ts'
-import type { BlockFacts, BlockKey, CorefileBlock, Directive } from '../corefile/directive.ts'
+import type { BlockFacts, BlockKey, CorefileBlock, Directive, DirectiveToken } from '../corefile/directive.ts'
 import { type Corefile, type CorefileSurroundings, parseCorefile } from '../corefile/parse.ts'
 import { parseBlockKey } from '../corefile/zones.ts'
 import { unsupportedPlugins } from '../plugins/registry.ts'
@@ -72,18 +73,7 @@ function planBlock(
   registry: readonly AnyPluginDefinition[],
   problems: Problem[],
 ): ServerPlan {
-  const keys = block.keys.flatMap((token): BlockKey[] => {
-    const parsed = parseBlockKey(token.text, options.defaultPort)
-    if ('error' in parsed) {
-      problems.push(corefileProblem(parsed.error, token, 'DNS_BLOCK_KEY'))
-      return []
-    }
-    for (const { scheme } of parsed) {
-      if (scheme === 'dns' || scheme === 'tls' || scheme === 'https') continue
-      problems.push(corefileProblem(`transport '${scheme}://' is known but not supported`, token, 'DNS_BLOCK_KEY'))
-    }
-    return [...parsed]
-  })
+  const keys = block.keys.flatMap((token) => keysOf(token, options.defaultPort, problems))
   const root = block.directives.find((d) => d.name.text === 'root')?.args[0]?.text
   const blockInfo: BlockFacts = {
     zones: [...new Set(keys.map((key) => key.zone))],
@@ -102,6 +92,21 @@ function planBlock(
   return { facts: blockInfo, plugins, bind: bindOf(plugins), source }
 }
 
+/** Parses one key. It can yield several, because a CIDR may cover several reverse zones. */
+function keysOf(token: DirectiveToken, defaultPort: number, problems: Problem[]): readonly BlockKey[] {
+  const parsed = parseBlockKey(token.text, defaultPort)
+  if ('error' in parsed) {
+    problems.push(corefileProblem(parsed.error, token, 'DNS_BLOCK_KEY'))
+    return []
+  }
+  for (const { scheme } of parsed) {
+    if (scheme === 'dns' || scheme === 'tls' || scheme === 'https') continue
+    problems.push(corefileProblem(`transport '${scheme}://' is known but not supported`, token, 'DNS_BLOCK_KEY'))
+  }
+  return parsed
+}
+
+/** Returns a plugin's configuration, or `undefined` if its directives are malformed. Errors are added to `problems`. */
 function configure(
   definition: AnyPluginDefinition,
   directives: readonly Directive[],
@@ -114,6 +119,7 @@ function configure(
   return definition.configure({
     directives,
     block,
+    // A "plain" problem has no file position. Some of CoreDNS's plugins report all their errors that way.
     fail: (text, at) =>
       void problems.push(pluginProblem(definition.name, text, definition.hasPlainProblems === true ? undefined : at)),
     failPlain: (text) => void problems.push(pluginProblem(definition.name, text)),

@@ -39,6 +39,7 @@ export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
   summary: 'Allows, blocks, filters or drops queries by type and client.',
   syntax: '[ZONES...]',
   args: { min: 0, max: Number.POSITIVE_INFINITY },
+  // The lines of the block are policies, which `policyOf` checks.
   properties: undefined,
   configure: (input) =>
     input.directives.map((directive) => ({
@@ -60,10 +61,12 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
       `unexpected token ${JSON.stringify(line.name.text)}; expect 'allow', 'block', 'filter' or 'drop'`,
       line.name,
     )
+    // `fail` rejects the Corefile but does not throw, so a placeholder is needed.
     return { action: 'block', types: [], nets: [] }
   }
   const types: DirectiveToken[] = []
   const nets: DirectiveToken[] = []
+  // The list that receives the arguments, as selected by the latest `type` or `net` keyword.
   let section: DirectiveToken[] | undefined
   for (const token of line.args) {
     const keyword = token.text.toLowerCase()

@@ -1,5 +1,7 @@
 // The `autopath` plugin: walks a client's DNS search path on the server, so that the client's first query gets the
-// final answer, through a CNAME.
+// final answer, through a CNAME. For example, a Pod that resolves `example.com` first queries
+// `example.com.shop.svc.cluster.local`. The plugin removes the first search domain to get the base name, `example.com`,
+// and tries the candidates: the base name with each search domain, and finally on its own.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { Context, Plugin, ResendCondition, ServerFacts } from '../chain/plugin.ts'
@@ -39,11 +41,12 @@ export const autopath: PluginDefinition<AutopathConfig> = definePlugin({
 })
 
 function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
-  const text = config.path === undefined ? '' : ports.readFile(config.path)
-  const resolvConfSearchPath = parseSearchPath(text ?? '')
   const { path } = config
+  const resolvConf = path === undefined ? '' : ports.readFile(path)
   const startError =
-    text === undefined ? `failed to parse "${path}": open ${path}: no such file or directory` : undefined
+    resolvConf === undefined ? `failed to parse "${path}": open ${path}: no such file or directory` : undefined
+  const resolvConfSearchPath = parseSearchPath(resolvConf ?? '')
+  // With `@PLUGIN`, `join` replaces this function once all plugins of the server block exist.
   let searchPathOf = (_query: Query): readonly Name[] => resolvConfSearchPath
   const searches = new Map<ServerFacts, SearchState>()
   const searchStateOf = (server: ServerFacts): SearchState => {
@@ -60,14 +63,14 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
     handle(query, context) {
       const name = foldName(query.name)
       if (longestZone(config.zones, name) === undefined) return next
-      const path = searchPathOf(query)
-      const [firstDomain] = path
+      const searchPath = searchPathOf(query)
+      const [firstDomain] = searchPath
       // A resolver's first attempt appends the first search domain. Any other query is not the start of a search.
       if (firstDomain === undefined || !isUnder(firstDomain, name)) return next
       // COMPAT: a query for the search domain itself leaves no name to look up, and fails (CoreDNS dnsutil.TrimZone).
       if (firstDomain === name)
         return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${firstDomain}`)
-      const walked = walk(query, context, baseOf(query.name, firstDomain), path)
+      const walked = walk(query, context, baseOf(query.name, firstDomain), searchPath)
       return whenReady(walked, ({ outcome, isHit, skippedCount }) => {
         // The `plugin` label of CoreDNS's metrics is the plugin that writes the response.
         context.answeredBy.plugin = 'autopath'

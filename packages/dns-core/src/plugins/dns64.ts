@@ -17,7 +17,7 @@ interface Dns64Config {
   readonly allowsIpv4: boolean
 }
 
-const wellKnownPrefix = parseCidr('64:ff9b::/96')
+const wellKnownPrefix = parseCidr('64:ff9b::/96') as Cidr
 
 export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   name: 'dns64',
@@ -57,28 +57,28 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
       return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || !needsSynthesis(config, outcome.reply)) return outcome
         const aQuery = withQuestion(query, foldName(query.name), rrType.A)
-        return whenReady(context.lookup(aQuery), (reply) => {
-          if (reply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
+        // `lookup` resolves the query through the whole server, whereas `next` calls only the later plugins.
+        return whenReady(context.lookup(aQuery), (aReply) => {
+          if (aReply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
           ports.metrics.add('coredns_dns64_requests_translated_total', [context.server.server])
-          return replied(translate(config, query, outcome.reply, reply))
+          return replied(translate(config, query, outcome.reply, aReply))
         })
       })
     },
   }),
 })
 
+/** Parses the prefix. `fail` and `failPlain` reject the Corefile but do not throw, so a prefix is still returned. */
 function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cidr {
-  const fallback = wellKnownPrefix
-  if (fallback === undefined) throw new Error('the well-known prefix parses')
-  if (token === undefined) return fallback
+  if (token === undefined) return wellKnownPrefix
   const prefix = parseCidr(token.text)
   if (prefix === undefined) {
     input.failPlain(`invalid CIDR address: ${token.text}`)
-    return fallback
+    return wellKnownPrefix
   }
   if (prefix.family !== 6) {
     input.fail(`invalid netmask 32 IPv6 address: ${JSON.stringify(token.text)}`, token)
-    return fallback
+    return wellKnownPrefix
   }
   if (![32, 40, 48, 56, 64, 96].includes(prefix.bits)) {
     input.fail(`invalid prefix length ${JSON.stringify(token.text)}`, token)

@@ -1,5 +1,6 @@
 // The `health`, `ready`, `prometheus` and `reload` plugins. They handle no queries, and only parse their directives
 // here. The daemon reads their settings from the parsed Corefile, and opens the HTTP endpoints or polls for changes.
+// `input.fail` rejects the Corefile with a file position, and `input.failPlain` without one. Neither throws.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -86,9 +87,9 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
   },
   unknownProperty: 'unknown option: %',
   configure(input) {
-    const files = propertyLines(input, 'tls')
-    if (files[1] !== undefined) input.fail('tls block already specified', files[1].end)
-    const file = files[0]?.args[0]?.text
+    const [tlsLine, repeatedTlsLine] = propertyLines(input, 'tls')
+    if (repeatedTlsLine !== undefined) input.fail('tls block already specified', repeatedTlsLine.end)
+    const file = tlsLine?.args[0]?.text
     const address = addressOf(input, 'localhost:9153')
     return file === undefined ? { address } : { address, tlsConfig: pathAtRoot('', file) }
   },
@@ -131,6 +132,7 @@ function addressOf(input: ConfigureInput, defaultAddress: string): string {
 function lameduckOf(input: ConfigureInput): number {
   const text = propertyLines(input, 'lameduck')[0]?.args[0]?.text
   if (text === undefined) return 0
+  // The result is the duration in milliseconds, or an error message.
   const parsed = parseDurationOrError(text)
   if (typeof parsed === 'number') return parsed
   input.failPlain(`unable to parse lameduck duration value: '${text}' : ${parsed}`)

@@ -42,7 +42,8 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
   configure(input) {
     const lines = input.directives.flatMap(({ block = [] }) => block)
     const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
-    const [delayEvery, truncateEvery] = [amountOf(input, last('delay')), amountOf(input, last('truncate'))]
+    const delayEvery = amountOf(input, last('delay'))
+    const truncateEvery = amountOf(input, last('truncate'))
     const dropLine = last('drop')
     const hasDropAmount = dropLine !== undefined && dropLine.args.length > 0
     // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
@@ -60,6 +61,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
       handle(query): Eventually<Outcome> {
         const queryNumber = count++
         if (isEveryNth(queryNumber, config.dropEvery)) return drop
+        // `whenReady` below calls back at once if there is no promise to wait for.
         const wait: Eventually<void> = isEveryNth(queryNumber, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined

@@ -99,16 +99,11 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
 }
 
 function createErrors(consolidations: readonly Consolidation[], ports: Ports): Plugin {
-  // Both are indexed like `consolidations`: the number of errors in the current period, and the function that cancels
-  // the timer of that period's summary.
-  const counts = consolidations.map(() => 0)
-  const summaryTimers = new Map<number, () => void>()
-  const summarize = (index: number): void => {
-    summaryTimers.delete(index)
-    const rule = consolidations[index]
-    const count = counts[index] ?? 0
-    counts[index] = 0
-    if (rule === undefined) return
+  // The running period of each rule: its number of errors, and the function that cancels the timer of its summary.
+  const periods = new Map<Consolidation, { count: number; readonly cancelTimer: () => void }>()
+  const summarize = (rule: Consolidation): void => {
+    const count = periods.get(rule)?.count ?? 0
+    periods.delete(rule)
     const loggedCount = rule.showsFirst ? 1 : 0
     if (count <= loggedCount) return
     ports.log(
@@ -118,16 +113,15 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
   }
   /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */
   const countError = (error: string): Consolidation['level'] | undefined => {
-    const index = consolidations.findIndex(({ pattern }) => pattern.test(error))
-    const rule = consolidations[index]
+    const rule = consolidations.find(({ pattern }) => pattern.test(error))
     if (rule === undefined) return 'error'
-    counts[index] = (counts[index] ?? 0) + 1
+    const period = periods.get(rule)
+    if (period !== undefined) {
+      period.count++
+      return undefined
+    }
     // Only the first error of a period starts the timer, and only it may be logged in full.
-    if (counts[index] !== 1) return undefined
-    summaryTimers.set(
-      index,
-      ports.schedule(rule.periodMs, () => summarize(index)),
-    )
+    periods.set(rule, { count: 1, cancelTimer: ports.schedule(rule.periodMs, () => summarize(rule)) })
     return rule.showsFirst ? rule.level : undefined
   }
   return {
@@ -154,9 +148,9 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     acceptsEncoded: true,
     treatsAlike: () => true,
     close() {
-      for (const [index, cancel] of [...summaryTimers]) {
-        cancel()
-        summarize(index)
+      for (const [rule, { cancelTimer }] of [...periods]) {
+        cancelTimer()
+        summarize(rule)
       }
     },
   }

@@ -97,10 +97,10 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
     externalZones: config.zones,
     // `join` is called once all plugins of the server block have been created.
     join(plugins) {
-      const plugin = plugins.find(({ plugin: other }) => isKubernetes(other))?.plugin
-      if (plugin === undefined || !isKubernetes(plugin)) return
+      const kubernetes = plugins.map(({ plugin }) => plugin).find(isKubernetes)
+      if (kubernetes === undefined) return
       const { hasHeadless, ttlSeconds } = config
-      source = { index: plugin.index, options: plugin.config.options, hasHeadless, ttlSeconds }
+      source = { index: kubernetes.index, options: kubernetes.config.options, hasHeadless, ttlSeconds }
     },
     get startError() {
       return source === undefined ? 'kubernetes plugin not loaded' : undefined
@@ -144,6 +144,14 @@ function soaOf({ index }: ExternalSource, { nameServerLabel, ttlSeconds }: Exter
   return { name: zone, type: rrType.SOA, class: rrClass.IN, ttlSeconds, data }
 }
 
+function nodata(soa: DnsRecord): Reply {
+  return authoritativeReply([], [], [soa])
+}
+
+function nxdomain(soa: DnsRecord): Reply {
+  return { ...nodata(soa), rcode: rcode.NXDOMAIN }
+}
+
 /** Answers a query for the zone's own name, which has only SOA and NS records. */
 function apexReply(
   config: ExternalConfig,
@@ -154,7 +162,7 @@ function apexReply(
 ): Outcome {
   const { nameServerLabel, ttlSeconds } = config
   if (query.type === rrType.SOA) return replied(authoritativeReply([soa]))
-  if (query.type !== rrType.NS) return replied(authoritativeReply([], [], [soa]))
+  if (query.type !== rrType.NS) return replied(nodata(soa))
   const server = joinName(`ns1.${nameServerLabel}`, zone)
   const glue = addresses.map((address) =>
     addressRecord(joinName(`ns1.${nameServerLabel}`, query.name), ttlSeconds, address),
@@ -176,11 +184,11 @@ function nameServerReply(
 ): Outcome {
   const labels = labelsOf(name.slice(0, name.length - zone.length))
   const isServer = labels.length === 2 && labels[0] === 'ns1'
+  if (!isServer) return replied(labels.length === 1 ? nodata(soa) : nxdomain(soa))
   const answer = addresses
     .map((address) => addressRecord(query.name, config.ttlSeconds, address))
-    .filter((record) => isServer && record.type === query.type)
-  const reply = authoritativeReply(answer, [], answer.length === 0 ? [soa] : [])
-  return replied(isServer || labels.length === 1 ? reply : { ...reply, rcode: rcode.NXDOMAIN })
+    .filter((record) => record.type === query.type)
+  return replied(answer.length === 0 ? nodata(soa) : authoritativeReply(answer))
 }
 
 function serviceReply(
@@ -196,12 +204,13 @@ function serviceReply(
   if (reverse !== undefined) return reverseReply(source, config, query, reverse, soa)
   const entries = externalEntries(source, name, zone)
   if (entries === undefined && fallsThrough(config.fallthrough, name)) return next
-  if (entries === undefined) return replied({ ...authoritativeReply([], [], [soa]), rcode: rcode.NXDOMAIN })
+  if (entries === undefined) return replied(nxdomain(soa))
   return whenReady(recordsReply(source, entries, query, context), (reply) =>
-    replied(reply.answer.length === 0 ? authoritativeReply([], [], [soa]) : reply),
+    replied(reply.answer.length === 0 ? nodata(soa) : reply),
   )
 }
 
+/** Builds the records of a Service's hosts and ports (`entries`). A load balancer's host name is resolved too. */
 function recordsReply(
   source: ExternalSource,
   entries: readonly ExternalEntry[],
@@ -264,7 +273,7 @@ function reverseReply(
     .filter(({ namespace }) => options.namespaces.size === 0 || isExposed(index, options, namespace))
     .map((service) => joinName(`${service.name}.${service.namespace}`, zone))
   if (names.length === 0 && fallsThrough(config.fallthrough, foldName(query.name))) return next
-  if (names.length === 0) return replied({ ...authoritativeReply([], [], [soa]), rcode: rcode.NXDOMAIN })
+  if (names.length === 0) return replied(nxdomain(soa))
   const targets = [...new Set(names)]
   return replied(
     authoritativeReply(targets.map((target) => nameRecord(query.name, rrType.PTR, config.ttlSeconds, target))),

@@ -14,7 +14,10 @@ export function isMap(value: ExpressionValue): value is { readonly [key: string]
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** The built-in functions by name. Each throws if an argument has the wrong type. */
+/**
+ * The built-in functions by name. Each throws if an argument has the wrong type. A default of `null` treats a missing
+ * argument as `nil`.
+ */
 export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
   len(value = null) {
     if (typeof value === 'string') return [...value].length

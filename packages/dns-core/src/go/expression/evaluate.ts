@@ -48,7 +48,7 @@ function namesOf(expression: Expression): string[] {
  * closure such as that of `any(list, # > 1)`.
  */
 export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
-  const value = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
+  const evaluateChild = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
   switch (expression.kind) {
     case 'value':
       return expression.value
@@ -57,28 +57,30 @@ export function evaluate(expression: Expression, scope: ExpressionScope, element
     case 'name':
       return Object.hasOwn(scope.values, expression.name) ? (scope.values[expression.name] ?? null) : null
     case 'list':
-      return expression.items.map(value)
+      return expression.items.map(evaluateChild)
     case 'map':
-      return Object.fromEntries(expression.entries.map(([key, item]) => [String(value(key)), value(item)]))
+      return Object.fromEntries(
+        expression.entries.map(([key, item]) => [String(evaluateChild(key)), evaluateChild(item)]),
+      )
     case 'unary':
       return expression.operator === 'not'
-        ? !asBoolean(value(expression.operand))
-        : applySign(expression.operator, value(expression.operand))
+        ? !asBoolean(evaluateChild(expression.operand))
+        : applySign(expression.operator, evaluateChild(expression.operand))
     case 'binary':
       return binary(
         expression.operator,
-        () => value(expression.left),
-        () => value(expression.right),
+        () => evaluateChild(expression.left),
+        () => evaluateChild(expression.right),
       )
     case 'choice':
-      return asBoolean(value(expression.test)) ? value(expression.yes) : value(expression.no)
+      return evaluateChild(asBoolean(evaluateChild(expression.test)) ? expression.yes : expression.no)
     case 'member':
-      return memberOf(value(expression.object), value(expression.key), expression.isOptional)
+      return memberOf(evaluateChild(expression.object), evaluateChild(expression.key), expression.isOptional)
     case 'slice':
       return sliceOf(
-        value(expression.object),
-        expression.from && value(expression.from),
-        expression.to && value(expression.to),
+        evaluateChild(expression.object),
+        expression.from && evaluateChild(expression.from),
+        expression.to && evaluateChild(expression.to),
       )
     case 'call':
       return call(expression, scope, element)
@@ -135,16 +137,16 @@ function binary(operator: string, left: () => ExpressionValue, right: () => Expr
     case 'in':
       if (Array.isArray(b)) return b.some((item) => isEqual(a, item))
       return isMap(b) && Object.hasOwn(b, String(a))
-    case '+':
-      if (typeof a === 'string' && typeof b === 'string') return a + b
   }
-  if (typeof a === 'string' && typeof b === 'string') return compareTexts(operator, a, b)
-  if (typeof a === 'number' && typeof b === 'number') return computeNumbers(operator, a, b)
+  if (typeof a === 'string' && typeof b === 'string') return applyToStrings(operator, a, b)
+  if (typeof a === 'number' && typeof b === 'number') return applyToNumbers(operator, a, b)
   throw new Error(`invalid operation: ${operator} (mismatched types)`)
 }
 
-function compareTexts(operator: string, a: string, b: string): boolean {
+function applyToStrings(operator: string, a: string, b: string): boolean | string {
   switch (operator) {
+    case '+':
+      return a + b
     case '<':
       return a < b
     case '>':
@@ -185,7 +187,7 @@ function compiledPattern(text: string): ReturnType<typeof compileGoRegexp> {
 
 const maxRangeLength = 1e6
 
-function computeNumbers(operator: string, a: number, b: number): ExpressionValue {
+function applyToNumbers(operator: string, a: number, b: number): ExpressionValue {
   switch (operator) {
     case '<':
       return a < b
@@ -221,6 +223,7 @@ function isEqual(a: ExpressionValue, b: ExpressionValue): boolean {
   return a === b || (typeof a === 'object' && typeof b === 'object' && JSON.stringify(a) === JSON.stringify(b))
 }
 
+/** Evaluates `object[key]` or `object.key`. `isOptional` is true for `object?.key`. */
 function memberOf(object: ExpressionValue, key: ExpressionValue, isOptional: boolean): ExpressionValue {
   if (Array.isArray(object) && typeof key === 'number') {
     const item = object.at(key)

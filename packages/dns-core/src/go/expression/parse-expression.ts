@@ -8,11 +8,12 @@ export type Expression =
   | { readonly kind: 'map'; readonly entries: readonly (readonly [key: Expression, value: Expression])[] }
   | { readonly kind: 'unary'; readonly operator: string; readonly operand: Expression }
   | { readonly kind: 'binary'; readonly operator: string; readonly left: Expression; readonly right: Expression }
+  /** `test ? yes : no` */
   | { readonly kind: 'choice'; readonly test: Expression; readonly yes: Expression; readonly no: Expression }
   | { readonly kind: 'member'; readonly object: Expression; readonly key: Expression; readonly isOptional: boolean }
   | { readonly kind: 'slice'; readonly object: Expression; readonly from?: Expression; readonly to?: Expression }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[] }
-  /** `#`, the current element inside a closure. */
+  /** `#`, the current element inside a closure, such as the second argument of `any(list, # > 1)`. */
   | { readonly kind: 'element' }
 
 /** A syntax tree, or a syntax error. */
@@ -39,6 +40,7 @@ interface Token {
   /** `word` is an identifier or keyword, and `sign` is an operator or bracket. */
   readonly kind: 'string' | 'number' | 'word' | 'sign' | 'end'
   readonly text: string
+  /** The offset in the source. Errors print it as `(1:COLUMN)`. */
   readonly at: number
 }
 

@@ -95,9 +95,7 @@ function unaryType(operator: string, operand: ValueType): ValueType {
 }
 
 function binaryType(operator: string, left: ValueType, right: ValueType): ValueType {
-  const bothAre = (...wanted: readonly ValueType[]): boolean =>
-    isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
-  const result = resultOf(operator, left, right, bothAre)
+  const result = resultOf(operator, left, right)
   if (result !== undefined) return result
   throw new TypeCheckError(
     `invalid operation: ${operator} (mismatched types ${goTypeName(left)} and ${goTypeName(right)})`,
@@ -105,12 +103,9 @@ function binaryType(operator: string, left: ValueType, right: ValueType): ValueT
 }
 
 /** Returns the result type of a binary operator, or `undefined` if it does not accept these operand types. */
-function resultOf(
-  operator: string,
-  left: ValueType,
-  right: ValueType,
-  bothAre: (...wanted: readonly ValueType[]) => boolean,
-): ValueType | undefined {
+function resultOf(operator: string, left: ValueType, right: ValueType): ValueType | undefined {
+  const bothAre = (...wanted: readonly ValueType[]): boolean =>
+    isAssignable(left, ...wanted) && isAssignable(right, ...wanted)
   switch (operator) {
     case '==':
     case '!=':
@@ -126,6 +121,7 @@ function resultOf(
     case '>=':
       return bothAre('int', 'float') || bothAre('string') ? 'bool' : undefined
     case '+':
+      // If both types are `any`, this may be an addition too, so it is not known to give a string.
       if (bothAre('string') && (left === 'string' || right === 'string')) return 'string'
       return bothAre('int', 'float') ? arithmeticType(left, right) : undefined
     case '-':
@@ -146,6 +142,7 @@ function resultOf(
       return bothAre('string') ? 'bool' : undefined
     case 'in':
       return inType(left, right)
+    // The only other operator is `??`.
     default:
       return 'any'
   }
@@ -221,15 +218,16 @@ function callType(name: string, args: readonly Expression[], scope: Scope): Valu
   const argumentScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
   const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, argumentScope))]
   const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
-  if (parameters !== undefined && types.length !== parameters.length)
+  if (parameters === undefined) return returns
+  if (types.length !== parameters.length)
     throw new TypeCheckError(
       `${types.length < parameters.length ? 'not enough' : 'too many'} arguments to call ${name}`,
     )
-  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, parameters?.[at] ?? type))
+  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, parameters[at] ?? type))
   if (mismatchIndex >= 0)
     // The trailing space is part of expr-lang's message.
     throw new TypeCheckError(
-      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${parameters?.[mismatchIndex]}) to call ${name} `,
+      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${parameters[mismatchIndex]}) to call ${name} `,
     )
   return returns
 }

@@ -47,18 +47,11 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
       .join(''),
   println: (args) => `${args.map(printValue).join(' ')}\n`,
   printf: ([format, ...args]) => formatText(String(format), args),
-  html: (args) =>
-    args
-      .map(printValue)
-      .join('')
-      .replaceAll(/["&'<>\0]/g, (c) => htmlEscapes[c] ?? c),
-  js: (args) =>
-    args
-      .map(printValue)
-      .join('')
-      .replaceAll(/[\\'"<>&=]|[\0-\x1f]/g, escapeScript),
+  html: (args) => concatenate(args).replaceAll(/["&'<>\0]/g, (c) => htmlEscapes[c] ?? c),
+  js: (args) => concatenate(args).replaceAll(/[\\'"<>&=]|[\0-\x1f]/g, escapeScript),
+  // Unlike `encodeURIComponent`, Go writes a space as `+` and also escapes `!'()*`.
   urlquery: (args) =>
-    encodeURIComponent(args.map(printValue).join(''))
+    encodeURIComponent(concatenate(args))
       .replaceAll('%20', '+')
       .replaceAll(/[!'()*]/g, percentEscape),
   // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates. `bits` is ignored.
@@ -74,6 +67,10 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
   },
 }
 
+function concatenate(args: readonly TemplateValue[]): string {
+  return args.map(printValue).join('')
+}
+
 /** Returns the element of a list, string or map at a key, for the `index` function. */
 function elementAt(collection: TemplateValue, key: TemplateValue): TemplateValue {
   if (Array.isArray(collection) || typeof collection === 'string') {
@@ -87,6 +84,7 @@ function elementAt(collection: TemplateValue, key: TemplateValue): TemplateValue
     throw new Error(`value has type ${typeof key === 'number' ? 'int' : typeof key}; should be string`)
   // COMPAT: a missing map key yields the zero value, which is an empty string for every map that templates can access.
   const found = (collection as TemplateObject)[key]
+  // A member may be a function, which computes the value on demand.
   return typeof found === 'function' ? found() : (found ?? '')
 }
 

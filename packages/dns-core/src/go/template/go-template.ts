@@ -59,18 +59,19 @@ function splitActions(text: string): SourceSegment[] {
   for (;;) {
     const open = rest.indexOf('{{')
     const literal = open < 0 ? rest : rest.slice(0, open)
-    const action = open < 0 ? '' : rest.slice(open + 2)
-    const trimsBefore = /^-\s/.test(action)
-    const left = trimsNext ? literal.trimStart() : literal
-    segments.push({ isAction: false, text: trimsBefore ? left.trimEnd() : left })
+    const afterOpen = open < 0 ? '' : rest.slice(open + 2)
+    const trimsBefore = /^-\s/.test(afterOpen)
+    const startTrimmed = trimsNext ? literal.trimStart() : literal
+    segments.push({ isAction: false, text: trimsBefore ? startTrimmed.trimEnd() : startTrimmed })
     if (open < 0) return segments
     // Match up to the first `}}` that is not inside a string.
-    const close = /(?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?\}\}/s.exec(action)?.[0]
-    if (close === undefined) throw new Error('unclosed action')
-    trimsNext = /\s-\}\}$/.test(close)
-    const body = close.slice(trimsBefore ? 1 : 0, trimsNext ? -3 : -2).trim()
+    const actionSource = /(?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?\}\}/s.exec(afterOpen)?.[0]
+    if (actionSource === undefined) throw new Error('unclosed action')
+    trimsNext = /\s-\}\}$/.test(actionSource)
+    // Remove the trim markers and the closing `}}`.
+    const body = actionSource.slice(trimsBefore ? 1 : 0, trimsNext ? -3 : -2).trim()
     if (!body.startsWith('/*')) segments.push({ isAction: true, text: body })
-    rest = action.slice(close.length)
+    rest = afterOpen.slice(actionSource.length)
   }
 }
 
@@ -122,6 +123,7 @@ function readAssignment(
 
 type Keyword = 'if' | 'range' | 'with'
 
+/** Compiles an `if`, `range` or `with` structure, and leaves the reader at its `end`. */
 function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
   // `readElse` also calls this function, for `else if` and `else with`.
   const text = (reader.segments[reader.at]?.text ?? '').replace(/^(?:else\s+)?(?:if|range|with)\b\s*/, '')
@@ -197,6 +199,7 @@ interface TokenReader {
 }
 
 function compilePipeline(text: string, { variables }: SegmentReader): Expression {
+  // A token is a quoted string, a raw string, a character constant, `(`, `)`, `|`, or a run of other characters.
   const tokens = text.match(/"(?:[^"\\]|\\.)*"|`[^`]*`|'(?:[^'\\]|\\.)*'|[()|]|[^\s()|]+/g) ?? []
   const reader: TokenReader = { tokens, variables, at: 0 }
   const expression = readPipeline(reader)
@@ -215,6 +218,7 @@ function readPipeline(reader: TokenReader): Expression {
   return expression
 }
 
+/** Compiles one command of a pipeline: a function with its arguments, a field with arguments, or a single operand. */
 function readCall(reader: TokenReader): Expression {
   const head = reader.tokens[reader.at]
   if (head === undefined) throw new Error('missing value for command')
@@ -287,6 +291,7 @@ function pathOf(text: string): string[] {
   return text.split('.').filter((part) => part !== '')
 }
 
+/** Returns a field's value. Unlike `memberOf`, it calls a field that is a function, as Go calls a method. */
 function fieldOf(value: TemplateValue, name: string): TemplateValue {
   const found = memberOf(value, name)
   return typeof found === 'function' ? found() : found

@@ -1,4 +1,5 @@
-// Parses the `cache` directive for cache.ts (CoreDNS plugin/cache/setup.go).
+// Parses the `cache` directive for cache.ts (CoreDNS plugin/cache/setup.go). `input.fail` records an error that rejects
+// the Corefile, but does not throw, so parsing continues and its result is then unused.
 
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
 import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
@@ -96,6 +97,7 @@ export function configureCache(input: ConfigureInput): CacheConfig {
   const hasTtl = first !== undefined && /^[+-]?[0-9]+$/.test(first.text)
   const ttl = hasTtl ? parsePositiveTtl(input, first) : undefined
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  // If a property is repeated, the last line wins.
   const prefetch = lines('prefetch').pop()
   const stale = lines('serve_stale').pop()
   const policy = lines('serve_stale_policy').pop()
@@ -109,8 +111,8 @@ export function configureCache(input: ConfigureInput): CacheConfig {
   }
   return {
     zones: zonesOrBlock(input, hasTtl ? others : directive.args),
-    success: cacheLimitsOf(input, lines('success'), lines('disable'), 'success', ttl ?? 3600),
-    denial: cacheLimitsOf(input, lines('denial'), lines('disable'), 'denial', ttl ?? 1800),
+    success: cacheLimitsOf(input, lines, 'success', ttl ?? 3600),
+    denial: cacheLimitsOf(input, lines, 'denial', ttl ?? 1800),
     failSeconds: failSeconds(input, lines('servfail').pop()),
     keepsTtl: lines('keepttl').length > 0,
     prefersPositive: hasPreferPositive,
@@ -129,21 +131,20 @@ function parsePositiveTtl(input: ConfigureInput, token: DirectiveToken | undefin
 
 function cacheLimitsOf(
   input: ConfigureInput,
-  lines: readonly Directive[],
-  disables: readonly Directive[],
-  name: string,
-  ttl: number,
+  lines: (property: string) => readonly Directive[],
+  cacheType: 'success' | 'denial',
+  defaultMaxTtl: number,
 ): CacheLimits {
-  const except = disables
-    .filter((line) => line.args[0]?.text === name)
+  const except = lines('disable')
+    .filter((line) => line.args[0]?.text === cacheType)
     .flatMap((line) => zonesOrBlock(input, line.args.slice(1)))
-  const [capacity, max, min] = lines[lines.length - 1]?.args ?? []
+  const [capacity, max, min] = lines(cacheType).at(-1)?.args ?? []
   const minTtl = integerArgument(input, min) ?? 5
   if (min !== undefined && minTtl < 0) input.fail(`cache min TTL can not be negative: ${minTtl}`, min)
   return {
     // COMPAT: the minimum is 1024, because CoreDNS has 256 shards of at least four entries each (plugin/pkg/cache).
     capacity: Math.max(1024, integerArgument(input, capacity) ?? defaultCapacity),
-    maxTtl: parsePositiveTtl(input, max) ?? ttl,
+    maxTtl: parsePositiveTtl(input, max) ?? defaultMaxTtl,
     minTtl,
     except,
   }
@@ -178,7 +179,9 @@ function prefetchOf(input: ConfigureInput, line: Directive): NonNullable<CacheCo
   return { hits, gapMs: durationArgument(input, duration) ?? 60_000, percent }
 }
 
+/** Parses `N%`, or returns NaN. A missing `%` is left for the caller to report. */
 function percentOf(input: ConfigureInput, token: DirectiveToken): number {
+  // The result is the number, or else the error message of Go's `strconv.Atoi`.
   const parsed = parseIntegerOrError(token.text.replace(/%$/, ''), 'Atoi')
   if (typeof parsed === 'string' && token.text.endsWith('%')) input.fail(parsed, token)
   return typeof parsed === 'string' ? Number.NaN : parsed

@@ -1,5 +1,8 @@
 // The entries of the cache plugin, and its rules for replies: how they are classified, which may be stored and for how
 // long, and how they are adjusted when served (CoreDNS plugin/cache/item.go and plugin/pkg/response).
+//
+// A forwarded reply may have its records in wire format, in `Reply.encoded`, and empty sections. Those records are a
+// CNAME chain, possibly empty, that ends either in addresses or in a SOA.
 
 import type { ResendPermit } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
@@ -142,6 +145,7 @@ export function createItem(
 export interface ClassifiedReply {
   readonly reply: Reply
   readonly replyClass: ReplyClass
+  /** The TTL, as `lifetimeSeconds` computes it. */
   readonly seconds: number
 }
 
@@ -171,8 +175,7 @@ function lowerTtl(lowest: number, { ttlSeconds }: DnsRecord): number {
 }
 
 function hasSoa(reply: Reply): boolean {
-  // `encoded` holds records that were left in wire format. That happens only if they end in addresses or in a SOA, so a
-  // reply without addresses has a SOA.
+  // Encoded records that do not end in addresses end in a SOA.
   if (reply.encoded !== undefined) return reply.encoded.addressCount === 0
   return reply.authority.some((record) => record.type === rrType.SOA)
 }
@@ -182,6 +185,7 @@ function answersType(query: Query, reply: Reply): boolean {
   if (query.type === rrType.ANY) return true
   if (reply.encoded !== undefined) return reply.encoded.addressCount > 0
   let name = foldName(query.name)
+  // A chain cannot be longer than the answer section, so the bound ends a CNAME loop.
   for (let i = 0; i <= reply.answer.length; i++) {
     if (reply.answer.some((r: DnsRecord) => r.type === query.type && foldName(r.name) === name)) return true
     const alias = reply.answer.find((r) => r.type === rrType.CNAME && foldName(r.name) === name)

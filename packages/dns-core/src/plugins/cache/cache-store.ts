@@ -27,12 +27,14 @@ export class CacheStore {
     denial: new ItemQueue(),
   }
   private readonly config: CacheConfig
+  /** A cache key identifies the question, and is the `key` of an item. */
   private readonly cacheKeysByEvictionKey = new Map<string, Set<string>>()
   /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
   private clusterZones: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
   /** The recent cluster changes, so that a reply that became outdated while it was in flight is not stored. */
   readonly changes: RecentChanges = new RecentChanges()
 
+  /** The memory limit of each of the two caches. */
   private readonly maxQueueBytes: number
 
   constructor(config: CacheConfig, maxBytes: number = Number.POSITIVE_INFINITY) {
@@ -126,6 +128,7 @@ export class CacheStore {
     return size > this.config[cacheType].capacity || bytes > this.maxQueueBytes
   }
 
+  /** Removes an item from one cache, and reports whether it was there. */
   private remove(cacheType: CacheType, key: string): boolean {
     const item = this.queues[cacheType].get(key)
     if (item === undefined) return false

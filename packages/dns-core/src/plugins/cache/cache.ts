@@ -1,6 +1,9 @@
 // The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike CoreDNS, it evicts an
 // entry as soon as a cluster object that it depends on changes. It also lets the server resend a hit as a pre-encoded
 // response, without running the plugin chain (`ItemResendPermit`).
+//
+// `context.answeredBy` carries information about the current reply between the plugins and the server. `whenReady` is
+// `then` for a value that may not be a promise.
 
 import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
 import type { Context, Plugin, ResendPermit } from '../../chain/plugin.ts'
@@ -113,7 +116,6 @@ function serveItem(
   context: Context,
 ): Eventually<Outcome> {
   const { config, ports } = state
-  const { key } = item
   const nowMs = ports.nowMs()
   const secondsLeft = remainingSeconds(item, nowMs)
   const serveStored = (): Outcome => {
@@ -124,16 +126,14 @@ function serveItem(
   }
   if (secondsLeft > 0) {
     countHit(config, item, nowMs)
+    // Near its expiry, an item's hits must pass through this function, so that one can start the prefetch.
     if (!isNearExpiry(config, item, secondsLeft)) allowResend(state, item, context)
-    else if (item.hits >= (config.prefetch?.hits ?? 0))
-      refreshInBackground(state, item, query, key, context, 'prefetch')
+    else if (item.hits >= (config.prefetch?.hits ?? 0)) refreshInBackground(state, item, query, context, 'prefetch')
     return serveStored()
   }
-  if (config.stale?.mode !== 'verify') {
-    refreshInBackground(state, item, query, key, context, 'stale')
-    return serveStored()
-  }
-  return verifyFirst(state, item, query, key, context, serveStored)
+  if (config.stale?.mode === 'verify') return verifyFirst(state, item, query, context, serveStored)
+  refreshInBackground(state, item, query, context, 'stale')
+  return serveStored()
 }
 
 // Implements `serve_stale verify`: queries the later plugins first, and serves the stale entry if that fails. With a
@@ -142,7 +142,6 @@ function verifyFirst(
   state: CacheState,
   item: CacheItem,
   query: Query,
-  key: string,
   context: Context,
   serveStored: () => Outcome,
 ): Eventually<Outcome> {
@@ -152,16 +151,16 @@ function verifyFirst(
     if (item.isRefreshing || ports.nowMs() < item.retryAfterMs) return serveStored()
     item.isRefreshing = true
   }
-  const fresh = whenReady(refresh(state, query, key, context, 'verify'), (outcome) => {
+  const verifiedOutcome = whenReady(refresh(state, query, item.key, context, 'verify'), (outcome) => {
     item.isRefreshing = false
     const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
     if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
     return isReplacement ? outcome : serveStored()
   })
-  if (verifyTimeoutMs === 0 || !(fresh instanceof Promise)) return fresh
+  if (verifyTimeoutMs === 0 || !(verifiedOutcome instanceof Promise)) return verifiedOutcome
   return new Promise((resolve, reject) => {
     const cancel = ports.schedule(verifyTimeoutMs, () => resolve(serveStored()))
-    fresh.finally(cancel).then(resolve, reject)
+    verifiedOutcome.finally(cancel).then(resolve, reject)
   })
 }
 
@@ -170,7 +169,6 @@ function refreshInBackground(
   state: CacheState,
   item: CacheItem,
   query: Query,
-  key: string,
   context: Context,
   mode: 'prefetch' | 'stale',
 ): void {
@@ -183,11 +181,11 @@ function refreshInBackground(
   const refreshQuery: Query = { ...query, transport: 'tcp' }
   ports.metrics.add('coredns_cache_prefetch_total', metricLabels(state, context))
   ports.schedule(0, () => {
-    void whenReady(refresh(state, refreshQuery, key, context, mode), (outcome) => {
+    void whenReady(refresh(state, refreshQuery, item.key, context, mode), (outcome) => {
       item.isRefreshing = false
       const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
       if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
-      const renewed = state.store.peek(key)
+      const renewed = state.store.peek(item.key)
       // The new item inherits the hit count, so that a popular name keeps being prefetched.
       if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
     })
@@ -253,7 +251,11 @@ function refresh(
   })
 }
 
-/** Stores a reply, unless cluster data that it depends on has changed since the change counter was `changeCountAtQuery`. */
+/**
+ * Stores a reply, unless cluster data that it depends on changed while it was in flight.
+ *
+ * @param changeCountAtQuery - the value of `store.changes.count` when the later plugins were queried
+ */
 function storeReply(
   state: CacheState,
   key: string,
@@ -273,6 +275,7 @@ function storeReply(
   // An eviction key identifies a piece of cluster data whose change evicts the entry.
   const evictionKeys = [...store.evictionKeysOfNames(names), ...watchingPlugins.map(({ evictionKey }) => evictionKey)]
   if (evictionKeys.some((evictionKey) => store.changes.hasChanged(evictionKey, changeCountAtQuery))) return
+  // If no plugin has changed the upstream's reply, its original bytes can be stored without encoding it again.
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
   // A verification with a timeout may finish after the client has been answered, so it counts as background too.
   const hasVerifyTimeout = (config.stale?.verifyTimeoutMs ?? 0) > 0

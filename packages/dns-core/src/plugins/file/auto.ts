@@ -76,11 +76,7 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   const { directory, reloadMs } = config
   const zones = new Map<Name, ServedZone>()
   const scan = (): void => {
-    const pathsByZone = new Map<Name, string>()
-    for (const fileName of [...ports.listDirectory(directory)].sort()) {
-      const name = zoneNameOf(fileName, config)
-      if (name !== undefined && !pathsByZone.has(name)) pathsByZone.set(name, `${directory}/${fileName}`)
-    }
+    const pathsByZone = listZoneFiles(config, ports)
     const listingError = ports.fileError?.(directory)
     // A missing directory counts as empty. Any other listing error is logged.
     if (listingError !== undefined && !listingError.isAbsent) {
@@ -94,16 +90,19 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
       zones.delete(name)
       ports.log('info', `plugin/auto: Deleting zone \`${name}'`)
     }
-    for (const [name, path] of pathsByZone) {
-      const loadedZone = zones.get(name)
-      const zone = loadedZone?.source.path === path ? loadedZone : servedZone({ path, reloadMs, reloadsByMtime: false })
-      const error = loadZone(name, zone, ports)
-      if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
-      // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
-      if (zone.data === undefined || loadedZone === zone) continue
-      zones.set(name, zone)
-      ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
-    }
+    for (const [name, path] of pathsByZone) load(name, path)
+  }
+  // Reloads a zone that is already served from this file, or else adds it.
+  const load = (name: Name, path: string): void => {
+    const current = zones.get(name)
+    const isSameFile = current?.source.path === path
+    const zone = isSameFile ? current : servedZone({ path, reloadMs, reloadsByMtime: false })
+    const error = loadZone(name, zone, ports)
+    if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
+    // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
+    if (isSameFile || zone.data === undefined) return
+    zones.set(name, zone)
+    ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
   }
   scan()
   return {
@@ -112,8 +111,19 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   }
 }
 
+/** Returns the path of each zone's file. If several files give the same zone name, the first in name order wins. */
+function listZoneFiles(config: AutoConfig, ports: Ports): Map<Name, string> {
+  const pathsByZone = new Map<Name, string>()
+  for (const fileName of [...ports.listDirectory(config.directory)].sort()) {
+    const name = zoneNameOf(fileName, config)
+    if (name !== undefined && !pathsByZone.has(name)) pathsByZone.set(name, `${config.directory}/${fileName}`)
+  }
+  return pathsByZone
+}
+
 /** Reports whether a file is really gone. A file is also missing from the listing while its directory is unreadable. */
 function isAbsent(path: string, ports: Ports): boolean {
+  // `fileError` says why the last read of a path failed, so the file is read first. Without it, trust the listing.
   if (ports.fileError === undefined) return true
   return ports.readFile(path) === undefined && ports.fileError(path)?.isAbsent === true
 }

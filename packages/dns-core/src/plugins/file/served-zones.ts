@@ -43,6 +43,7 @@ export interface ZoneSource {
 export interface ServedZone {
   readonly source: ZoneSource
   data: ZoneData | undefined
+  /** Reads the zone file and those that it includes, and detects when one of them has changed. */
   readonly file: FollowedFile
 }
 
@@ -77,7 +78,7 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
   const { file } = zone
   // Skip the load if neither the zone file nor a file that it includes has changed.
   if (!file.beginLoad(ports)) return undefined
-  const read = (name: string): string | undefined => file.read(ports, name, decodeZoneText)
+  const read = (filePath: string): string | undefined => file.read(ports, filePath, decodeZoneText)
   const text = read(path)
   if (text === undefined) {
     // COMPAT: an unreadable file prevents startup only if reloading is disabled (CoreDNS plugin/file).
@@ -87,6 +88,7 @@ export function loadZone(name: Name, zone: ServedZone, ports: Ports): string | u
   }
   const parsed = parseZoneFile(text, path, name, read)
   if ('error' in parsed) {
+    // Count a failed reload in the metrics.
     if (zone.data !== undefined) file.fail(ports)
     return parsed.error
   }
@@ -127,6 +129,7 @@ export function serveZones(
       if (zone.data === undefined) return failed(rcode.SERVFAIL)
       // Transfers are served by the `transfer` plugin, which calls the `transfer` method below.
       if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
+      // A query that arose from following too many CNAMEs fails, unless it asks for the zone's own SOA or NS records.
       const isApex = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
       if (!isApex && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
       const lookupExternal = (target: Name) => context.lookup(followingAlias(query, target))

@@ -1,4 +1,6 @@
 // Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
+// The syntax is `forward FROM TO... { PROPERTIES }`. `input.fail` rejects the Corefile, and `input.failPlain` does so
+// without a file position. Neither throws, so parsing continues with a default.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
@@ -150,11 +152,15 @@ const maxUpstreams = 15
 
 const defaultPorts = { dns: 53, tls: 853, https: 443 }
 
+/** Returns an input whose `fail` omits the file position. */
+function withoutPositions(input: ConfigureInput): ConfigureInput {
+  return { ...input, fail: (text) => input.failPlain(text) }
+}
+
 /** Parses one `forward` directive. */
 export function configureForward(inputWithPosition: ConfigureInput, directive: Directive): ForwardConfig {
-  // COMPAT: most errors of this plugin have no file position. `inputWithPosition` reports with a position, and `input`
-  // without one.
-  const input: ConfigureInput = { ...inputWithPosition, fail: (text) => inputWithPosition.failPlain(text) }
+  // COMPAT: most errors of this plugin have no file position.
+  const input = withoutPositions(inputWithPosition)
   const [from, ...to] = directive.args
   const zones = parseZones(from?.text ?? '')
   if (zones === undefined || zones[0] === undefined) input.fail(`unable to normalize '${from?.text}'`, directive.end)
@@ -193,12 +199,12 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
     ...(tlsPaths === undefined ? {} : { tls: tlsFiles(tlsPaths) }),
     ...(tlsServerName === undefined ? {} : { tlsServerName }),
     policy: policyOf(inputWithPosition, arg('policy')),
-    healthCheck: healthCheckOf(inputWithPosition, input, lines('health_check').pop()),
+    healthCheck: healthCheckOf(inputWithPosition, lines('health_check').pop()),
     maxConcurrent: nonNegativeInteger(input, arg('max_concurrent'), 'max_concurrent') ?? 0,
     nextRcodes: rcodes('next'),
     nextOnNodata: lines('next_on_nodata').length > 0,
     failsFast: lines('failfast_all_unhealthy_upstreams').length > 0,
-    failoverRcodes: failoverOf(input, lines('failover'), rcodes('failover')),
+    failoverRcodes: failoverOf(input, rcodes('failover')),
     resolvers: lines('resolver').flatMap((line) => line.args.map((a) => resolverOf(input, a))),
     ...(sourceAddress === undefined ? {} : { sourceAddress }),
     method: methodOf(input, arg('doh_method')),
@@ -263,9 +269,8 @@ function tlsFiles([first, second, third]: readonly string[]): NonNullable<Forwar
   }
 }
 
-function failoverOf(input: ConfigureInput, lines: readonly Directive[], codes: readonly number[]): readonly number[] {
-  const [line] = lines
-  if (line !== undefined && codes.includes(rcode.NOERROR)) input.fail('NoError cannot be used in failover', line.end)
+function failoverOf(input: ConfigureInput, codes: readonly number[]): readonly number[] {
+  if (codes.includes(rcode.NOERROR)) input.failPlain('NoError cannot be used in failover')
   return codes
 }
 
@@ -290,44 +295,33 @@ function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): For
   return 'random'
 }
 
-function healthCheckOf(
-  inputWithPosition: ConfigureInput,
-  input: ConfigureInput,
-  line: Directive | undefined,
-): ForwardConfig['healthCheck'] {
+/** Parses `health_check DURATION [no_rec] [domain NAME]`. */
+function healthCheckOf(input: ConfigureInput, line: Directive | undefined): ForwardConfig['healthCheck'] {
   const [interval, ...options] = line?.args ?? []
   let recursionDesired = true
   let domain: Name = '.'
-  for (let at = 0; at < options.length; at++) {
-    const keyword = options[at]?.text
-    if (keyword === 'no_rec') recursionDesired = false
-    else if (keyword === 'domain') {
-      domain = domainOf(inputWithPosition, input, options[at + 1], options[at])
-      at++
-    } else if (line !== undefined) input.fail(`health_check: unknown option ${keyword}`, line.end)
+  for (let option = options.shift(); option !== undefined; option = options.shift()) {
+    if (option.text === 'no_rec') recursionDesired = false
+    else if (option.text === 'domain') domain = domainOf(input, option, options.shift())
+    else input.failPlain(`health_check: unknown option ${option.text}`)
   }
-  return { intervalMs: nonNegativeDuration(input, interval, 'health_check') ?? 500, recursionDesired, domain }
+  const intervalMs = nonNegativeDuration(withoutPositions(input), interval, 'health_check') ?? 500
+  return { intervalMs, recursionDesired, domain }
 }
 
-function domainOf(
-  inputWithPosition: ConfigureInput,
-  input: ConfigureInput,
-  token: DirectiveToken | undefined,
-  keywordToken: DirectiveToken | undefined,
-): Name {
-  const zone = token === undefined ? undefined : parseZones(token.text)?.[0]
-  if (token === undefined && keywordToken !== undefined) {
-    inputWithPosition.fail("Wrong argument count or unexpected line ending after 'domain'", keywordToken)
-  } else if (zone === undefined && token !== undefined) {
-    input.fail(`health_check: invalid domain name ${token.text}`, token)
+function domainOf(input: ConfigureInput, keyword: DirectiveToken, name: DirectiveToken | undefined): Name {
+  if (name === undefined) {
+    input.fail("Wrong argument count or unexpected line ending after 'domain'", keyword)
+    return '.'
   }
+  const zone = parseZones(name.text)?.[0]
+  if (zone === undefined) input.failPlain(`health_check: invalid domain name ${name.text}`)
   return zone ?? '.'
 }
 
 function readTimeoutOf(input: ConfigureInput, token: DirectiveToken | undefined): number {
   const ms = durationArgument(input, token) ?? 2000
-  if (ms <= 0)
-    input.fail(`read_timeout must be positive: ${printGoDuration(ms)}`, token ?? { text: '', file: '', line: 0 })
+  if (ms <= 0) input.failPlain(`read_timeout must be positive: ${printGoDuration(ms)}`)
   return ms
 }
 

@@ -47,10 +47,12 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
   },
 })
 
+/** The running state of one `forward` directive. */
 interface Forwarder {
   readonly config: ForwardConfig
   readonly ports: Ports
   concurrentQueries: number
+  /** Sends queries to the upstreams, and merges identical concurrent ones. */
   readonly exchanges: SharedExchanges
   /** An error that prevents the server from starting. */
   readonly startError: string | undefined
@@ -128,6 +130,7 @@ function forwardThrough(
         context.metadata.set('forward/upstream', () => upstream.label)
       // The upstream's response was for a different question.
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
+      // `unreached` lets `dns explain` name the upstreams that could not be reached.
       if (result.kind === 'error')
         return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
       if (index + 1 < forwarders.length && passesToNextDirective(config, result.reply)) {
@@ -158,6 +161,7 @@ function passesToNextDirective(config: ForwardConfig, reply: Reply): boolean {
   return config.nextRcodes.includes(reply.rcode) || (config.nextOnNodata && isEmpty)
 }
 
+/** Returns the options that all exchanges of a directive share. Each query overrides `useTcp` and `acceptsEncoded`. */
 function exchangeOptions(config: ForwardConfig): ExchangeOptions {
   return {
     useTcp: false,

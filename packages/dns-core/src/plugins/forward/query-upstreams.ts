@@ -36,6 +36,7 @@ const optionBytes = 256
 /** The result for a query that did not fit in the memory budget. */
 export const outOfMemory: Attempt = { result: { kind: 'outOfMemory' }, upstream: undefined }
 
+/** The result if no query was sent. The message is that of CoreDNS, which calls upstreams proxies. */
 const noAttempt: Attempt = {
   result: { kind: 'error', error: 'no healthy proxies', isTimeout: false, wasCached: false },
   upstream: undefined,
@@ -57,9 +58,10 @@ export async function queryUpstreams(
   const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
   const configuredAttempts = config.maxConnectAttempts ?? 2 * upstreams.length
+  // `max_connect_attempts 0` means no limit. Only errors count as attempts, not replies that cause a failover.
   const maxAttempts = configuredAttempts === 0 ? Number.POSITIVE_INFINITY : configuredAttempts
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
-  let attempts = 0
+  let failedAttempts = 0
   let failovers = 0
   // A round is one pass over all upstreams. These count the upstreams that the current round has skipped because they
   // were unhealthy, or because the memory budget had no room for the query.
@@ -67,7 +69,7 @@ export async function queryUpstreams(
   let outOfMemoryCount = 0
   const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let lastAttempt = noAttempt
-  for (let i = 0; ports.nowMs() < deadlineMs && attempts < maxAttempts; i++) {
+  for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxAttempts; i++) {
     if (i % upstreams.length === 0) {
       // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
       if (outOfMemoryCount > 0 && outOfMemoryCount + downCount >= upstreams.length)
@@ -85,6 +87,7 @@ export async function queryUpstreams(
       upstream = upstreams[Math.floor(ports.random() * upstreams.length)] ?? upstream
     }
     progress.upstream = upstream
+    // `undefined` means that the memory budget had no room for the query at this upstream.
     let result: ExchangeResult | undefined
     // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
     // connection turned out to be closed (`wasCached`).
@@ -110,7 +113,7 @@ export async function queryUpstreams(
     lastAttempt = { result, upstream }
     if (result.kind === 'error') {
       if (config.maxFails > 0) upstream.startProbing()
-      attempts++
+      failedAttempts++
       continue
     }
     if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }

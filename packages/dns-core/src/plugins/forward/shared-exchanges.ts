@@ -46,7 +46,7 @@ export class SharedExchanges {
     const key = mergeKey(query)
     const startMs = group.ports.nowMs()
     const running = key === undefined ? undefined : latestByKey.get(key)
-    const joined = running && this.join(running, running.startMs + joinWindowMs - startMs, query, acceptsEncoded)
+    const joined = running && this.join(running, startMs, query, acceptsEncoded)
     if (joined !== undefined) return joined
     const exchange: Exchange = { startMs, upstream: undefined, attempt: undefined, joined: undefined }
     const attempt = queryUpstreams(group, query, acceptsEncoded, exchange)
@@ -63,15 +63,13 @@ export class SharedExchanges {
   }
 
   /** Returns the shared result, or `undefined` if the exchange can no longer be joined or the memory budget is full. */
-  private join(
-    exchange: Exchange,
-    windowLeftMs: number,
-    query: Query,
-    acceptsEncoded: boolean,
-  ): Promise<Attempt> | undefined {
+  private join(exchange: Exchange, nowMs: number, query: Query, acceptsEncoded: boolean): Promise<Attempt> | undefined {
     const { group } = this
     const { attempt, upstream } = exchange
+    const windowLeftMs = exchange.startMs + joinWindowMs - nowMs
     if (windowLeftMs <= 0 || attempt === undefined || upstream === undefined) return undefined
+    // With a memory limit, a joined query is charged to the upstream's share. If its reservation is later evicted to
+    // make room for other queries, it ends with `outOfMemory`.
     const reservation = upstream.memory?.claim(joinedQueryBytes)
     if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])

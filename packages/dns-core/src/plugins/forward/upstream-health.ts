@@ -36,9 +36,10 @@ export function createUpstreamHealth(
   options: ExchangeOptions,
 ): UpstreamHealth {
   const { healthCheck, tlsServerName } = config
+  // An upstream's own server name takes precedence over `tls_servername`.
   const target = tlsServerName === undefined ? upstream : { serverName: tlsServerName, ...upstream }
   const label = joinHostPort(upstream.address, upstream.port)
-  const probe = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
+  const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
   const variantsFor = (useTcp: boolean) => ({
     decoded: { ...options, useTcp, acceptsEncoded: false },
@@ -47,29 +48,30 @@ export function createUpstreamHealth(
   const udpOptions = variantsFor(false)
   const tcpOptions = variantsFor(true)
   const memory = ports.pendingQueries?.holder()
-  let replies = 0
-  let failures = 0
+  let replyCount = 0
+  let failedProbes = 0
   let isProbing = false
   let isClosed = false
-  let cancel = (): void => {}
+  let cancelNextProbe = (): void => {}
   const probeOnce = async (): Promise<void> => {
-    const result = await ports.exchange(target, probe, { ...options, useTcp: config.forceTcp, timeoutMs: 1000 })
+    const result = await ports.exchange(target, probeQuery, { ...options, useTcp: config.forceTcp, timeoutMs: 1000 })
     // Any reply counts as healthy, whatever its code.
     if (result.kind === 'reply' || isClosed) {
       if (memory !== undefined) memory.isFailing = false
-      if (failures >= outageThreshold && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
-      failures = 0
+      if (failedProbes >= outageThreshold && !isClosed)
+        ports.log('info', `plugin/forward: upstream ${label} answers again`)
+      failedProbes = 0
       isProbing = false
       return
     }
-    failures++
-    if (failures === outageThreshold)
+    failedProbes++
+    if (failedProbes === outageThreshold)
       ports.log(
         'warning',
         `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${result.error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
       )
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
-    cancel = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
+    cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
   return {
     label,
@@ -85,16 +87,16 @@ export function createUpstreamHealth(
           ports.abandonExchange?.(target, query)
           resolve(undefined)
         }
-        const repliesBefore = replies
+        const replyCountBefore = replyCount
         const onResult = (result: ExchangeResult): void => {
           reservation.release()
 
           // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it.
           // A timeout sets it, unless the upstream answered other queries in the meantime.
           if (result.kind === 'reply') {
-            replies++
+            replyCount++
             memory.isFailing = false
-          } else if (result.isTimeout) memory.isFailing = replies === repliesBefore
+          } else if (result.isTimeout) memory.isFailing = replyCount === replyCountBefore
           resolve(result)
         }
         const fail = (cause: unknown): void => {
@@ -115,7 +117,7 @@ export function createUpstreamHealth(
         durationMs / 1000,
       )
     },
-    isDown: () => config.maxFails > 0 && failures > config.maxFails,
+    isDown: () => config.maxFails > 0 && failedProbes > config.maxFails,
     startProbing() {
       if (isProbing || isClosed) return
       isProbing = true
@@ -123,7 +125,7 @@ export function createUpstreamHealth(
     },
     close() {
       isClosed = true
-      cancel()
+      cancelNextProbe()
     },
   }
 }

@@ -4,6 +4,7 @@
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
+import type { Directive } from '../../corefile/directive.ts'
 import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
 import { failed, next, type Outcome, replied } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
@@ -25,6 +26,7 @@ import { addressesOf, countEntries, type HostsTable, mayHaveNamesUnder, parseHos
 interface HostsConfig {
   readonly path: string
   readonly zones: readonly Name[]
+  /** The lines of the directive's block that are hosts entries, as the text of a hosts file. */
   readonly inline: string
   readonly ttlSeconds: number
   readonly hasReverse: boolean
@@ -75,25 +77,12 @@ function configureHosts(input: ConfigureInput): HostsConfig {
       case 'no_reverse':
         config = { ...config, hasReverse: false }
         continue
-      case 'ttl': {
-        const [token] = line.args
-        const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
-        if (token === undefined) input.fail('ttl needs a time in second', line.end)
-        else if (Number.isNaN(ttl)) input.fail('ttl needs a number of second', line.end)
-        else if (ttl <= 0 || ttl > 65535) input.fail('ttl provided is invalid', line.end)
-        config = { ...config, ttlSeconds: ttl }
+      case 'ttl':
+        config = { ...config, ttlSeconds: ttlOf(input, line) }
         continue
-      }
-      case 'reload': {
-        const [token, ...others] = line.args
-        const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
-        if (token === undefined || others.length > 0)
-          input.fail('reload needs a duration (zero seconds to disable)', line.end)
-        else if (Number.isNaN(ms)) input.fail(`invalid duration for reload '${token.text}'`, line.end)
-        else if (ms < 0) input.fail(`invalid negative duration for reload '${token.text}'`, line.end)
-        config = { ...config, reloadMs: ms }
+      case 'reload':
+        config = { ...config, reloadMs: reloadIntervalOf(input, line) }
         continue
-      }
     }
     // COMPAT: any other line is a hosts entry, but is rejected if it comes after `fallthrough`.
     if (config.fallthrough.length > 0) input.fail(`unknown property '${line.name.text}'`, line.name)
@@ -105,8 +94,29 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   return { ...config, inline: inline.join('\n') }
 }
 
+// The parsers in these two functions return an error message for invalid text, which `Number` turns into NaN.
+function ttlOf(input: ConfigureInput, line: Directive): number {
+  const [token] = line.args
+  const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
+  if (token === undefined) input.fail('ttl needs a time in second', line.end)
+  else if (Number.isNaN(ttl)) input.fail('ttl needs a number of second', line.end)
+  else if (ttl <= 0 || ttl > 65535) input.fail('ttl provided is invalid', line.end)
+  return ttl
+}
+
+function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
+  const [token, ...others] = line.args
+  const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
+  if (token === undefined || others.length > 0)
+    input.fail('reload needs a duration (zero seconds to disable)', line.end)
+  else if (Number.isNaN(ms)) input.fail(`invalid duration for reload '${token.text}'`, line.end)
+  else if (ms < 0) input.fail(`invalid negative duration for reload '${token.text}'`, line.end)
+  return ms
+}
+
 function createHosts(config: HostsConfig, ports: Ports): Plugin {
   const file = new FollowedFile()
+  // Returns the file's text, or `undefined` if it has not changed since the last read or cannot be read.
   const readChanged = (): string | undefined => {
     const text = file.beginLoad(ports) ? file.read(ports, config.path) : undefined
     if (file.isFailing)

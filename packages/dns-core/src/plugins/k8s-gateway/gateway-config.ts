@@ -75,10 +75,12 @@ export function configureGateway(input: ConfigureInput): GatewayBlock {
 function configureDirective(input: ConfigureInput): GatewayConfig {
   const propertyLines = input.directives.flatMap(({ block = [] }) => block)
   const lines = (name: string): readonly Directive[] => propertyLines.filter((line) => line.name.text === name)
+  // If a property is repeated, the last line wins.
   const argumentsOf = (name: string): readonly string[] =>
     lines(name)
       .at(-1)
       ?.args.map(({ text }) => text) ?? []
+  // Reports an invalid value. It does nothing if the property is absent.
   const check = (isValid: boolean, name: string, message: string): void => {
     const at = lines(name).at(-1)?.name
     if (!isValid && at !== undefined) input.fail(message, at)
@@ -86,17 +88,18 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
   const ttlSeconds = integerArgument(input, lines('ttl').at(-1)?.args[0]) ?? 60
   check(ttlSeconds >= 0 && ttlSeconds <= 3600, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
   const [nodeAddressType = 'InternalIP'] = argumentsOf('nodeAddressType')
-  const expectedType = `nodeAddressType must be 'InternalIP' or 'ExternalIP', got: ${nodeAddressType}`
-  check(/^(?:In|Ex)ternalIP$/.test(nodeAddressType), 'nodeAddressType', expectedType)
+  const addressTypeError = `nodeAddressType must be 'InternalIP' or 'ExternalIP', got: ${nodeAddressType}`
+  check(/^(?:In|Ex)ternalIP$/.test(nodeAddressType), 'nodeAddressType', addressTypeError)
   const [preference = 'hostname'] = argumentsOf('loadBalancerAddressPreference')
-  const expectedPreference = `loadBalancerAddressPreference must be 'hostname' or 'ip', got: ${preference}`
-  check(preference === 'hostname' || preference === 'ip', 'loadBalancerAddressPreference', expectedPreference)
-  const nameOf = (property: string): readonly string[] => {
+  const preferenceError = `loadBalancerAddressPreference must be 'hostname' or 'ip', got: ${preference}`
+  check(preference === 'hostname' || preference === 'ip', 'loadBalancerAddressPreference', preferenceError)
+  // Returns a list with the property's name server, or an empty one if the property is absent.
+  const nameServerOf = (property: string): readonly string[] => {
     const names = argumentsOf(property).slice(0, 1)
     check(names.every(isValidName), property, `expected NAME.NAMESPACE, got '${names}'`)
     return names.map((name) => name.toLowerCase().replace(/\.$/, ''))
   }
-  const [apex = 'dns1.kube-system'] = nameOf('apex')
+  const [apex = 'dns1.kube-system'] = nameServerOf('apex')
   const [key, ...kinds] = argumentsOf('controllerService')
   check(/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''), 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
   const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
@@ -112,7 +115,7 @@ function configureDirective(input: ConfigureInput): GatewayConfig {
     nodeAddressType,
     prefersIp: preference === 'ip',
     ttlSeconds,
-    nameServers: [apex, ...nameOf('secondary')],
+    nameServers: [apex, ...nameServerOf('secondary')],
     fallthrough: fallthrough === undefined ? [] : fallthroughZones(fallthrough),
     kubeconfig: file === undefined ? undefined : { file, ...(context && { context }) },
     controller: key === undefined ? undefined : { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds },

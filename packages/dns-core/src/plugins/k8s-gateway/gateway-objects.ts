@@ -16,19 +16,26 @@ type Fields = true | { readonly [name: string]: Fields }
 
 const only = (...names: readonly string[]): { readonly [name: string]: Fields } =>
   Object.fromEntries(names.map((name) => [name, true]))
-const metadata = { ...only('name', 'namespace'), labels: only(ignoreLabel, serviceNameLabel) }
+const metadataFields = { ...only('name', 'namespace'), labels: only(ignoreLabel, serviceNameLabel) }
 const loadBalancerFields = { loadBalancer: { ingress: only('ip', 'hostname') } }
 
 const fieldsByKind: { readonly [kind: string]: Fields } = {
-  Ingress: { metadata, spec: { ingressClassName: true, rules: only('host') }, status: loadBalancerFields },
-  ...Object.fromEntries(routeKinds.map((kind) => [kind, { metadata, spec: only('hostnames', 'parentRefs') }])),
-  Gateway: { metadata, spec: only('gatewayClassName'), status: only('addresses') },
-  DNSEndpoint: { metadata, spec: { endpoints: only('dnsName', 'recordType', 'targets') } },
-  Node: { metadata, status: only('addresses') },
+  Ingress: {
+    metadata: metadataFields,
+    spec: { ingressClassName: true, rules: only('host') },
+    status: loadBalancerFields,
+  },
+  ...Object.fromEntries(
+    routeKinds.map((kind) => [kind, { metadata: metadataFields, spec: only('hostnames', 'parentRefs') }]),
+  ),
+  Gateway: { metadata: metadataFields, spec: only('gatewayClassName'), status: only('addresses') },
+  DNSEndpoint: { metadata: metadataFields, spec: { endpoints: only('dnsName', 'recordType', 'targets') } },
+  Node: { metadata: metadataFields, status: only('addresses') },
 }
 const serviceFields: Fields = {
   metadata: {
-    ...metadata,
+    ...metadataFields,
+    // `serviceLabelSelectors` may test any label.
     labels: true,
     annotations: only(
       endpointsAnnotation,
@@ -40,7 +47,7 @@ const serviceFields: Fields = {
   spec: only('type', 'externalIPs', 'clusterIP', 'clusterIPs'),
   status: loadBalancerFields,
 }
-const dnsEndpoints = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
+const dnsEndpointResource = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
 
 /**
  * The RBAC rules of k8s_gateway 1.8 do not cover EndpointSlices, so they are watched only while a Service has the
@@ -63,7 +70,7 @@ export function gatewayWatches(configs: readonly GatewayConfig[]): readonly Plug
     .map(
       ([kind, fields]): PluginWatch => ({
         kind,
-        ...(kind === 'DNSEndpoint' && dnsEndpoints),
+        ...(kind === 'DNSEndpoint' && dnsEndpointResource),
         trim: { id: 'k8s_gateway', apply: (object) => pick(object, fields) },
       }),
     )
@@ -106,7 +113,10 @@ function serviceWatch(controllerServiceKeys: readonly string[]): PluginWatch {
 /** Trims a slice to its metadata and one endpoint that lists all ready addresses. */
 function readyAddresses(slice: EndpointSlice): EndpointSlice {
   const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
-  return { ...pick(slice, { metadata }), endpoints: [{ addresses: ready.flatMap(({ addresses = [] }) => addresses) }] }
+  return {
+    ...pick(slice, { metadata: metadataFields }),
+    endpoints: [{ addresses: ready.flatMap(({ addresses = [] }) => addresses) }],
+  }
 }
 
 function pick<T>(value: T, fields: Fields): T {

@@ -1,5 +1,6 @@
 // The *sources* of the k8s_gateway plugin, one for each kind. A source indexes the kind's objects by hostname, and
 // returns the addresses, load balancer hostnames or TXT values that a hostname resolves to.
+// `cluster.index(kind, keysOf)` indexes the watched objects of a kind, and returns a function that finds them by key.
 
 import {
   type EndpointSlice,
@@ -57,7 +58,7 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
   const find = indexHostnames<Ingress>(cluster, kind, ({ spec }) =>
     matchesClass(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
-  const controllerIps = controllerTargets(cluster, config, kind)
+  const controllerIps = createControllerIpLookup(cluster, config, kind)
   // With `controllerService`, that Service's cluster IPs replace the addresses in the object's status.
   return (hostname) => find(hostname).flatMap((ingress) => controllerIps() ?? loadBalancerTargets(ingress, config))
 }
@@ -71,7 +72,7 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
     (spec?.parentRefs ?? [])
       .filter(({ group = gatewayGroup, kind = 'Gateway' }) => group === gatewayGroup && kind === 'Gateway')
       .flatMap(({ namespace = metadata?.namespace, name }) => findGateways(objectKey(namespace, name)))
-  const controllerIps = controllerTargets(cluster, config, kind)
+  const controllerIps = createControllerIpLookup(cluster, config, kind)
   const targetsOf = ({ status }: Gateway): readonly HostnameTarget[] =>
     (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) => {
       if (type === 'Hostname') return toTargets('hostname', [value])
@@ -129,7 +130,7 @@ function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, 
  * Returns a getter for the cluster IPs of the Service that the `controllerService` setting names. It yields `undefined`
  * if the setting does not apply to the kind, or the Service is missing or headless.
  */
-function controllerTargets(
+function createControllerIpLookup(
   cluster: PluginCluster,
   { controller }: GatewayConfig,
   kind: string,

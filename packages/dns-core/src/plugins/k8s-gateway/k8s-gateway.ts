@@ -27,7 +27,7 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
   watch: ({ directives }) => gatewayWatches(directives),
   kubeconfig: ({ kubeconfig }) => kubeconfig,
   create({ directives, zones }, { cluster, log, resolveHost }) {
-    const servedZones = new Map<Name | undefined, ServedZone>()
+    const servedZones = new Map<Name, ServedZone>()
     for (const config of directives) {
       const sources = config.resources.flatMap((kind) => {
         if (!sourceKinds.has(kind)) log('warning', `plugin/k8s_gateway: ignoring the unknown resource ${kind}`)
@@ -35,7 +35,11 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
       })
       for (const zone of config.zones) servedZones.set(zone, { config, sources, zone })
     }
-    const zoneOf = (name: Name): ServedZone | undefined => servedZones.get(longestZone(zones, foldName(name)))
+    const zoneOf = (name: Name): ServedZone | undefined => {
+      const zone = longestZone(zones, foldName(name))
+      return zone === undefined ? undefined : servedZones.get(zone)
+    }
+    // A load balancer's hostname may itself be in one of the plugin's zones. `resolveTargets` checks that with this.
     const ownTargets = (name: Name): readonly HostnameTarget[] | undefined => {
       const served = zoneOf(name)
       return served && targetsOf(served, name)
@@ -57,6 +61,7 @@ interface ServedZone {
   readonly zone: Name
 }
 
+/** A query, the zone that contains its name, and the functions with which load balancer hostnames are resolved. */
 type GatewayQuery = ServedZone & DnsTargetContext
 
 /** The TTL of SOA and NS records and of the name servers' addresses, regardless of the `ttl` setting. */
@@ -78,7 +83,7 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   // COMPAT: a SOA query gets the zone's SOA even if the name does not exist. From here on, only A, AAAA and TXT queries
   // can get NXDOMAIN; other types get NODATA.
   if (query.type === rrType.SOA) return dns.reply({ answer: [soaRecord(zoneQuery)] })
-  if (query.type === rrType.NS && name === zone) return nameServers(zoneQuery)
+  if (query.type === rrType.NS && name === zone) return answerNameServers(zoneQuery)
   const isServedType = addressTypes.includes(query.type) || query.type === rrType.TXT
   if (!isServedType) return denial(zoneQuery)
   if (targets.length === 0 && name !== zone) return denial(zoneQuery, rcode.NXDOMAIN)
@@ -118,7 +123,7 @@ function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarg
   )
 }
 
-function nameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
+function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
   const { config, zone, query } = zoneQuery
   const answer = config.nameServers.map((relativeName) =>
     dns.nameRecord(query.name, rrType.NS, apexTtlSeconds, joinName(relativeName, zone)),

@@ -1,5 +1,7 @@
 // Resolves the *targets* of a name for the k8s_gateway plugin: the addresses and hostnames of its load balancers. For a
 // hostname, it tries this server first, including the plugin's own zones, and then the system's resolver.
+// `context.lookup` queries the whole server, and `context.next` only the later plugins. `whenReady` is `then` for a
+// value that may not be a promise (`Eventually`).
 
 import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
 import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
@@ -67,6 +69,7 @@ function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventuall
   const { context, resolveHost, ownTargets } = targetContext
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
+  // `aliasSteps` counts the hostnames that were followed to get to this query. `followingAlias` increments it.
   if ((targetContext.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
   const query = followingAlias(targetContext.query, name)
   const targetsInZone = ownTargets(name)

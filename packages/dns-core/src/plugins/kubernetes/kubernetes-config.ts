@@ -1,5 +1,6 @@
 // Parses the `kubernetes` directive for kubernetes.ts, and rejects invalid settings with the messages of CoreDNS
-// (plugin/kubernetes/setup.go).
+// (plugin/kubernetes/setup.go). `input.fail` rejects the Corefile, and `input.failPlain` does so without a file
+// position. Neither throws, so parsing continues. The `parse…OrError` functions return a number or an error message.
 
 import { parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
@@ -121,7 +122,7 @@ export function configureKubernetes(input: ConfigureInput): KubernetesConfig {
   return {
     options,
     fallthrough: lines('fallthrough').flatMap((line) => fallthroughZones(line)),
-    watch: { access: accessOf(input, lines), kinds, startupTimeoutMs },
+    watch: { access: apiServerAccessOf(input, lines), kinds, startupTimeoutMs },
     hasEndpoints,
   }
 }
@@ -203,6 +204,7 @@ function startupTimeout(input: ConfigureInput, line: Directive | undefined): num
   return typeof parsed === 'string' ? 5000 : parsed
 }
 
+/** Validates a label selector and returns its text, which is empty if the property is absent. */
 function selectorOf(input: ConfigureInput, line: Directive | undefined, name: string): string {
   if (line === undefined) return ''
   const text = line.args.map((arg) => arg.text).join(' ')
@@ -217,7 +219,7 @@ function selectorOf(input: ConfigureInput, line: Directive | undefined, name: st
   return text
 }
 
-function accessOf(input: ConfigureInput, lines: (name: string) => Directive[]): ClusterAccess {
+function apiServerAccessOf(input: ConfigureInput, lines: (name: string) => Directive[]): ClusterAccess {
   const argumentsOf = (name: string): string[] =>
     lines(name)
       .pop()
