@@ -7,6 +7,7 @@ import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
   coveringHostnames,
   type RequestRedirect,
+  type ResolvedListener,
   type ResolvedRule,
   type RouteRule,
 } from '@kubewire/kube-model/gateway'
@@ -40,17 +41,9 @@ export function throughHttpRoutes(
   from: Peer,
   request: WebRequest,
 ): RouteResult {
-  const { gateway, isAssumed, model } = parent
+  const { gateway, model } = parent
   const object = gateway.ref
-  const names = coveringHostnames(request.host)
-  const onPort = gateway.listeners.filter(
-    (one) => one.object.port === request.port && one.object.protocol.toLowerCase() === request.scheme,
-  )
-  // Use the listener with the most specific matching hostname. If the Gateway is not in the input, its listeners are
-  // only inferred, so consider all of them.
-  const listeners = isAssumed
-    ? gateway.listeners
-    : names.flatMap((name) => onPort.filter(({ hostname }) => hostname === name)).slice(0, 1)
+  const listeners = listenersFor(parent, request)
   const [listener] = listeners
   if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
   const listenerProblems = listenerHops(context, parent, listener)
@@ -62,7 +55,8 @@ export function throughHttpRoutes(
   const field = `spec.rules[${rule.index}]`
   const declaredRoute = writtenRoute(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
-  // The result of the access checks, or undefined if they cannot be evaluated.
+  // Empty if the client is admitted, and undefined if the access checks cannot be evaluated. In that case the rule's
+  // filters and the controller's authentication are reported as unknown below.
   const admission = isRegex
     ? undefined
     : admissionHops(context, parent, request, { object: route.ref, field }, declaredRule)
@@ -108,11 +102,25 @@ export function throughHttpRoutes(
   }
 }
 
+/**
+ * Returns the listener on the request's port with the most specific matching hostname, if any. If the Gateway is not in
+ * the input (`isAssumed`), its listeners are only inferred, so all of them are returned.
+ */
+function listenersFor({ gateway, isAssumed }: ParentGateway, request: WebRequest): readonly ResolvedListener[] {
+  if (isAssumed) return gateway.listeners
+  const onPort = gateway.listeners.filter(
+    ({ object }) => object.port === request.port && object.protocol.toLowerCase() === request.scheme,
+  )
+  return coveringHostnames(request.host)
+    .flatMap((name) => onPort.filter(({ hostname }) => hostname === name))
+    .slice(0, 1)
+}
+
 /** Explains why no rule on these listeners matches the request. */
 function noRuleHop(
   context: ExplainContext,
   parent: ParentGateway,
-  listeners: ParentGateway['gateway']['listeners'],
+  listeners: readonly ResolvedListener[],
   request: WebRequest,
 ): Hop {
   const { gateway, routes } = parent
@@ -159,6 +167,7 @@ function admissionHops(
     return request.credentials && isDecided ? hops : undefined
   }
   const simulation = simulateController(...simulationOf(model, request), keyOf(gateway.object))
+  // There is one branch for each weighted backend of the rule.
   const paths = simulation.branches.map((branch) => {
     const access = accessOf(model, request, branch, simulation.gateway)
     noteReplacedAddress(context, model, access, gateway.ref)

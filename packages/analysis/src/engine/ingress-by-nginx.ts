@@ -1,5 +1,9 @@
 // Follows a request to an Ingress of ingress-nginx or ingress-ts for `explain`, by simulating the generated nginx
 // configuration. For other controllers, see ingress-by-spec.ts.
+//
+// A *hop* is one reported step of the connection, built by `passes`, `fails` or `unknown`. A controller's `translation`
+// is the result of converting its Ingresses: the `Model` of its nginx configuration (`value`), the `problems` found,
+// and which Ingresses were `accepted` or `refused`.
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
@@ -43,6 +47,7 @@ export function throughNginx(
   const { trace, decision } = branch
   // `targets` are the backends that the matched location leads to, each with its probability.
   const { targets, location } = decision
+  // The nginx directives that the request passes, which `explain -v` prints under the hop.
   const steps = explainAnswer(simulatedRequest, trace, model).steps ?? []
   const owner = location?.route.ingress
   const ingress = (owner && context.snapshot.ingresses.get(owner.name, owner.namespace)) ?? closestIngress
@@ -52,7 +57,8 @@ export function throughNginx(
       hops: [passes('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
       location: decision.url,
     }
-  // The request matches no rule, so it goes to the default backend or is denied.
+  // A request that matches no rule goes to the default backend or is denied. The cause is reported only if the
+  // simulation is certain of that.
   const hasNoRule =
     targets.length > 0
       ? targets.every(({ backend }) => backend.name === defaultBackendName)
@@ -75,20 +81,16 @@ export function throughNginx(
   const secretProblem = request.scheme === 'https' && !isPassthrough && missingTlsSecret(context, ingress, request.host)
   if (secretProblem)
     context.notes.add(`clients get the default certificate and must skip verification: ${secretProblem.what}`)
-  // There are several targets if a canary takes a share of the requests.
   const weightedTargets = targets.map((target) => ({
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
   }))
-  const names = weightedTargets.map(({ backend, probability, rule }) => {
-    const name = backend.service?.name ?? rule?.backend?.service?.name
-    return `Service ${name}${weightedTargets.length > 1 ? ` (${Number((100 * probability).toPrecision(3))}%)` : ''}`
-  })
   const { outcome } = trace
   const rewritten = outcome.kind === 'proxy' && outcome.path !== request.path ? `, as ${outcome.path}` : ''
+  // The `pathType` `default` marks the Ingress's `defaultBackend`.
   const path = weightedTargets[0]?.rule?.pathType === 'default' ? '(default)' : location?.route.rulePath
   const action = isPassthrough ? 'passes TLS through' : `path ${path} leads`
-  const what = `${printRef(object)} ${action} to ${names.join(' and ')}${rewritten}`
+  const what = `${printRef(object)} ${action} to ${printTargets(weightedTargets)}${rewritten}`
   return {
     hops: [
       passes('route', what, [object], steps),
@@ -102,6 +104,22 @@ export function throughNginx(
     sends: () => sentByNginx(ingress, outcome, request),
     limits: isPassthrough ? undefined : limitsOf(model, trace),
   }
+}
+
+/** A backend that may get the request, with its share of the requests and the Ingress rule that refers to it. */
+interface WeightedTarget {
+  readonly backend: Backend
+  readonly probability: number
+  readonly rule: IngressPathRule | undefined
+}
+
+/** Lists the targets' Services, with their percentages if a canary takes a share of the requests. */
+function printTargets(targets: readonly WeightedTarget[]): string {
+  const names = targets.map(({ backend, probability, rule }) => {
+    const share = targets.length > 1 ? ` (${Number((100 * probability).toPrecision(3))}%)` : ''
+    return `Service ${backend.service?.name ?? rule?.backend?.service?.name}${share}`
+  })
+  return names.join(' and ')
 }
 
 /**

@@ -40,12 +40,14 @@ export function ingressEntryPoints(
   // Throughout this file, the class name `''` stands for Ingresses without a class.
   return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
     const controller = nginxController(context, main, className, ingresses)
-    const pods = controllerPods(context, className, controller !== undefined)
-    const rank = Math.min(...ingresses.map((ingress) => rankOf(ingress, host) ?? 2))
-    const closestIngress = ingresses.find((ingress) => rankOf(ingress, host) === rank) ?? {}
+    const isNginx = controller !== undefined
+    const pods = controllerPods(context, className, isNginx)
+    // Every Ingress here matches the host, so each has a rank, and `closest` is not empty.
+    const rank = Math.min(...ingresses.flatMap((ingress) => rankOf(ingress, host) ?? []))
+    const closest = ingresses.filter((ingress) => rankOf(ingress, host) === rank)
+    const closestIngress = closest[0] ?? {}
     // The class counts as internal only if all its best-matching Ingresses are.
-    const mostPublic =
-      ingresses.find((one) => rankOf(one, host) === rank && !ingressPrivacy(one).isInternal) ?? closestIngress
+    const mostPublic = closest.find((one) => !ingressPrivacy(one).isInternal) ?? closestIngress
     return {
       name: className === '' ? 'the Ingress controller' : `the controller of class ${className}`,
       hasOtherController: className !== '' && controller !== main,
@@ -200,7 +202,8 @@ function classHop(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
   )
   // The Ingress has no class. ingress-nginx ignores it, so the failure is certain if there is no other controller.
-  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', true).length > 0)
+  const isNginx = true
+  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', isNginx).length > 0)
   return [
     (isIgnored ? fails : unknown)('route', {
       ...problem,

@@ -37,25 +37,23 @@ export function accessHops(
   noteReplacedAddress(context, model, access)
   // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
+  if (isUncertain) return decisionHops(model, ingress, decision)
   const fieldOf = fieldLocatorFor(model, ingress)
-  const hops = isUncertain ? [] : clientHops(access, decision, request, fieldOf)
+  const hops = clientHops(access, decision, request, fieldOf)
   const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
   // A hop for a problem with the auth service or sign-in page itself. `url` and `signIn` are the fields to report.
-  const authHop = isUncertain ? undefined : authServiceHop(context, model, access, request, { url, signIn })
-  // nginx checks the client's address before it sends the auth subrequest.
+  const authHop = authServiceHop(context, model, access, request, { url, signIn })
+  // nginx checks the client's address before it sends the auth subrequest, so keep the hops about source `ranges`.
   if (authHop) return [...hops.filter(({ ranges }) => ranges !== undefined), authHop]
   if (hops.length > 0) return hops
   // If the client's credentials are known, `clientHops` has already checked them.
   if (decision.kind === 'needs-credentials' && request.credentials) return []
-  const hop = decisionHop(model, ingress, decision)
-  return hop === undefined ? [] : [hop]
+  return decisionHops(model, ingress, decision)
 }
 
-/**
- * Converts the simulation's decision to a hop. Returns undefined if nginx lets the request continue or redirects it.
- */
-function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | undefined {
+/** Converts the simulation's decision to a hop. Returns none if nginx lets the request continue or redirects it. */
+function decisionHops(model: Model, ingress: Ingress, decision: Decision): readonly Hop[] {
   const object = refOf(ingress)
   const { status } = decision
   const fix = 'see the steps of this hop with -v'
@@ -63,35 +61,32 @@ function decisionHop(model: Model, ingress: Ingress, decision: Decision): Hop | 
     case 'proxied':
     case 'redirected':
     case 'no-endpoints':
-      return undefined
+      return []
     case 'needs-credentials':
-      return unknown('route', {
-        ...fieldLocatorFor(model, ingress)(credentialKinds[decision.by]),
-        what: "the client's credentials decide",
-        fix: 'ask with --credentials none or --credentials all',
-        needsLogin: true,
-      })
-    case 'unknown':
+      return [
+        unknown('route', {
+          ...fieldLocatorFor(model, ingress)(credentialKinds[decision.by]),
+          what: "the client's credentials decide",
+          fix: 'ask with --credentials none or --credentials all',
+          needsLogin: true,
+        }),
+      ]
+    case 'unknown': {
       // `content` means that the location has a content handler other than a proxy.
       if (decision.by === 'content')
-        return fails('route', { what: 'the controller does not proxy the request', object, fix })
-      return unknown('route', {
-        what:
-          decision.by === 'regex'
-            ? 'a regular expression of the host cannot be evaluated'
-            : 'the location has no backend',
-        object,
-        fix,
-      })
-    case 'denied':
-      return fails('route', {
-        what: status ? `the controller itself answers ${status}` : 'the controller refuses the connection',
-        object,
-        fix,
-      })
+        return [fails('route', { what: 'the controller does not proxy the request', object, fix })]
+      const what =
+        decision.by === 'regex' ? 'a regular expression of the host cannot be evaluated' : 'the location has no backend'
+      return [unknown('route', { what, object, fix })]
+    }
+    case 'denied': {
+      const what = status ? `the controller itself answers ${status}` : 'the controller refuses the connection'
+      return [fails('route', { what, object, fix })]
+    }
   }
 }
 
+/** The access control that requires each kind of credentials. */
 const credentialKinds = {
   password: 'basic authentication',
   subrequest: 'external authentication',
@@ -100,7 +95,7 @@ const credentialKinds = {
 
 /**
  * For each access control, the annotations that configure it (`names`) and the ConfigMap keys that apply without them
- * (`keys`).
+ * (`keys`). The first one that is set is reported.
  */
 const accessControlFields = {
   'basic authentication': { names: ['auth-secret'], keys: [] },

@@ -4,7 +4,7 @@
 import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
 import type { Direction, Flow, NetworkPolicy, Peer, PolicyPeer } from '../policy/network-policy.ts'
-import { printFlowYaml, withField } from './edit.ts'
+import { type Edit, printFlowYaml, withField } from './edit.ts'
 import { type ExplainContext, nameOf } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
 
@@ -48,18 +48,6 @@ export function allowOnly(
   const selected = context.pods.select(namespace, podSelector)
   const selectsOnlyWorkload =
     Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => workloadPods.has(one))
-  const spec = {
-    podSelector: { matchLabels },
-    policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
-    [direction]: [rule],
-  }
-  // `(new)` is not a valid object name, so it cannot collide with that of a real policy.
-  const newPolicy = {
-    apiVersion: 'networking.k8s.io/v1',
-    kind: 'NetworkPolicy',
-    metadata: { namespace, name: '(new)' },
-    spec,
-  }
   // An edit has the advice as `text`, and the changed or added `object`, with which `explain` verifies the fix.
   const edit =
     policy !== undefined && selectsOnlyWorkload
@@ -67,14 +55,22 @@ export function allowOnly(
           text: `add to its spec.${direction} the rule ${printFlowYaml(rule)}`,
           object: withField(policy, `spec.${direction}`, [...(policy.spec?.[direction] ?? []), rule]),
         }
-      : {
-          text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`,
-          object: newPolicy,
-        }
+      : newPolicyEdit(namespace, {
+          podSelector: { matchLabels },
+          policyTypes: [direction === 'egress' ? 'Egress' : 'Ingress'],
+          [direction]: [rule],
+        })
   // A fix that contains a placeholder, such as ITS-NAMESPACE, cannot be simulated.
   const placeholder = /ITS-[A-Z]+/.exec(printFlowYaml(peer))?.[0]
   if (placeholder === undefined) return { fix: edit.text, edits: [edit] }
   return { fix: `not tried, since ${placeholder} of ${nameOf(peerEnd)} is not in the input: ${edit.text}` }
+}
+
+function newPolicyEdit(namespace: string, spec: object): Edit {
+  // `(new)` is not a valid object name, so it cannot collide with that of a real policy.
+  const metadata = { namespace, name: '(new)' }
+  const object = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata, spec }
+  return { text: `add a NetworkPolicy in namespace ${namespace} with the spec ${printFlowYaml(spec)}`, object }
 }
 
 /** Builds the rule's peer. Uses a placeholder such as `ITS-NAMESPACE` for a value that is not in the input. */

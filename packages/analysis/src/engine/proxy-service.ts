@@ -11,7 +11,7 @@ import type { Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
 import { type ExplainContext, peerOf, portOf } from './explain-context.ts'
 import { anyHostRank, unmatchedRank } from './gateway-hop.ts'
-import { fails, passes, verdictOf } from './hop.ts'
+import { fails, type Hop, passes, verdictOf } from './hop.ts'
 import type { EntryPoint, Purpose, ServiceCall } from './plan.ts'
 import { after, next, type Plan } from './plan.ts'
 import type { ConnectionTarget } from './read-question.ts'
@@ -46,6 +46,8 @@ export function toService(context: ExplainContext, target: ConnectionTarget, cal
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   // A `svc/NAME` destination has no host name, unless a Host header gives one.
   const hasHost = !target.isService || target.hostHeader !== undefined
+  // A Service that was created for a Gateway is known to lead there. For any other, only its endpoints can show whether
+  // they are a controller, so the request travels along as the call's `purpose` (see `beyondEndpoint`).
   const entryPoint =
     gatewayOfService(service) &&
     entryPointsOf(context, request, hasHost).find(({ gateway }) => gateway?.services.includes(service))
@@ -96,6 +98,8 @@ function throughController(
 ): Plan | undefined {
   const entryPoints = entryPointsOf(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
+  // `unmatchedRank` marks a Gateway that does not match the host. On a port other than 80 or 443, a listener is
+  // required.
   const candidates = entryPoints.filter(
     ({ rank, trafficKind }) => rank < unmatchedRank && (isWebPort || trafficKind !== undefined),
   )
@@ -105,6 +109,7 @@ function throughController(
     ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
   )
   const viaThisService = candidates.filter((one) => !viaOwnService.includes(one))
+  // The entry points whose controller is known to be this Pod are preferred. Any of the others may be served by it too.
   const ofThisPod = viaThisService.filter(({ pods }) => pods.includes(pod))
   if (ofThisPod.length === 0 && !isWebPort) return undefined
   if (viaThisService.length > 0)
@@ -113,20 +118,23 @@ function throughController(
         toRoutes(entryPoint, pod, request),
       ),
     ]
-  // Nothing serves the host at this address. If a Gateway serves it at its own, report that.
-  const gatewayForHost = viaOwnService.find(({ rank }) => rank < anyHostRank)
+  return [notServedHereHop(context, request, viaOwnService)]
+}
+
+/** Reports a host that the controller does not serve at this address, though one of the `gateways` may at its own. */
+function notServedHereHop(context: ExplainContext, request: WebRequest, gateways: readonly EntryPoint[]): Hop {
+  // A rank below `anyHostRank` means that the Gateway names the host, exactly or by a wildcard.
+  const gatewayForHost = gateways.find(({ rank }) => rank < anyHostRank)
   const { ref, services: [service] = [] } = gatewayForHost?.gateway ?? {}
   // The request has reached a controller, so it is certainly meant for this cluster.
   const expectsClusterHost = true
-  if (ref === undefined) return [unclaimedHost(context, request.host, expectsClusterHost)]
-  return [
-    fails('route', {
-      what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
-      object: ref,
-      field: 'status.addresses',
-      fix: `connect to Service ${ref.namespace}/${service?.metadata?.name}`,
-    }),
-  ]
+  if (ref === undefined) return unclaimedHost(context, request.host, expectsClusterHost)
+  return fails('route', {
+    what: `${request.host} is served by ${printRef(ref)}, which has its own address`,
+    object: ref,
+    field: 'status.addresses',
+    fix: `connect to Service ${ref.namespace}/${service?.metadata?.name}`,
+  })
 }
 
 /**

@@ -130,25 +130,37 @@ function routePublications({ snapshot }: Input): readonly Publication[] {
       question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
     })),
     // `servedRules` takes a controller's model, of which it reads only the listeners.
-    ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) =>
-      // `weighted` keeps the backendRefs that have a positive weight.
-      weighted(writtenRoute(snapshot, rule.route)?.spec?.rules?.[rule.index]?.backendRefs).map(
-        ({ reference: { kind = 'Service', namespace = rule.route.namespace ?? '', name, port } }) => ({
-          owner: rule.route,
-          service: { kind, namespace, name },
-          port,
-          question: sampleRequestFor(rule, assumed.has(keyOf(object))),
-        }),
-      ),
-    ),
+    ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) => {
+      const listener = assumed.has(keyOf(object)) ? assumedListener(rule.listener) : rule.listener.object
+      return rulePublications(snapshot, rule, listener)
+    }),
   ])
+}
+
+/** The protocol and port with which a client connects to a listener. */
+interface ListenerAddress {
+  readonly protocol: string
+  readonly port: number | undefined
+}
+
+/** Returns a publication for each backendRef of an HTTPRoute or GRPCRoute rule that has a positive weight. */
+function rulePublications(
+  snapshot: Input['snapshot'],
+  rule: ServedRule,
+  listener: ListenerAddress,
+): readonly Publication[] {
+  const { route, index } = rule
+  return weighted(writtenRoute(snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(({ reference }) => {
+    const { kind = 'Service', namespace = route.namespace ?? '', name, port } = reference
+    return { owner: route, service: { kind, namespace, name }, port, question: sampleRequestFor(rule, listener) }
+  })
 }
 
 /**
  * Guesses the protocol and port of a listener whose Gateway is not in the input, from the port and section name in the
  * routes' parentRefs.
  */
-function assumedListener({ object, routes }: ServedRule['listener']): { protocol: string; port: number | undefined } {
+function assumedListener({ object, routes }: ServedRule['listener']): ListenerAddress {
   const isPortInParentRefs = routes.some((route) =>
     route.object.spec?.parentRefs?.some(({ port }) => port === object.port),
   )
@@ -156,8 +168,7 @@ function assumedListener({ object, routes }: ServedRule['listener']): { protocol
   return { protocol: port === 443 || /https|websecure|tls/.test(object.name) ? 'HTTPS' : 'HTTP', port }
 }
 
-function sampleRequestFor({ listener: resolved, hostname, match }: ServedRule, isAssumed: boolean): Question {
-  const listener = isAssumed ? assumedListener(resolved) : resolved.object
+function sampleRequestFor({ hostname, match }: ServedRule, listener: ListenerAddress): Question {
   const pairs = (matches: typeof match.headers, separator: string): readonly string[] =>
     matches.map(
       ({ name, value, type }) => `${name}${separator}${type === 'RegularExpression' ? regexExample(value) : value}`,

@@ -63,29 +63,11 @@ export interface ConnectionTarget {
  *
  * @throws ArgumentError if the destination is malformed
  */
-export function readTarget({
-  to,
-  method = 'GET',
-  headers = [],
-  resolve = '',
-  credentials,
-}: Question): ConnectionTarget {
+export function readTarget(question: Question): ConnectionTarget {
+  const { to, headers = [], resolve = '', credentials } = question
   const hostHeader = headers.flatMap((line) => /^host:\s*(\S+)/i.exec(line)?.[1] ?? [])[0]
-  if (typeof to === 'string' && /^https?:\/\//i.test(to)) {
-    const request = requestOf([method, to.replace(/#.*/, '')], headers, '')
-    const named = hostOf(request.host.replace(/:\d+$/, ''), to)
-    const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
-    return {
-      ...(resolve === '' ? named : resolvedAddress(resolve, `${named.host}:${port}:`)),
-      port,
-      protocol: 'TCP',
-      isService: false,
-      hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
-      ...(request.scheme === 'https' && { serverName: named.host.replace(/\.$/, '') }),
-      request,
-      ...(credentials && { credentials: parseCredentials(credentials) }),
-    }
-  }
+  // A JavaScript caller may pass a `to` that is not a string.
+  if (typeof to === 'string' && /^https?:\/\//i.test(to)) return urlTarget(question, hostHeader)
   if (credentials) throw new ArgumentError(`a question about credentials needs a URL, found ${quoteFound(to)}`)
   if (resolve !== '') throw new ArgumentError(`--resolve needs a URL, found ${quoteFound(to)}`)
   // Split off `/udp` and the like, and then try `svc/[NAMESPACE/]NAME[:PORT]` and `HOST:PORT`.
@@ -104,6 +86,26 @@ export function readTarget({
   const [, host = '', port = ''] = /^(.+):(\d+)$/.exec(destination) ?? []
   if (Number(port) < 1 || Number(port) > 65_535) throw malformed(to)
   return { ...hostOf(host, to), port, protocol: protocol?.toUpperCase() ?? 'TCP', isService: false, hostHeader }
+}
+
+function urlTarget(
+  { to, method = 'GET', headers = [], resolve = '', credentials }: Question,
+  hostHeader: string | undefined,
+): ConnectionTarget {
+  const urlWithoutFragment = to.replace(/#.*/, '')
+  const request = requestOf([method, urlWithoutFragment], headers, '')
+  const urlHost = hostOf(request.host.replace(/:\d+$/, ''), to)
+  const port = String(request.port ?? (request.scheme === 'https' ? 443 : 80))
+  return {
+    ...(resolve === '' ? urlHost : resolvedAddress(resolve, `${urlHost.host}:${port}:`)),
+    port,
+    protocol: 'TCP',
+    isService: false,
+    hostHeader: hostHeader ?? (resolve === '' ? undefined : request.host),
+    ...(request.scheme === 'https' && { serverName: urlHost.host.replace(/\.$/, '') }),
+    request,
+    ...(credentials && { credentials: parseCredentials(credentials) }),
+  }
 }
 
 /** Parses a host name or IP address. `whole` is the complete destination, for the error message. */
@@ -168,6 +170,7 @@ export function readClients(
   }
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
   const namespaces = [...new Set(named.map((pod) => pod.namespace))]
+  // Without an explicit namespace, use the default one if it has the name, or else the only one that has it.
   const fallbackNamespace = defaultNamespace || 'default'
   if (explicitNamespace === undefined && !namespaces.includes(fallbackNamespace) && namespaces.length > 1)
     throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
@@ -180,6 +183,25 @@ export function readClients(
     if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
     return [...distinct.values()].slice(0, maxClients).map(peerOf)
   }
+  return missingClient(
+    context,
+    { kind, namespace, name },
+    explicitNamespace === undefined ? name : `${namespace}/${name}`,
+  )
+}
+
+/**
+ * Returns the `unknown` hop for a client that may exist outside the input.
+ *
+ * @param writtenName - `[NAMESPACE/]NAME` as the user wrote it.
+ * @throws ArgumentError if the client cannot exist outside the input
+ */
+function missingClient(
+  context: ExplainContext,
+  client: { kind: string; namespace: string; name: string },
+  writtenName: string,
+): Hop {
+  const { kind, namespace, name } = client
   // The client may exist outside the input, because RBAC hides Pods or some files were not rendered.
   const mayExistOutsideInput = context.input.isCluster
     ? !context.hasAll('Pod', namespace)
@@ -191,11 +213,9 @@ export function readClients(
   if (mayExistOutsideInput)
     // `missingObjectHop` builds the hop for an absent object. Overriding `hasAll` makes its verdict `unknown`, for
     // which it supplies its own fix.
-    return missingObjectHop({ ...context, hasAll: () => false }, 'client', { kind, namespace, name }, { fix: '' }, hint)
+    return missingObjectHop({ ...context, hasAll: () => false }, 'client', client, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
-  throw new ArgumentError(
-    `${kind} ${explicitNamespace === undefined ? name : `${explicitNamespace}/${name}`} is not in the input${hint ?? `; there is ${existing}`}`,
-  )
+  throw new ArgumentError(`${kind} ${writtenName} is not in the input${hint ?? `; there is ${existing}`}`)
 }
 
 /** In a live cluster, returns the Pods that the selector of the first workload in `matches` selects. */

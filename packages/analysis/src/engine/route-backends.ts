@@ -1,11 +1,12 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
 
+import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
 import { weighted } from '../input/gateway-input.ts'
 import type { Peer } from '../policy/network-policy.ts'
 import type { ExplainContext } from './explain-context.ts'
 import type { ParentGateway } from './gateway-checks.ts'
-import { fails, unknown } from './hop.ts'
+import { fails, type Hop, unknown } from './hop.ts'
 import { after, next, type Plan, split } from './plan.ts'
 
 /** Lists the backends that receive traffic, with their percentages if there are several. */
@@ -22,64 +23,24 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
 
 /**
  * Returns a plan (the remaining steps of the connection, see plan.ts) that follows every backend of these rules and
- * combines the results. `model` is `undefined` unless ingress-ts serves the Gateway.
+ * combines the results.
  */
 export function toRouteBackends(
   context: ExplainContext,
-  { model }: ParentGateway,
+  parent: ParentGateway,
   from: Peer,
   { ref, object }: ResolvedRoute,
   rules: readonly ResolvedRule[],
 ): Plan {
   const branches = rules.flatMap(({ index, targets }) =>
     // `weighted` keeps the backends with a positive weight, which are those that `targets` lists.
-    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex): Plan => {
-      const origin = { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` }
-      const { kind = 'Service', name, namespace = ref.namespace ?? '', port } = reference
-      const target = targets[targetIndex] ?? targets[0]
-      const failure = target?.failure
-      if (kind !== 'Service' && model === undefined)
-        return [
-          unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
-        ]
-      if (failure !== undefined && target?.lacksGrant) {
-        // If the files define the Service, they would probably define its ReferenceGrant too.
-        const isServiceInFiles =
-          !context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined
-        const isCertain = context.hasAll('ReferenceGrant', namespace) || isServiceInFiles
-        const fix = `add a ReferenceGrant in namespace ${namespace} from ${ref.kind}s of namespace ${ref.namespace} to Service ${name}`
-        const grant = {
-          apiVersion: `${gatewayGroup}/v1beta1`,
-          kind: 'ReferenceGrant',
-          metadata: { namespace, name: 'added-by-the-fix' },
-          spec: {
-            from: [{ group: gatewayGroup, kind: ref.kind, namespace: ref.namespace }],
-            to: [{ group: '', kind: 'Service', name }],
-          },
-        }
-        return [
-          (isCertain ? fails : unknown)('route', {
-            ...origin,
-            what: failure,
-            fix,
-            edits: [{ text: fix, object: grant }],
-          }),
-        ]
-      }
-      const service = { kind: 'Service', namespace, name }
-      const protocol = ref.kind === 'UDPRoute' ? 'UDP' : 'TCP'
-      const plan = [next('backend', { from, reference: { owner: ref, field: origin.field, service, port, protocol } })]
-      if (failure === undefined) return plan
-      // The target is known to fail, but the `backend` step gives a more precise cause for a missing Service or port.
-      // So run it first, and report `failure` only if its first hop succeeds.
-      return [
-        after(plan, (hops) =>
-          hops[0]?.verdict === 'reaches'
-            ? [fails('route', { ...origin, what: failure, fix: 'correct the rule' })]
-            : hops,
-        ),
-      ]
-    }),
+    weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
+      toBackendRef(context, parent, from, {
+        origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
+        reference,
+        target: targets[targetIndex] ?? targets[0],
+      }),
+    ),
   )
   if (branches.length > 0) return [split(branches, 'backends')]
   return [
@@ -90,4 +51,65 @@ export function toRouteBackends(
       fix: 'add a backend, or give one a weight',
     }),
   ]
+}
+
+/** One entry of a rule's `backendRefs`. */
+interface RouteBackend {
+  /** The route, and the path of the entry in it. */
+  readonly origin: { readonly object: ObjectRef; readonly field: string }
+  /** The entry as in the manifest. */
+  readonly reference: NonNullable<RouteRule['backendRefs']>[number]
+  /** The result of resolving the entry. Its `failure` says why it is invalid, if it is. */
+  readonly target: ResolvedRule['targets'][number] | undefined
+}
+
+function toBackendRef(
+  context: ExplainContext,
+  { model }: ParentGateway,
+  from: Peer,
+  { origin, reference, target }: RouteBackend,
+): Plan {
+  const route = origin.object
+  const { kind = 'Service', name, namespace = route.namespace ?? '', port } = reference
+  // Controllers other than ingress-ts, which have no `model`, may support further kinds.
+  if (kind !== 'Service' && model === undefined)
+    return [
+      unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
+    ]
+  const service = { kind: 'Service', namespace, name }
+  const protocol = route.kind === 'UDPRoute' ? 'UDP' : 'TCP'
+  const plan = [next('backend', { from, reference: { owner: route, field: origin.field, service, port, protocol } })]
+  if (target?.failure === undefined) return plan
+  const problem = { ...origin, what: target.failure }
+  if (target.lacksGrant) return [missingGrantHop(context, problem, service)]
+  // The target is known to fail, but the `backend` step gives a more precise cause for a missing Service or port. So
+  // run it first, and report the known failure only if its first hop succeeds.
+  return [
+    after(plan, (hops) =>
+      hops[0]?.verdict === 'reaches' ? [fails('route', { ...problem, fix: 'correct the rule' })] : hops,
+    ),
+  ]
+}
+
+/** Reports a backend in another namespace that no ReferenceGrant allows, and offers that grant as the fix. */
+function missingGrantHop(
+  context: ExplainContext,
+  problem: RouteBackend['origin'] & { readonly what: string },
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): Hop {
+  const route = problem.object
+  // If the files define the Service, they would probably define its ReferenceGrant too.
+  const isServiceInFiles = !context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined
+  const isCertain = context.hasAll('ReferenceGrant', namespace) || isServiceInFiles
+  const fix = `add a ReferenceGrant in namespace ${namespace} from ${route.kind}s of namespace ${route.namespace} to Service ${name}`
+  const grant = {
+    apiVersion: `${gatewayGroup}/v1beta1`,
+    kind: 'ReferenceGrant',
+    metadata: { namespace, name: 'added-by-the-fix' },
+    spec: {
+      from: [{ group: gatewayGroup, kind: route.kind, namespace: route.namespace }],
+      to: [{ group: '', kind: 'Service', name }],
+    },
+  }
+  return (isCertain ? fails : unknown)('route', { ...problem, fix, edits: [{ text: fix, object: grant }] })
 }

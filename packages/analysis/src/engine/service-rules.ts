@@ -1,5 +1,6 @@
 // Generates kube-proxy's rules for one Service and simulates a packet through them, for service-hop.ts. The result says
-// which endpoints the packet reaches and whether it is masqueraded.
+// which endpoints the packet reaches and whether it is masqueraded. A `ServiceCall` is the connection to the Service:
+// `from` is the client, and `via` says whether it uses the cluster IP, a node port or the load balancer.
 
 import { buildRuleset, explainPacket, simulatePacket, type Trace } from '@kubewire/iptables-gen'
 import {
@@ -40,14 +41,8 @@ export function simulateServiceRules(
 ): { readonly hop: Hop; readonly reached: readonly ServiceEndpoint[]; readonly isSnat: boolean } {
   const { service, from, via } = call
   const { spec = {} } = service
-  const object = refOf(service, 'Service')
   const policyField = via === 'clusterIP' ? 'internalTrafficPolicy' : 'externalTrafficPolicy'
-  const addressedNode = [...context.snapshot.nodes].find(({ status }) =>
-    status?.addresses?.some(({ address }) => address === call.ip?.text),
-  )
-  const clientNode = from.kind === 'pod' ? from.pod.nodeName : undefined
-  // The node that the packet reaches first, if it is known.
-  const entryNode = call.node ?? (via === 'nodePort' && addressedNode ? keyOf(addressedNode) : clientNode)
+  const entryNode = entryNodeOf(context, call)
   // An external load balancer chooses the node, so assume one that has an endpoint.
   const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
   const node = isNodeChosenByBalancer ? backends[0]?.nodeName : entryNode
@@ -72,22 +67,18 @@ export function simulateServiceRules(
   const hop =
     sourceRangeHop(simulation) ??
     (spec[policyField] === 'Local' ? localPolicyHop(simulation, policyField, { node, isNodeKnown }) : undefined) ??
-    (reached.length === 0
-      ? fails('service', {
-          what: `the packet ${explainPacket(trace).what}`,
-          message: 'no endpoint has the address family of the connection',
-          object,
-          field: 'spec.ipFamilies',
-          fix: 'use the other address family',
-          steps,
-        })
-      : passes(
-          'service',
-          `${printRef(object)} port ${port.port} forwards to ${printServiceEndpoints(reached)}`,
-          [object],
-          steps,
-        ))
+    forwardingHop(simulation, port, trace)
   return { hop, reached: reached.length > 0 ? reached : backends, isSnat }
+}
+
+/** Returns the name of the node that the packet reaches first, if it is known. */
+function entryNodeOf({ snapshot }: ExplainContext, { node, via, ip, from }: ServiceCall): string | undefined {
+  if (node !== undefined) return node
+  const addressedNode = [...snapshot.nodes].find(({ status }) =>
+    status?.addresses?.some(({ address }) => address === ip?.text),
+  )
+  if (via === 'nodePort' && addressedNode) return keyOf(addressedNode)
+  return from.kind === 'pod' ? from.pod.nodeName : undefined
 }
 
 /** A simulated connection: the Service's endpoints, those that the packet reached, and the rules that it passed. */
@@ -96,6 +87,29 @@ interface Simulation {
   readonly backends: readonly ServiceEndpoint[]
   readonly reached: readonly ServiceEndpoint[]
   readonly steps: readonly Explanation[]
+}
+
+/**
+ * Reports the endpoints that the packet reaches. Source ranges and Local policies have been ruled out, so a packet that
+ * reaches none is taken to have the wrong address family.
+ */
+function forwardingHop({ call, reached, steps }: Simulation, { port }: ServicePort, trace: Trace): Hop {
+  const object = refOf(call.service, 'Service')
+  if (reached.length > 0)
+    return passes(
+      'service',
+      `${printRef(object)} port ${port} forwards to ${printServiceEndpoints(reached)}`,
+      [object],
+      steps,
+    )
+  return fails('service', {
+    what: `the packet ${explainPacket(trace).what}`,
+    message: 'no endpoint has the address family of the connection',
+    object,
+    field: 'spec.ipFamilies',
+    fix: 'use the other address family',
+    steps,
+  })
 }
 
 /** Returns a hop if `loadBalancerSourceRanges` drops the packet or might. */

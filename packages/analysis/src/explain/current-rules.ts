@@ -1,6 +1,9 @@
 // Generates assertions for a scenario file (the input of `kubewire test`) from the current behaviour of each URL that
 // an Ingress or route publishes: its backend, whether it requires authentication, and which source ranges it allows.
 // The command line uses them to write a repository's first tests.
+//
+// A `Diagnosis` is the result of `explain` for one request: a verdict, and the steps of the connection (`hops`). A hop
+// that filters by client address lists its source `ranges`.
 
 import { printRef } from '@kubewire/kube-model'
 import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
@@ -45,8 +48,8 @@ const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict ===
 /** Evaluates every published URL, and returns assertions that are true for this input. */
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
   const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
-  // An Ingress rule is listed for both HTTP and HTTPS, and only its main scheme is asserted. `question` is a sample
-  // request for the rule.
+  // A publication is an Ingress or route rule (of `owner`) with a sample request for it (`question`). An Ingress rule
+  // is listed for both HTTP and HTTPS, and only its main scheme is asserted.
   const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
   const boundaryTestedKeys = new Set<string>()
   for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
@@ -68,26 +71,17 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
         })),
       )
     const { answers, rangeLists } = await answersByClient(explainFrom)
-    const addAssertion = ({ from, credentials }: ClientResult, expect: object): unknown =>
-      rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
     const admitted = answers.find(({ diagnosis }) => routedServices(diagnosis).length > 0)
-    if (admitted) for (const backend of new Set(routedServices(admitted.diagnosis))) addAssertion(admitted, { backend })
-    // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
-    // be broken.
-    for (const answer of answers)
-      if (isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges))
-        addAssertion(answer, { verdict: 'fails' })
+    const expectations = clientExpectations(answers, admitted)
     // The URLs of one object usually share their source ranges, so the edges of the ranges are tested only for the
     // first of these URLs.
     const key = JSON.stringify([printRef(owner), rangeLists])
     if (admitted && !boundaryTestedKeys.has(key)) {
       boundaryTestedKeys.add(key)
-      for (const answer of await answersAtBoundaries(explainFrom, rangeLists)) {
-        const [backend] = routedServices(answer.diagnosis)
-        if (isDenied(answer)) addAssertion(answer, { verdict: 'fails' })
-        else if (backend !== undefined) addAssertion(answer, { backend })
-      }
+      expectations.push(...(await answersAtBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
     }
+    for (const { from, credentials, expect } of expectations)
+      rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
     // Check whether authentication is required, starting with a client that gets past the source ranges.
     const authResults = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
       from,
@@ -101,6 +95,33 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
   }
   return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
 }
+
+/** A client's result, and what the scenario file asserts about it. */
+interface Expectation extends ClientResult {
+  readonly expect: { readonly backend: string } | { readonly verdict: 'fails' }
+}
+
+/** Expects the backends that the `admitted` client reaches, and a failure for the clients that are denied. */
+function clientExpectations(answers: readonly ClientResult[], admitted: ClientResult | undefined): Expectation[] {
+  const successes = admitted
+    ? [...new Set(routedServices(admitted.diagnosis))].map((backend) => ({ ...admitted, expect: { backend } }))
+    : []
+  // A failure is asserted only if another client is admitted or source ranges cause it. Otherwise the URL may simply
+  // be broken.
+  const denied = answers.filter(
+    (answer) => isDenied(answer) && (admitted || decidingHop(answer.diagnosis.hops)?.ranges),
+  )
+  return [...successes, ...denied.map(expectFailure)]
+}
+
+/** Expects a failure or the first backend. Expects nothing if the client is not denied and reaches no backend. */
+function boundaryExpectation(answer: ClientResult): readonly Expectation[] {
+  if (isDenied(answer)) return [expectFailure(answer)]
+  const [backend] = routedServices(answer.diagnosis)
+  return backend === undefined ? [] : [{ ...answer, expect: { backend } }]
+}
+
+const expectFailure = (answer: ClientResult): Expectation => ({ ...answer, expect: { verdict: 'fails' } })
 
 /**
  * Explains a request from an arbitrary external client, and from private addresses too if that fails. If this reveals

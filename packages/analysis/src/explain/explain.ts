@@ -91,7 +91,8 @@ async function followInEachEnvironment(
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
-  // If the environments disagree, the combined hops belong to none of them and have no fix to verify.
+  // If the environments agree, `combineAlternatives` returns the very hops of one of them. Otherwise the combined hops
+  // belong to none, and have no fix to verify.
   const decidingContext = followed.find((one) => one.hops === hops)?.context ?? context
   // `arrivals` lists the backends that the connection reached.
   return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, decidingContext, hops }
@@ -117,13 +118,14 @@ function environmentsOf({ input, notes }: ExplainContext, hops: readonly Hop[], 
   notes.add(
     `defined more than once: ${[...relevantRepeatedNames].join(', ')}; within one directory, the last definition is used`,
   )
+  // Each directory is an `Input` of its own, with only the objects that it defines.
   const definingDirectories = directoriesWith(input, relevantRepeatedNames)
   if (definingDirectories.length < 2) return []
-  // One directory for each target cluster, where the input names one.
-  const distinct = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
-  // Prefers the environments whose Ingresses or routes name the host.
+  // Prefers the directories whose Ingresses or routes name the host. If there are none, takes all, but only one for
+  // each target cluster.
+  const onePerCluster = [...new Map(definingDirectories.map((one) => [one.cluster ?? one.directory, one])).values()]
   const serving = definingDirectories.filter(({ objects }) => objects.some(namesHost))
-  const chosen = (serving.length > 0 ? serving : distinct).slice(0, maxEnvironments)
+  const chosen = (serving.length > 0 ? serving : onePerCluster).slice(0, maxEnvironments)
   notes.add(`their directories: ${chosen.map(({ directory }) => directory).join(', ')}`)
   // Each environment omits the other directories that define the same objects. It keeps unrelated directories, because
   // an Ingress, for example, may be in a directory of its own.

@@ -1,5 +1,8 @@
 // Determines whether a client is isolated from a Service or workload. Unlike `explain`, which follows one connection,
 // it tries every port, address and route, and does not require DNS.
+//
+// Each of these is a `NetworkPath`, whose `hops` are the steps of the connection, each with a verdict. A `Peer` is one
+// end of a connection: a Pod, an address, or a Pod that is not in the input (`unseen`).
 
 import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { namedService } from '../engine/destination.ts'
@@ -27,7 +30,7 @@ import { hostPortsOf } from '../input/host-ports.ts'
 import { mayHideObjects } from '../input/input.ts'
 import { declaredPorts } from '../input/pod-index.ts'
 import { type Source, toInput } from '../input/to-input.ts'
-import { type Peer, rulesOf } from '../policy/network-policy.ts'
+import { type Direction, type Peer, rulesOf } from '../policy/network-policy.ts'
 
 /**
  * Returns the diagnosis of the most open network path from a client to `svc/NAMESPACE/NAME` or a workload. The verdict
@@ -62,7 +65,9 @@ export function explainAnyPath(
 }
 
 function peersNamed(context: ExplainContext, name: string): readonly Peer[] {
-  const peers = readClients(context, { from: name, to: '' }, Number.POSITIVE_INFINITY)
+  // `readClients` reads only `from` here, and serves for either end. Every Pod of a workload is wanted.
+  const maxPods = Number.POSITIVE_INFINITY
+  const peers = readClients(context, { from: name, to: '' }, maxPods)
   // If `readClients` cannot find the Pods, it returns a hop (a reported step of the connection), recognized by `stage`.
   if ('stage' in peers) throw new ArgumentError(peers.what)
   return peers
@@ -120,21 +125,28 @@ function directPaths(context: ExplainContext, from: Peer, to: Peer): readonly Ne
   const pod = to.kind === 'pod' ? to.pod : undefined
   const isOnNode = pod !== undefined && (pod.spec.hostNetwork === true || hostPortsOf(pod.spec).length > 0)
   if (isExternalClient(context, from) && !isOnNode) return []
-  // An `unseen` peer is a Pod that is not in the input.
-  if (pod === undefined && to.kind === 'unseen')
-    return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
+  if (to.kind === 'unseen') return [unknownPath(`the input lacks ${to.name}, so the policies that apply are not known`)]
   // NetworkPolicy cannot block a Pod's connection to itself.
-  const skipsPolicies = from.kind === 'pod' && from.pod === pod
-  return portPaths(context, from, to, skipsPolicies)
+  const isSelf = from.kind === 'pod' && from.pod === pod
+  return portPaths(context, from, to, isSelf ? [] : bothDirections)
 }
 
+const bothDirections: readonly Direction[] = ['egress', 'ingress']
+
 /**
- * Returns a path for each port worth testing. The client's policies and the destination's policies each allow some port
- * ranges. If two ranges overlap, the start of one lies in both. So it is enough to test the start of each range, the
- * Pod's declared ports, and port 80 for rules without ports.
+ * Returns a path for each port worth testing, on which the policies of these `directions` are checked.
+ *
+ * The client's policies and the destination's policies each allow some port ranges. If two ranges overlap, the start of
+ * one lies in both. So it is enough to test the start of each range, the Pod's declared ports, and port 80 for rules
+ * without ports.
  */
-function portPaths(context: ExplainContext, from: Peer, to: Peer, skipsPolicies = false): readonly NetworkPath[] {
-  const policyPorts = (peer: Peer, direction: 'egress' | 'ingress') => {
+function portPaths(
+  context: ExplainContext,
+  from: Peer,
+  to: Peer,
+  directions: readonly Direction[],
+): readonly NetworkPath[] {
+  const policyPorts = (peer: Peer, direction: Direction) => {
     if (peer.kind !== 'pod') return []
     const rules = context.policies.isolating(peer.pod, direction).flatMap((policy) => rulesOf(policy, direction) ?? [])
     return rules.flatMap(({ ports }) => ports)
@@ -147,7 +159,7 @@ function portPaths(context: ExplainContext, from: Peer, to: Peer, skipsPolicies 
     [...new Set([...numbers, 80])].map((port) => ({
       name: `${protocol} port ${port}`,
       ...followPlan(context, [
-        next('policy', { flow: { from, to, port, protocol }, directions: skipsPolicies ? [] : ['egress', 'ingress'] }),
+        next('policy', { flow: { from, to, port, protocol }, directions }),
         passes('backend', `nothing keeps it from ${nameOf(to)}`),
       ]),
     })),
@@ -204,7 +216,7 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
     .flatMap((entryPoint) =>
       (entryPoint.pods.length > 0 ? entryPoint.pods : [undefined]).map((pod) => {
         const controller: Peer = pod ? peerOf(pod) : { kind: 'unseen', name: entryPoint.name }
-        const hops = bestByVerdict(portPaths(context, from, controller))?.hops ?? []
+        const hops = bestByVerdict(portPaths(context, from, controller, bothDirections))?.hops ?? []
         return followPlan(context, [...hops, toRoutes(entryPoint, pod, request)])
       }),
     )
