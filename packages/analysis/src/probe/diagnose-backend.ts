@@ -1,6 +1,15 @@
 // Interprets what `explain --probe` observed of one backend: whether it listens, whether packets reach it, and how it
 // answers the request. The result is a hop, one step of the connection's path. `passes`, `fails` and `unknown` build a
 // hop with that verdict: `what` states the finding, `object` and `field` locate its cause, and `fix` suggests a remedy.
+//
+// A backend is observed in up to three ways, each of which may be missing:
+// - `sockets`: its listening sockets, from /proc/net.
+// - `direct`: its reply to a connection from the Pod that normally calls it.
+// - `forwarded`: its reply through a port-forward, which connects to the Pod's loopback address.
+//
+// `check` is the request or TCP connection that was attempted. The `outcome` of a reply is `refused`, `dropped` or
+// `unreachable` without a connection, `open` for a bare TCP connection, `silent` if the response timed out, `closed` if
+// the connection ended without one, and `answered` if there is a `status`.
 
 import { joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
@@ -32,13 +41,7 @@ export interface Responder {
   readonly limits?: ResponseLimits | undefined
 }
 
-/**
- * Returns the hop for one backend, or undefined if nothing about it was observed.
- *
- * @param direct - The result of connecting to the backend's address from the Pod that calls it.
- * @param observations - The backend's sockets, and its replies through a port-forward, which connects to the Pod's
- * loopback address.
- */
+/** Returns the hop for one backend, or undefined if nothing about it was observed. */
 export function diagnoseBackend(
   clientPath: ClientPath,
   backend: ProbeBackend,
@@ -55,6 +58,7 @@ export function diagnoseBackend(
   const isAccepted = direct?.status !== undefined && direct.status < 500
   const socketFailure = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
   if (socketFailure !== undefined) return socketFailure
+  // `readiness` is set for a Pod that is not ready, which gets only the request of its readiness probe.
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, observations.readiness)
   if (direct !== undefined && !isConnected(direct))
     return notConnectedHop(name, clientPath, backend, direct, observations, candidateCauses)
@@ -70,10 +74,10 @@ export function diagnoseBackend(
       object: candidateCauses.policy ?? pod?.ref,
       fix: 'check whether a sidecar requires mutual TLS, or the process limits its clients; else check the MTU',
     })
-  // A 403 may come from a sidecar that enforces the unevaluated policy.
   const responder = {
     stage: 'backend',
     name,
+    // A 403 may come from a sidecar that enforces the unevaluated policy.
     object: (reply.status === 403 && candidateCauses.policy) || pod?.ref,
     route: clientPath.controller && candidateCauses.route,
     requestedPath: (clientPath.controller?.check ?? clientPath.destination)?.path,
@@ -102,7 +106,8 @@ function mostInformativeReply(
 
 /**
  * The texts for a request in the wrong protocol, by the protocol that the peer speaks. The fix depends on who sends the
- * request: the client itself, an Ingress (which needs `backendProtocol`) or a Gateway.
+ * request: the client itself, an Ingress (which needs `backendProtocol`) or a Gateway. The finding reads `NAME <speaks>
+ * on port N, <but>`.
  */
 const protocolMismatches = {
   tls: {
@@ -150,6 +155,7 @@ export function diagnoseReply(
       fix = `set the backend protocol to ${backendProtocol}; for ingress-nginx, with the annotation backend-protocol`
     return fails(stage, { what: `${name} ${speaks} ${port}, ${but}`, object: route ?? object, fix })
   }
+  // Mutual TLS.
   if (peerProtocol === 'mutual')
     return unknown(stage, {
       what: `${name} requires a client certificate ${port}`,
@@ -214,6 +220,7 @@ function diagnoseStatus(
 
 /** Infers the peer's protocol from its reply to a retry of the request with HTTP and HTTPS swapped. */
 function protocolFromRetry(wasPlainHttp: boolean, retry: ProbeReply | undefined): ProbeReply['peerProtocol'] {
+  // Servers answer plain HTTP on a TLS port with 400, so that status does not show that the retry's scheme is right.
   const isAnswered = retry?.status !== undefined && retry.status !== 400
   if (!wasPlainHttp) return isAnswered ? 'plain' : undefined
   const showsTls = retry?.peerProtocol !== undefined && retry.peerProtocol !== 'plain'
@@ -277,6 +284,7 @@ function diagnoseSockets(
 function notListening(name: string, backend: ProbeBackend, sockets: readonly ListeningSocket[] | undefined): Hop {
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
+  // The object and field that set the port: normally the Service's `targetPort`.
   const portSource = portField(backend)
   const samePort = sockets?.find(({ port }) => port === check.port)
   if (samePort !== undefined)
@@ -287,6 +295,7 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
       fix: `use the protocol ${samePort.protocol}`,
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
+  // The three lists are text for messages, and empty strings if they have no items.
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
   const nonLoopbackPorts = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
   const allPorts = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
@@ -343,6 +352,19 @@ function notConnectedHop(
       fix: 'make it listen on 0.0.0.0; if it does, look for a firewall rule that rejects them',
     })
   }
+  return blockedPacketsHop(name, clientPath, backend, direct, observations, policy)
+}
+
+/** Reports that packets to the backend are dropped or rejected on the way, possibly by the unevaluated `policy`. */
+function blockedPacketsHop(
+  name: string,
+  clientPath: ClientPath,
+  backend: ProbeBackend,
+  direct: ProbeReply,
+  { sockets, forwarded }: BackendObservations,
+  policy: ObjectRef | undefined,
+): Hop {
+  const { pod, check } = backend
   let state = ''
   if (forwarded?.status) state = `${name} answers, but `
   else if (sockets || isConnected(forwarded)) state = `${name} listens, but `

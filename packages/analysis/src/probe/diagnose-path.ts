@@ -7,18 +7,23 @@
 //
 // A hop's verdict is `reaches`, `fails`, `partly` (only some connections fail) or `unknown`. `combineShares` reduces
 // the hops of several alternatives, such as the endpoints of a Service, to those of the worst one.
+//
+// `clientPath` is the plan for this client: its destination, Service, ingress controller and backends. A `check` is one
+// request or TCP connection that was attempted. `CandidateCauses` are the objects to name for a failure: the Ingress or
+// route on the path, and a policy that could not be evaluated offline.
 
 import { joinHostPort, printRef, refOf } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
 import { combineShares, fails, type Hop, unknown, verdictOf } from '../engine/hop.ts'
 import { stateOf } from '../engine/no-backend.ts'
+import type { KnownPod } from '../input/pod-index.ts'
 import type { ProbeCheck } from './commands.ts'
 import { type CandidateCauses, diagnoseBackend, diagnoseReply } from './diagnose-backend.ts'
 import { type BackendReply, diagnoseLimits } from './diagnose-limits.ts'
 import { diagnoseName, resolvesElsewhere } from './diagnose-name.ts'
 import { diagnoseCertificate, diagnoseServerName } from './diagnose-tls.ts'
 import type { Observations, PathObservations, ProbeExchange } from './observe.ts'
-import { isMeshed, type ProbePlan } from './plan-probe.ts'
+import { isMeshed, type ProbeBackend, type ProbePlan } from './plan-probe.ts'
 import { isConnected, isSuccess, type ProbeReply, printReply } from './read-output.ts'
 import { isSameRequest, redirectOf } from './redirects.ts'
 
@@ -40,16 +45,16 @@ export function diagnosePath(
   const { clientPath, exchanges } = observations
   const last = exchanges.at(-1)
   const works = last !== undefined && isSuccess(last.reply) && isEndToEnd(observations, last)
-  const hopPerBackend = diagnoseEachBackend(observations, backends, candidateCauses)
-  const pathPerBackend = hopPerBackend.map((hop) => [hop])
-  const { hops: backendHops, notes } = works
-    ? combineDespiteSuccess(observations, hopPerBackend)
-    : { hops: combineShares(pathPerBackend, 'endpoints'), notes: [] }
   // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
   // intended route.
   const proxy =
     clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(observations) : undefined
   if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
+  const hopPerBackend = diagnoseEachBackend(observations, backends, candidateCauses)
+  const pathPerBackend = hopPerBackend.map((hop) => [hop])
+  const { hops: backendHops, notes } = works
+    ? combineDespiteSuccess(observations, hopPerBackend)
+    : { hops: combineShares(pathPerBackend, 'endpoints'), notes: [] }
   const dnsHop = diagnoseName(plan.context, observations)
   const connection = diagnoseConnection(plan, observations, dnsHop, backendHops, backends, candidateCauses)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
@@ -150,37 +155,51 @@ function diagnoseConnection(
   backends: Observations['backends'],
   candidateCauses: CandidateCauses,
 ): readonly Hop[] {
-  const { clientPath, exchanges } = observations
+  const { exchanges } = observations
   const last = exchanges.at(-1)
   const backendReplies = [...observations.direct].map(([backend, reply]) => ({
     reply: reply?.status ? reply : backends.get(backend)?.forwarded,
     limits: backend.limits,
   }))
-  const answer = (exchange: ProbeExchange): Hop | undefined =>
+  const badReplyHop = (exchange: ProbeExchange): Hop | undefined =>
     diagnoseAnswer(observations, exchange, backendHops, backendReplies, candidateCauses)
-  // A reply through a port-forward says more than a bare TCP connection.
+  // `controllerReply` is the controller's reply through a port-forward. It says more than a bare TCP connection.
   const prefersPortForward = last?.reply.outcome === 'open' && observations.controllerReply !== undefined
   if (last !== undefined && isConnected(last.reply) && !prefersPortForward) {
     const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, candidateCauses.route)
-    const hops = [answer(last) ?? diagnoseRedirect(exchanges, candidateCauses), diagnoseProxy(observations)].flatMap(
-      (hop) => hop ?? [],
-    )
+    const replyHop = badReplyHop(last) ?? diagnoseRedirect(exchanges, candidateCauses)
+    const hops = [replyHop, diagnoseProxy(observations)].filter((hop) => hop !== undefined)
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
     // client.
     return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
   }
+  return diagnoseWithoutResponse(context, observations, dnsHop, backendHops, candidateCauses, badReplyHop)
+}
+
+/**
+ * Returns the hops for a destination from which the client got no response: why it could not connect, and what the
+ * controller replies through a port-forward (`controllerReply`).
+ */
+function diagnoseWithoutResponse(
+  context: ExplainContext,
+  observations: PathObservations,
+  dnsHop: Hop | undefined,
+  backendHops: readonly Hop[],
+  candidateCauses: CandidateCauses,
+  badReplyHop: (exchange: ProbeExchange) => Hop | undefined,
+): readonly Hop[] {
+  const { clientPath, exchanges, controllerReply } = observations
   // If the name did not resolve, check the connection to the Service's cluster IP instead.
   const byAddress = clientPath.clusterIp &&
     observations.clusterIp && { check: clientPath.clusterIp, reply: observations.clusterIp }
-  const attempt = dnsHop?.verdict === 'fails' ? byAddress : last
+  const attempt = dnsHop?.verdict === 'fails' ? byAddress : exchanges.at(-1)
   const { check, name: controllerName, pod } = clientPath.controller ?? {}
   const unconnected =
     attempt && !isConnected(attempt.reply)
       ? diagnoseUnconnected(context, observations, attempt, backendHops, candidateCauses)
       : undefined
-  // `controllerReply` is the controller's reply through a port-forward. A refusal there is a certain failure only if
-  // the client's own connection failed too.
-  if (observations.controllerReply?.outcome === 'refused') {
+  // A refusal of the port-forward is a certain failure only if the client's own connection failed too.
+  if (controllerReply?.outcome === 'refused') {
     const finding = {
       what: `${controllerName} refuses connections to its port ${check?.port}`,
       object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
@@ -188,7 +207,7 @@ function diagnoseConnection(
     }
     return [unconnected ? fails('service', finding) : unknown('service', finding)]
   }
-  const controllerHop = check && observations.controllerReply && answer({ check, reply: observations.controllerReply })
+  const controllerHop = check && controllerReply && badReplyHop({ check, reply: controllerReply })
   return [unconnected, controllerHop].filter((hop) => hop !== undefined)
 }
 
@@ -210,6 +229,8 @@ function diagnoseUnconnected(
   const directReplies =
     clientPath.controller || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
+  // A failing backend explains the result if it rejects direct connections too or, where none was tried, if the
+  // connection was refused with no controller in between.
   const isExplained =
     directReplies.length > 0 ? !directReplies.every(isConnected) : !clientPath.controller && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
@@ -217,23 +238,7 @@ function diagnoseUnconnected(
   // rules on the client's node.
   const triedAllEndpoints = directReplies.length > 0 && directReplies.length === clientPath.backendCount
   const isPodClient = client !== undefined && client !== 'here'
-  if (triedAllEndpoints && isPodClient && service) {
-    const proxy = context.pods.all.find(
-      ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
-    )
-    const state = proxy && !proxy.isReady ? `; ${printRef(proxy.ref)} is not ready: ${stateOf(proxy.object)}` : ''
-    if (state === '' && clientPath.backends.some(({ pod }) => pod === client))
-      return fails('service', {
-        what: `${what}, although the endpoints accept connections; the client is one of them, and reaches itself through a Service only with hairpin NAT`,
-        object: { kind: 'Node', name: client.nodeName ?? '' },
-        fix: `if other Pods on node ${client.nodeName} reach the Service, turn on hairpin mode in the network plugin or the kubelet; else check kube-proxy there`,
-      })
-    return fails('service', {
-      what: `${what}, although the endpoints accept connections: node ${client.nodeName} does not forward the Service's address${state}`,
-      object: proxy?.ref ?? { kind: 'Node', name: client.nodeName ?? '' },
-      fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
-    })
-  }
+  if (triedAllEndpoints && isPodClient && service) return serviceRulesHop(context, client, clientPath.backends, what)
   const controllerNote = controllerReply?.status
     ? `, although ${clientPath.controller?.name} answers ${controllerReply.status} through a port-forward`
     : ''
@@ -241,6 +246,35 @@ function diagnoseUnconnected(
     what: `${what}${controllerNote}${policy ? `; ${printRef(policy)} may apply` : ''}`,
     object: policy ?? object,
     fix: `the cause is beyond what was seen: check the address and port, and any load balancer, port mapping or firewall on the way`,
+  })
+}
+
+/**
+ * Explains a Service address that is unreachable although its endpoints are reachable: kube-proxy on the client's node
+ * does not work, or hairpin NAT is off. `what` describes the failed connection.
+ */
+function serviceRulesHop(
+  context: ExplainContext,
+  client: KnownPod,
+  backends: readonly ProbeBackend[],
+  what: string,
+): Hop {
+  const node = { kind: 'Node', name: client.nodeName ?? '' }
+  const kubeProxy = context.pods.all.find(
+    ({ name, nodeName, ref }) => ref.kind === 'Pod' && name.startsWith('kube-proxy') && nodeName === client.nodeName,
+  )
+  const isKubeProxyUnready = kubeProxy !== undefined && !kubeProxy.isReady
+  if (!isKubeProxyUnready && backends.some(({ pod }) => pod === client))
+    return fails('service', {
+      what: `${what}, although the endpoints accept connections; the client is one of them, and reaches itself through a Service only with hairpin NAT`,
+      object: node,
+      fix: `if other Pods on node ${client.nodeName} reach the Service, turn on hairpin mode in the network plugin or the kubelet; else check kube-proxy there`,
+    })
+  const state = isKubeProxyUnready ? `; ${printRef(kubeProxy.ref)} is not ready: ${stateOf(kubeProxy.object)}` : ''
+  return fails('service', {
+    what: `${what}, although the endpoints accept connections: node ${client.nodeName} does not forward the Service's address${state}`,
+    object: kubeProxy?.ref ?? node,
+    fix: `check that kube-proxy, or what replaces it, runs on node ${client.nodeName}; then its logs, and the node's firewall`,
   })
 }
 
@@ -262,6 +296,8 @@ function diagnoseAnswer(
   const isRedirected = check.path !== (clientPath.destination ?? check).path
   const backendVerdict = verdictOf(backendHops)
   const hasBackendFailure = backendVerdict === 'fails' || backendVerdict === 'partly'
+  // First look for two specific causes: a backend's response that exceeds the controller's limits, and a rejected TLS
+  // server name.
   if (controller && !isRedirected && !hasBackendFailure) {
     const limitHop = backendReplies.map((one) => diagnoseLimits(controller.name, route, reply, one)).find(Boolean)
     if (limitHop) return limitHop
@@ -279,9 +315,11 @@ function diagnoseAnswer(
   const responderObject = controller ? route : service && refOf(service, 'Service')
   const object = status === 403 && policy ? policy : responderObject
   const hop = diagnoseReply({ stage: controller ? 'route' : 'service', name, object }, check, reply)
-  const goodBackendReply = backendReplies.find((one) => one.reply?.status !== undefined && isSuccess(one.reply))?.reply
   const isFailure = hop?.verdict === 'fails' || reply.outcome === 'silent'
   if (hop === undefined || !isFailure) return hop
+  // If a backend answers the same request well, the fault lies between it and the client. A reply that reveals a
+  // protocol mismatch (`peerProtocol`) already has its cause.
+  const goodBackendReply = backendReplies.find((one) => one.reply?.status !== undefined && isSuccess(one.reply))?.reply
   const isComparable = !isRedirected && reply.peerProtocol === undefined
   if (goodBackendReply === undefined || !isComparable) return hop
   return fails(hop.stage, {
@@ -295,6 +333,8 @@ function diagnoseAnswer(
 function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: CandidateCauses): Hop | undefined {
   const { check, reply } = exchanges.at(-1) ?? {}
   if (check === undefined || reply?.location === undefined) return undefined
+  // The `kind` is `away` for another host, `port` or `unmapped` for another port, and `follow` for a redirect that the
+  // probe may follow.
   const redirect = redirectOf(check, reply.location)
   const what = `${printCheck(check)} ${printReply(reply)}`
   if (redirect.kind === 'away') return undefined

@@ -2,7 +2,8 @@
 // disagree, the observation wins.
 //
 // A diagnosis is a list of hops, the steps of the connection. Each has a stage, such as `dns`, `egress` or `backend`, a
-// description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
+// description (`what`), and a verdict: `reaches`, `fails`, `partly` (only some connections fail) or `unknown`. An
+// `UntriedHop` also has `edits`: candidate fixes for the offline engine to simulate, which are not part of the result.
 
 import { escapeLine, printRef } from '@kubewire/kube-model'
 import {
@@ -18,7 +19,7 @@ import {
 import { printDiagnosis } from '../engine/print-diagnosis.ts'
 import type { CandidateCauses } from './diagnose-backend.ts'
 import { diagnosePath, printCheck } from './diagnose-path.ts'
-import type { Observations } from './observe.ts'
+import type { Observations, PathObservations } from './observe.ts'
 import type { ProbePlan } from './plan-probe.ts'
 import { isConnected, isSuccess, printReply } from './read-output.ts'
 import type { ProbeSession } from './session.ts'
@@ -63,7 +64,7 @@ export function diagnoseProbe(
     diagnoses.map(({ hops }) => hops),
     'client Pods',
   )
-  // Drop the note about an assumption once its stage has been observed.
+  // `unobserved` lists the notes about assumptions, each with its stage. Drop such a note once that stage is observed.
   const isSettled = (note: string): boolean =>
     (predicted.unobserved ?? []).some((one) => one.note === note && observed.some(({ stage }) => stage === one.stage))
   const revised = revisePrediction(predicted.hops, observed, observations, works)
@@ -76,12 +77,7 @@ export function diagnoseProbe(
   const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
-  const connections = observations.clientPaths.flatMap(({ clientPath: { client }, exchanges }) =>
-    exchanges.map(({ check, reply }) => {
-      const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
-      return `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`
-    }),
-  )
+  // If every hop passes, none decides, and the summary describes the first client's last request instead.
   const { check, reply } = observations.clientPaths[0]?.exchanges.at(-1) ?? {}
   const lastExchangeText = check && reply && `${printCheck(check)} ${printReply(reply)}`
   const { cause, fix } = deciding ?? {}
@@ -97,11 +93,20 @@ export function diagnoseProbe(
     probe: {
       predicted: predicted.verdict,
       basis: deciding?.basis ?? 'observed',
-      connections,
+      connections: observations.clientPaths.flatMap(printExchanges),
       gaps: [...session.gaps].sort(),
       changes: session.changes,
     },
   }
+}
+
+/** Returns one line for each request or connection that a client attempted. */
+function printExchanges({ clientPath: { client }, exchanges }: PathObservations): readonly string[] {
+  const from = client === 'here' || client === undefined ? 'this machine' : printRef(client.ref)
+  return exchanges.map(
+    ({ check, reply }) =>
+      `from ${from}, ${printCheck(check)} ${printReply(reply)}${reply.certificate ? ', if the certificate is not verified' : ''}`,
+  )
 }
 
 /** Formats the result like `printDiagnosis`, and adds the basis of each hop and what the probe did. */
@@ -123,7 +128,6 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
  * Returns the `unknown` hop for a connection in which nothing failed, but which was not observed to work end to end.
  */
 function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
-  // `edits` are candidate fixes for the offline engine to simulate, and are not part of the result.
   const { edits: _, ...hop }: UntriedHop = unknown('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
     fix:
@@ -156,20 +160,21 @@ function revisePrediction(
   works: boolean,
 ): { readonly hops: readonly ProbedHop[]; readonly notes: readonly string[] } {
   const notes: string[] = []
-  const isObserved = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
+  const hasObservedHop = (stage: Hop['stage']): boolean => observed.some((hop) => hop.stage === stage)
   const observedCauses = observed.flatMap(({ cause }) => (cause?.object ? printRef(cause.object) : []))
   const isFailureSeen = verdictOf(observed) !== 'reaches'
   const finalReplies = observations.clientPaths.map(({ exchanges }) => exchanges.at(-1)?.reply)
   const hops = predicted.flatMap((hop): readonly ProbedHop[] => {
     const { stage, verdict, what, objects, cause } = hop
-    const isPassed = works || wasPassed(stage, observed, observations)
+    const wasSeenToPass = works || allClientsPassed(stage, observed, observations)
     // An observed `dns` or `backend` hop replaces the predicted one of that stage.
-    const isReplaced = (stage === 'dns' || stage === 'backend') && isObserved(stage)
-    if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: isPassed ? 'observed' : 'predicted' }]
+    const isReplaced = (stage === 'dns' || stage === 'backend') && hasObservedHop(stage)
+    if (verdict === 'reaches') return isReplaced ? [] : [{ ...hop, basis: wasSeenToPass ? 'observed' : 'predicted' }]
+    // An `unknown` prediction is dropped if an observation replaces it, or names the same object as a cause.
     const hasObservedCause = cause?.object !== undefined && observedCauses.includes(printRef(cause.object))
     if (verdict === 'unknown' && (isReplaced || hasObservedCause)) return []
     // One successful connection does not refute a prediction that only some connections fail.
-    if (isPassed && verdict !== 'partly' && !hop.failsForSome) {
+    if (wasSeenToPass && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
       if (verdict === 'fails')
         notes.push(
@@ -181,6 +186,7 @@ function revisePrediction(
       notes.push(`not decided: ${what}`)
       return []
     }
+    // The prediction stands. A predicted failure counts as observed if some client's request did fail.
     const isConfirmed = verdict !== 'unknown' && finalReplies.some((reply) => reply !== undefined && !isSuccess(reply))
     return [{ ...hop, basis: isConfirmed ? 'observed' : 'predicted' }]
   })
@@ -211,7 +217,7 @@ function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): rea
 }
 
 /** Reports whether every client got past a stage, even though the whole connection was not observed to work. */
-function wasPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Observations): boolean {
+function allClientsPassed(stage: Hop['stage'], observed: readonly Hop[], { clientPaths }: Observations): boolean {
   if (stage === 'dns') return observed.some((hop) => hop.stage === 'dns' && hop.verdict === 'reaches')
   // Apart from DNS, only the NetworkPolicy stages can be confirmed on their own, by connections that were accepted.
   if (stage !== 'egress' && stage !== 'ingress') return false

@@ -73,45 +73,60 @@ const maxRedirects = 4
 
 /** Runs the checks of a plan, and any follow-up checks that their results call for. */
 export async function observe({ clientPaths }: ProbePlan, session: ProbeSession): Promise<Observations> {
+  const results = startChecks(clientPaths, session)
+  const observeBackendEntry = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
+    const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
+    const direct = Promise.all(callers.map((caller) => results.reply(caller, backend.check)))
+    return [backend, await observeBackend(session, backend, direct)]
+  }
+  const [observations, backends] = await Promise.all([
+    Promise.all(clientPaths.map((clientPath) => observePath(session, results, clientPath))),
+    Promise.all(backendsOf(clientPaths).map(observeBackendEntry)),
+  ])
+  return { clientPaths: observations, backends: new Map(backends) }
+}
+
+/** Waits for the result of one planned check. */
+interface CheckResults {
+  /** The output of the check, or an empty string if it did not run. */
+  output(origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string>
+  reply(origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<ProbeReply | undefined>
+}
+
+/** Starts all planned checks at once, in one batch for each origin. */
+function startChecks(clientPaths: readonly ClientPath[], session: ProbeSession): CheckResults {
   const batches = batchesOf(clientPaths)
-  // Start all batches at once. `output` later picks one check's result from its batch.
   const running = new Map([...batches].map(([origin, checks]) => [origin, session.check(origin, checks)]))
-  const output = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<string> => {
+  const output: CheckResults['output'] = async (origin, check) => {
     if (origin === undefined || check === undefined) return ''
     const outputs = await running.get(origin)
     const index = batches.get(origin)?.indexOf(check)
     return index === undefined ? '' : (outputs?.[index] ?? '')
   }
-  const reply = async (origin: ClientPath['client'], check: ProbeCheck | undefined): Promise<ProbeReply | undefined> =>
-    parseReply(await output(origin, check), check?.kind ?? '')
+  return { output, reply: async (origin, check) => parseReply(await output(origin, check), check?.kind ?? '') }
+}
 
-  const forwardToController = (controller: ClientPath['controller']): Promise<ProbeReply | undefined> | undefined =>
-    controller?.pod && controller.check && session.forward(controller.pod, controller.check)
-  const observePath = async (clientPath: ClientPath): Promise<PathObservations> => {
-    const { client, caller, controller } = clientPath
-    const first = await reply(client, clientPath.destination)
-    const lookup = await output(client, clientPath.lookup)
-    const direct = new Map<ProbeBackend, ProbeReply | undefined>()
-    for (const backend of clientPath.backends) direct.set(backend, await reply(caller, backend.check))
-    return {
-      clientPath,
-      lookup: lookup === '' ? undefined : parseLookup(lookup),
-      exchanges: await followRedirects(session, clientPath, first),
-      clusterIp: await reply(client, clientPath.clusterIp),
-      direct,
-      controllerReply: first?.status ? undefined : await forwardToController(controller),
-    }
+/** Collects the results of one client's checks, and follows up on redirects and on a missing HTTP response. */
+async function observePath(
+  session: ProbeSession,
+  results: CheckResults,
+  clientPath: ClientPath,
+): Promise<PathObservations> {
+  const { client, caller, controller } = clientPath
+  const first = await results.reply(client, clientPath.destination)
+  const lookup = await results.output(client, clientPath.lookup)
+  const direct = new Map<ProbeBackend, ProbeReply | undefined>()
+  for (const backend of clientPath.backends) direct.set(backend, await results.reply(caller, backend.check))
+  return {
+    clientPath,
+    lookup: lookup === '' ? undefined : parseLookup(lookup),
+    exchanges: await followRedirects(session, clientPath, first),
+    clusterIp: await results.reply(client, clientPath.clusterIp),
+    direct,
+    controllerReply: first?.status
+      ? undefined
+      : await (controller?.pod && controller.check && session.forward(controller.pod, controller.check)),
   }
-  const observeBackendEntry = async (backend: ProbeBackend): Promise<readonly [ProbeBackend, BackendObservations]> => {
-    const callers = clientPaths.filter(({ backends }) => backends.includes(backend)).map(({ caller }) => caller)
-    const direct = Promise.all(callers.map((caller) => reply(caller, backend.check)))
-    return [backend, await observeBackend(session, backend, direct)]
-  }
-  const [observations, backends] = await Promise.all([
-    Promise.all(clientPaths.map(observePath)),
-    Promise.all(backendsOf(clientPaths).map(observeBackendEntry)),
-  ])
-  return { clientPaths: observations, backends: new Map(backends) }
 }
 
 /** Prints the commands of a plan as a shell script, for `--dry-run`. */
@@ -227,10 +242,11 @@ async function observeBackend(
   directReplies: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
-  // List the sockets without adding an ephemeral container. One is added below only if the list is needed.
-  const [knownSockets, direct] = await Promise.all([session.sockets(pod, false), directReplies])
+  // At first, no ephemeral container is added to list the sockets. One is added below only if the list is needed.
+  const listSockets = ({ mayAddContainer }: { mayAddContainer: boolean }) => session.sockets(pod, mayAddContainer)
+  const [knownSockets, direct] = await Promise.all([listSockets({ mayAddContainer: false }), directReplies])
   if (skipsRequest) {
-    const sockets = knownSockets ?? (await session.sockets(pod, true))
+    const sockets = knownSockets ?? (await listSockets({ mayAddContainer: true }))
     const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
     return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
   }
@@ -252,7 +268,7 @@ async function observeBackend(
   const [otherScheme, otherHost, sockets] = await Promise.all([
     mayBeScheme ? session.forward(pod, withOtherScheme(check)) : undefined,
     mayBeHost ? session.forward(pod, withOtherHost(check)) : undefined,
-    knownSockets ?? (isRefused ? session.sockets(pod, true) : undefined),
+    knownSockets ?? (isRefused ? listSockets({ mayAddContainer: true }) : undefined),
   ])
   return { sockets, forwarded, otherScheme, otherHost }
 }

@@ -1,6 +1,10 @@
 // Plans what `explain --probe` may contact: the destination as each client addresses it, and the backends behind it.
-// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step's `hop` is its kind,
-// such as resolving a name, passing a Service, routing in a controller or checking NetworkPolicy.
+// Planning sends nothing. It reads the steps of the path that `explain` predicts offline. A step has its kind in `hop`,
+// and its arguments in `stepInput`. These kinds matter here:
+// - `name`, `address`, `namedService`: the client `from` connects to a DNS name, an IP address or `svc/NAME`.
+// - `service`: the connection passes a Service.
+// - `route`: the `controller` Pod of an Ingress class or Gateway (`entryPoint`) routes the request.
+// - `policy`, `endpoint`: NetworkPolicy is checked for a Pod-to-Pod connection (`flow`), which then arrives.
 //
 // A "check" is one DNS lookup, TCP connection or HTTP request to attempt. A "call" is a connection to a Service.
 
@@ -204,6 +208,7 @@ function serviceCallOf(step: AnyStep): ServiceCall | undefined {
   return 'call' in step.stepInput ? step.stepInput.call : undefined
 }
 
+/** Plans the checks for one client from its steps. */
 function clientPathOf(
   context: ExplainContext,
   target: ConnectionTarget,
@@ -227,9 +232,9 @@ function clientPathOf(
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
-  // For a `svc/…` destination, a Pod connects to the cluster IP. This machine connects to the load balancer or node
-  // port.
   const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
+  // A `svc/…` destination is not an address. A Pod connects to the cluster IP instead, and this machine to the load
+  // balancer or node port.
   const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterAddress
   const serviceRequest = serviceHostPort && { ...request, ...serviceHostPort }
   const destination = target.isService ? serviceRequest : request
@@ -265,8 +270,8 @@ function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
 /** Returns the load balancer address or node port through which an external client reaches a Service. */
 function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: ServiceCall): HostPort | undefined {
   const nodePort = service.spec?.ports?.find((one) => one.port === port)?.nodePort
-  const nodes = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
-  const ofType = (wanted: string): string | undefined => nodes.find(({ type }) => type === wanted)?.address
+  const nodeAddresses = [...snapshot.nodes].flatMap(({ status }) => status?.addresses ?? [])
+  const ofType = (wanted: string): string | undefined => nodeAddresses.find(({ type }) => type === wanted)?.address
   const address =
     via === 'loadBalancer' ? externalAddresses(service)[0] : (ofType('ExternalIP') ?? ofType('InternalIP'))
   // The address becomes an argument of a command, so it must look like an IP address or a host name.
@@ -335,6 +340,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
       limits,
     })
   }
+  // A path that ends at a Service without reaching an endpoint may have unready Pods to examine.
   const call = steps.findLast((step) => step.hop === 'service')?.stepInput
   return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
 }
@@ -351,6 +357,7 @@ function forwardedRequest(
   // A controller that terminates HTTP does not pass the client's TLS server name on.
   const serverNameOverride = terminatesHttp && { serverName: undefined }
   if (request.kind === 'tcp') return { check: { ...request, ...serverNameOverride }, isGuess: false }
+  // Simulate the routing again, to get the request that the controller `sends` to this Service.
   const routeResult = entryPoint.route(route.controller, route.request)
   const sent = call && routeResult?.sends?.(call.service)
   // If it is not known what the controller sends, guess plain HTTP.
