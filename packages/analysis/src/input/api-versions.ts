@@ -59,8 +59,10 @@ export function typeMetaError({
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
-  // The group of a custom resource always contains a dot.
-  const isBuiltIn = !group.includes('.') || group === groupOf(current ?? 'networking.k8s.io/')
+  // A group without a dot is always built in. One with a dot counts as built in only if it is the kind's own group or,
+  // for an unknown kind, the networking group.
+  const expectedGroup = current === undefined ? 'networking.k8s.io' : groupOf(current)
+  const isBuiltIn = !group.includes('.') || group === expectedGroup
   const isMisspeltGroup = builtInVersions.has(kind) && !isOtherGroup({ apiVersion, kind })
   if (!isBuiltIn && !isMisspeltGroup) return undefined
   if (kind === 'PodSecurityPolicy')

@@ -1,6 +1,7 @@
 // Generates copies of an input with different creation timestamps, so that `explain` can check whether its result
 // depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
-// the names break the tie, and a real cluster may choose differently.
+// the names break the tie, and a real cluster may choose differently. An object without a timestamp is called undated.
+// `oncePer` caches a function's result by the identity of its argument.
 import { compareText, creationTimeMs, groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimsOf } from '@kubewire/nginx-gen/internal'
@@ -48,7 +49,8 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
     .filter(({ length }) => length > 2)
     .flat()
     .map(({ object }) => object)
-  return [withReversedOrder(input), ...[...new Set(sharingPath)].filter(isUndated).map(withOldest(input))]
+  const undated = [...new Set(sharingPath)].filter(isUndated)
+  return [withReversedOrder(input), ...undated.map((object) => withOldest(input)(object))]
 }
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined

@@ -32,6 +32,7 @@ export interface Input {
   readonly wasAskedFor?: (object: KubeObject) => boolean
   /** For a cluster: the namespace of the kubeconfig context. */
   readonly namespace?: string
+  /** The files, directories and objects that were found but are not analysed. */
   readonly skipped?: readonly Skipped[]
   /**
    * Returns a separate input for each directory. Present only if several directories define the same object, as the
@@ -119,7 +120,10 @@ export function mayHideObjects({ digest, reason }: Skipped): boolean {
   return digest !== undefined && reason !== 'encrypted' && reason !== 'not-manifest'
 }
 
-/** Reports whether a problem means that part of the input could not be read. */
+/**
+ * Reports whether a problem means that part of the input could not be read. `MODEL_` codes come from parsing manifests,
+ * and `IPT_SAVE_` codes from parsing iptables-save output.
+ */
 export function isUnreadable({ code }: Problem): boolean {
   return (
     code.startsWith('MODEL_') || code.startsWith('IPT_SAVE_') || ['CLI_OBJECT_SHAPE', 'CLI_NOT_RENDERED'].includes(code)

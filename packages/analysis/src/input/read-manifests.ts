@@ -57,6 +57,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
   for (const file of files) {
     options.onFile?.(file)
     const parsed = parseManifests(file.text, file.name)
+    // A file that was found by scanning a directory, and not named by the user, may be something other than a manifest.
     const reason = file.isDiscovered ? (kustomizations.roleOf(file.name) ?? whySkipFile(file, parsed)) : undefined
     if (reason !== undefined) {
       state.skipped.push(skippedFile(file, reason))
@@ -86,6 +87,7 @@ interface ReadState {
   readonly skipped: Skipped[]
 }
 
+/** Adds an object to `state`, as placed or skipped, together with its problems. */
 function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOptions, state: ReadState): void {
   const reason = whySkipObject(placed.object)
   if (reason !== undefined) {
@@ -93,17 +95,18 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
     return
   }
   const { object, problems } = checkObject(placed, options)
-  // `isDiscovered` marks a file found by scanning a directory. Its object is skipped as a template if one of its errors
-  // quotes a placeholder such as `{{`.
+  // An object in a discovered file is skipped as a template if one of its errors quotes a placeholder such as `{{`.
   const isTemplate = file.isDiscovered && problems.some(({ message }) => placeholder.test(message))
-  if (isTemplate || object === undefined)
-    state.skipped.push(skippedObject(nameOf(placed), placed.object, isTemplate ? 'template' : 'invalid'))
+  if (isTemplate) {
+    state.skipped.push(skippedObject(nameOf(placed), placed.object, 'template'))
+    return
+  }
+  if (object === undefined) state.skipped.push(skippedObject(nameOf(placed), placed.object, 'invalid'))
   else {
     const { cluster } = file
     const directory = directoryOf(file.name) + (cluster === undefined ? '' : ` for ${cluster}`)
     state.placed.push({ ...placed, object, directory, cluster })
   }
-  if (isTemplate) return
   for (const problem of problems) state.problems.push(problem)
   // The code is replaced because, in this package, a `MODEL_` code means that input could not be read.
   for (const problem of duplicateKeyProblems(placed)) state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
@@ -176,6 +179,7 @@ function inNamespace(object: KubeObject, namespace: string | undefined): KubeObj
 function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly ReadObject[] = []): Input {
   const analysed = placed.filter(({ object }) => isReadKind(object))
   const others = placed.filter(({ object }) => !isReadKind(object))
+  // The last entry of a name wins, so an analysed object hides a custom resource of the same kind and name.
   const byName = new Map([...others, ...analysed].map((one) => [nameOf(one), one]))
   const repeated = [...groupBy(analysed, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...analysed].map(({ object }) => object))
@@ -185,19 +189,17 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   const hasEnvironments = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )
-  let parts: readonly Input[] | undefined
+  // The inputs of the directories are built on first use.
+  let directoryInputs: readonly Input[] | undefined
   const directories = (): readonly Input[] => {
-    parts ??= splitByDirectory(placed, sharedGatewayObjects(analysed))
-    return parts
+    directoryInputs ??= splitByDirectory(placed, sharedGatewayObjects(analysed))
+    return directoryInputs
   }
+  const distinctProblems = new Map(problems.map((one) => [JSON.stringify(one), one])).values()
   return {
     objects: [...analysed, ...others].map(({ object }) => object),
     snapshot: inferred.snapshot,
-    problems: [
-      ...new Map(problems.map((one) => [JSON.stringify(one), one])).values(),
-      ...repeated.flatMap(duplicateProblems),
-      ...inferred.problems,
-    ],
+    problems: [...distinctProblems, ...repeated.flatMap(duplicateProblems), ...inferred.problems],
     positions: new Map([...byName].map(([name, { position }]) => [name, position])),
     positionOf: (ref, path) => byName.get(ref)?.positionOf(parseFieldPath(path)),
     skipped,

@@ -29,7 +29,8 @@ export interface InputSelection {
 
 /**
  * Returns the input without the Services, Ingresses and routes that are filtered out, and without the problems of those
- * Services and Ingresses. `selected.whole` keeps the full input.
+ * Services and Ingresses. `selected.whole` keeps the full input, and `selected.holds` reports whether an object was
+ * selected.
  *
  * @throws ArgumentError when the selector does not parse or nothing is selected
  */
@@ -54,6 +55,7 @@ export function selectInputs(inputs: readonly Input[], selection: InputSelection
 
 type IsSelected = (object: KubeObject) => boolean
 
+/** Keeps the selected objects, the Services that they refer to, and all objects of the kinds that are not filtered. */
 function narrowed(input: Input, selection: InputSelection, isSelected: IsSelected): Input {
   const { services, ingresses } = input.snapshot
   const routes = routesOf(input.snapshot).filter(isSelected)
@@ -62,9 +64,12 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
     ...routes.flatMap(routeServices).map(printRef),
   ])
   const isKept = (object: KubeObject): boolean =>
-    !isSelectableKind(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
+    !isFilteredKind(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
   // A snapshot has one collection per kind, such as `httpRoutes`. Those of route kinds are optional.
   const kept: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
+  // `kept` has no collection for a kind whose routes were all filtered out. An empty collection is the same for every
+  // kind.
+  const emptyCollection = emptySnapshot.ingresses
   const routeCollections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
   return {
@@ -74,9 +79,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
       ...input.snapshot,
       services: kept.services,
       ingresses: kept.ingresses,
-      // `kept` has no collection for a kind whose routes were all filtered out. An empty collection of any kind can
-      // stand in, so that of Ingresses is used.
-      ...Object.fromEntries(routeCollections.map((name) => [name, kept[name] ?? emptySnapshot.ingresses])),
+      ...Object.fromEntries(routeCollections.map((name) => [name, kept[name] ?? emptyCollection])),
     },
     problems: input.problems.filter((problem) => {
       const object = byRef.get(printRef(problem.object))
@@ -87,7 +90,7 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
 }
 
 /** Reports whether the selection applies to this kind of object. */
-function isSelectableKind({ kind }: KubeObject): boolean {
+function isFilteredKind({ kind }: KubeObject): boolean {
   return ['Service', 'Ingress', ...routeKinds].includes(kind ?? '')
 }
 

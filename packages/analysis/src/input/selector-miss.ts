@@ -31,11 +31,23 @@ function isSetAtRunTime([key, value]: readonly [string, string]): boolean {
  */
 export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | undefined {
   const { selector = {} } = service.spec ?? {}
+  if (Object.keys(selector).length === 0) return undefined
+  const pod = closestPod(pods, service, selector)
+  if (pod !== undefined) return compareLabels(pod, service, selector)
+  const [elsewhere] = pods.select(undefined, { matchLabels: selector })
+  if (elsewhere === undefined) return undefined
+  return { pod: elsewhere, text: `${printRef(elsewhere.ref)} matches, but is in another namespace`, isCertain: false }
+}
+
+const hasSameName = ({ object }: KnownPod, service: Service): boolean => keyOf(object) === keyOf(service)
+
+/** Returns the first Pod in the Service's namespace with the highest `similarity`, unless that is 0. */
+function closestPod(pods: PodIndex, service: Service, selector: Labels): KnownPod | undefined {
+  let closest: KnownPod | undefined
+  let bestScore = 0
   const wanted = Object.entries(selector)
-  const hasSameName = ({ object }: KnownPod): boolean => keyOf(object) === keyOf(service)
-  if (wanted.length === 0) return undefined
-  // Scores a candidate. A label that differs only by a typo, or a workload that has the Service's name, counts for more
-  // than one matching label.
+  // A label that differs only by a typo, or a workload that has the Service's name, counts for more than one matching
+  // label. A value under another key counts for less.
   const similarity = (pod: KnownPod): number => {
     let score = 0
     for (const [key, value] of wanted) {
@@ -43,27 +55,21 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
       else if (Object.values(pod.labels).includes(value)) score += 1
     }
     if (misspeltLabel(selector, pod.labels) !== undefined) score += 3
-    if (hasSameName(pod)) score += 2.5
+    if (hasSameName(pod, service)) score += 2.5
     return score
   }
-  let pod: KnownPod | undefined
-  let bestScore = 0
   for (const candidate of pods.select(service.metadata?.namespace ?? 'default', {})) {
     const score = similarity(candidate)
     if (score <= bestScore) continue
-    pod = candidate
+    closest = candidate
     bestScore = score
   }
-  if (pod === undefined) {
-    const [elsewhere] = pods.select(undefined, { matchLabels: selector })
-    return (
-      elsewhere && {
-        pod: elsewhere,
-        text: `${printRef(elsewhere.ref)} matches, but is in another namespace`,
-        isCertain: false,
-      }
-    )
-  }
+  return closest
+}
+
+/** Describes how the Pod's labels differ from the selector, and corrects it. Returns `undefined` if they match. */
+function compareLabels(pod: KnownPod, service: Service, selector: Labels): SelectorMiss | undefined {
+  const wanted = Object.entries(selector)
   const { labels } = pod
   const unmatched = wanted.filter(([key, value]) => labels[key] !== value)
   if (unmatched.length === 0) return undefined
@@ -77,15 +83,15 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   const parts = unmatched.map(([key], index) => replacements[index]?.join('=') ?? `no label ${key}`)
   const text = `${printRef(pod.ref)} has ${parts.join(' and ')}`
   if (typo === undefined && unmatched.every(isSetAtRunTime)) return { pod, text, isCertain: false }
-  const kept = [
-    ...wanted.filter((label) => !unmatched.includes(label)),
-    ...replacements.filter((one) => one !== undefined),
-  ]
+  const matched = wanted.filter((label) => !unmatched.includes(label))
+  const found = replacements.filter((one) => one !== undefined)
+  const corrected = [...matched, ...found]
   return {
     pod,
     text,
-    selector: kept.length > 0 ? Object.fromEntries(kept) : labels,
-    isCertain: typo !== undefined || (hasSameName(pod) && replacements.some((one) => one !== undefined)),
+    // If nothing of the selector remains, select all of the Pod's labels.
+    selector: corrected.length > 0 ? Object.fromEntries(corrected) : labels,
+    isCertain: typo !== undefined || (hasSameName(pod, service) && found.length > 0),
   }
 }
 

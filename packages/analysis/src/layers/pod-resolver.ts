@@ -61,6 +61,7 @@ export function podSpecOf(objects: Iterable<KubeObject>, namespace: string, name
   return (pod?.kind === 'Pod' ? spec : spec?.template?.spec) ?? {}
 }
 
+/** Returns the effective `dnsPolicy`: with `hostNetwork`, `ClusterFirst` falls back to `Default`. */
 function policyOf({ dnsPolicy = 'ClusterFirst', hostNetwork = false }: PodSpec): string {
   return dnsPolicy === 'ClusterFirst' && hostNetwork ? 'Default' : dnsPolicy
 }

@@ -1,10 +1,12 @@
 // Implements `lint`. It splits the input by environment and by ingress controller, runs the selected rules on each
-// part, and merges the findings.
+// part, and merges the findings. A *finding* comes from a rule. A *problem* comes from reading the input, such as a
+// YAML error.
 
 import {
   type ClusterSnapshot,
   type Ingress,
   keyOf,
+  type ObjectRef,
   type Problem,
   printRef,
   refOf,
@@ -85,19 +87,26 @@ export function lint(source: Source, options: LintOptions = {}): LintResult {
   const findings = withoutDuplicates(results.flatMap((result) => result.findings)).filter(
     (finding) => isSelected(finding.object) && !isOfBorrowedObject(finding),
   )
+  const problems = inputProblems(input, parts, isSelected)
+  const isClean = !problems.some(isRejection) && !findings.some(isFailing)
+  return { isClean, findings, problems, notes: [...coverageNotes(input, results), summaryNote(input, rules)] }
+}
+
+/** Returns the problems from reading the input, duplicate objects, and invalid suppression annotations. */
+function inputProblems(
+  input: Input,
+  parts: readonly Input[],
+  isSelected: (ref: ObjectRef) => boolean,
+): readonly Problem[] {
   const isDuplicate = ({ code }: Problem): boolean => code === 'CLI_DUPLICATE_OBJECT'
   const objects = new Map(input.objects.map((object) => [printRef(refOf(withDefaultNamespace(object))), object]))
-  const problems = [
+  const ruleIds = lintRules.map(({ id }) => id)
+  return [
     ...input.problems.filter((problem) => isReportedByLint(problem) && !isDuplicate(problem)),
     // A duplicate counts only within one part, because different environments may define the same object.
     ...parts.flatMap((part) => part.problems.filter((problem) => isDuplicate(problem) && isSelected(problem.object))),
-    ...suppressionProblems(
-      [...objects.values()],
-      lintRules.map(({ id }) => id),
-    ),
+    ...suppressionProblems([...objects.values()], ruleIds),
   ]
-  const isClean = !problems.some(isRejection) && !findings.some(isFailing)
-  return { isClean, findings, problems, notes: [...coverageNotes(input, results), summaryNote(input, rules)] }
 }
 
 function withoutDuplicates(findings: readonly RuleFinding[]): readonly RuleFinding[] {
@@ -106,7 +115,7 @@ function withoutDuplicates(findings: readonly RuleFinding[]): readonly RuleFindi
 
 /** Says what was checked only in part, or not at all. */
 function coverageNotes(input: Input, results: readonly PartResult[]): readonly string[] {
-  const gateways = [...new Set(results.flatMap((result) => result.foreignGateways))]
+  const gateways = [...new Set(results.flatMap((result) => result.otherGateways))]
   const ingresses = results.flatMap((result) => result.otherIngresses)
   const ingressNames = ingresses.map((ingress) => `${printRef(refOf(ingress))} of class ${classOf(ingress) ?? 'none'}`)
   const vendorObjects = input.objects.filter(isVendorNetworking).map((object) => printRef(refOf(object)))
@@ -156,9 +165,13 @@ interface PartResult {
   /** The Ingresses that no simulated controller serves. */
   readonly otherIngresses: readonly Ingress[]
   /** The Gateways that the simulated controller does not handle, each as `namespace/name of class CLASS`. */
-  readonly foreignGateways: readonly string[]
+  readonly otherGateways: readonly string[]
 }
 
+/**
+ * Runs the rules once for each ingress-nginx or ingress-ts controller, on its own Ingresses. The remaining Ingresses
+ * get only the `anyClassRules`.
+ */
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
   // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served, and is
   // skipped if the user says that the controller does serve them.
@@ -180,7 +193,7 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
   }
   return {
     findings: withoutDuplicates(findings),
-    foreignGateways: foreignGateways(main),
+    otherGateways: otherGateways(main),
     otherIngresses,
   }
 }
@@ -188,7 +201,7 @@ function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions
 // The rules that also apply to the Ingresses of other controllers.
 const anyClassRules = ['ingress-backend-missing', 'tls-secret-missing']
 
-function foreignGateways({ snapshot, translation }: InferredController): readonly string[] {
+function otherGateways({ snapshot, translation }: InferredController): readonly string[] {
   const handled = new Set(translation.value.gateway?.resolution.gateways.map(({ object }) => object))
   return [...((snapshot as GatewaySnapshot).gateways ?? [])]
     .filter((one) => !handled.has(one))

@@ -1,5 +1,8 @@
 // Indexes the NetworkPolicies of an input, and decides whether they allow a connection in one direction. The result is
 // undecided if a policy that cannot be evaluated could change it. Used by `explain`, `diff` and `lint`.
+//
+// Every result here is a `PolicyMatch`: `true`, `false`, or, if it is undecided, a sentence that says what it depends
+// on. A `Flow` is one connection, and a `Peer` is one of its ends.
 
 import {
   groupBy,
@@ -102,6 +105,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     [[], ...Object.entries(labels)]
       .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
+  // Policies with a field that the API does not define, such as a misspelt one.
   const malformed = all.filter((policy) => unknownField(policy) !== undefined)
   // Inputs that were not rendered. `policiesIn` is the namespace in which one may define NetworkPolicies, or `*` for
   // any.
@@ -130,7 +134,11 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       const reason = `${names.join(', ')} could apply and ${names.length > 1 ? 'are' : 'is'} not evaluated`
       return { undecidedPolicy: applicable[0], isAllowed: reason }
     }
-    const hiddenKind = partlyRead.find((kind) => matters(kind) && !hasAllOfKind(input, false, kind, pod.namespace))
+    // Only what could be listed counts here, even if the input is declared to be complete.
+    const assumesComplete = false
+    const hiddenKind = partlyRead.find(
+      (kind) => matters(kind) && !hasAllOfKind(input, assumesComplete, kind, pod.namespace),
+    )
     if (hiddenKind === undefined) return undefined
     return { isAllowed: `it needs permission to list ${hiddenKind} objects for namespace ${pod.namespace}` }
   }
@@ -174,6 +182,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     if (undecidedIndex >= 0)
       return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
     if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
+    // The Pod is isolated and no rule matches, which leaves only connections from its own node.
     const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
     return typeof isAllowed === 'string' ? { isAllowed, undecidedPolicy: policies[0] } : { isAllowed }
   }
@@ -183,6 +192,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     if (selectedEnd.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
     const { pod } = selectedEnd
     const policies = isolating(pod, direction)
+    // A malformed policy still isolates the Pod, but its rules are not trusted; see `unreadablePolicies`.
     const rules = policies
       .filter((policy) => unknownField(policy) === undefined)
       .flatMap((policy) =>

@@ -1,6 +1,9 @@
 // Prints everything that lets traffic into a cluster, for any controller, as stable text for snapshot tests. Fields
 // that may route or protect traffic are printed as declared, so that any change to them changes the text. Which paths
-// are served comes from the controller's model.
+// are served comes from the controller's model. For example:
+//
+//   Ingress shop/front, class nginx
+//     shop.example.org/ (Prefix) → Service tea:80
 
 import {
   compareText,
@@ -13,7 +16,7 @@ import {
   type Service,
   sortedObjects,
 } from '@kubewire/kube-model'
-import { type GatewayRoute, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
+import { type GatewayRoute, type GatewaySnapshot, parentKey, type RouteRule } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
 import { gatewayFaults } from '@kubewire/nginx-gen/gateway'
 import { simulateIngresses } from '@kubewire/nginx-gen/internal'
@@ -131,7 +134,8 @@ function extensionConfigMaps(snapshot: GatewaySnapshot): readonly KubeObject[] {
 
 /**
  * Reports whether an invalid annotation value makes the controller deny an Ingress's requests. Problems that other
- * files or a variable substitution could resolve are ignored, so that they do not change the snapshot.
+ * files or a variable substitution could resolve are ignored, so that they do not change the snapshot. Annotations
+ * apply to all paths of the Ingress, so only its first served path is tried.
  */
 function isDenied(
   { translation: { value: model, problems } }: InferredController,
@@ -193,23 +197,26 @@ function routeLines(route: GatewayRoute): readonly string[] {
   return [
     ...parents.map((parent) => `on ${parent}`),
     `hosts: ${hostnames.toSorted().join(', ')}`,
-    ...rules.flatMap(({ matches = [{}], backendRefs = [], ...settings }) => {
-      const backends = backendRefs.map(({ kind = 'Service', group: _, namespace, name, port, weight = 1, ...more }) =>
-        [
-          `${kind} ${namespace ? `${namespace}/` : ''}${name}:${port}`,
-          ...(backendRefs.length > 1 || weight === 0 ? [`weight ${weight}`] : []),
-          ...fieldLines(more),
-        ].join(' '),
-      )
-      const conditions = matches.map(({ path, ...more }) =>
-        [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fieldLines(more)].join(' '),
-      )
-      return [
-        `${conditions.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
-        ...fieldLines(settings).map((line) => `  ${line}`),
-      ]
-    }),
+    ...rules.flatMap(ruleLines),
     ...fieldLines(rest),
+  ]
+}
+
+/** Prints a route rule as `MATCHES → BACKENDS`, followed by its other fields, indented. */
+function ruleLines({ matches = [{}], backendRefs = [], ...settings }: RouteRule): readonly string[] {
+  const backends = backendRefs.map(({ kind = 'Service', group: _, namespace, name, port, weight = 1, ...more }) =>
+    [
+      `${kind} ${namespace ? `${namespace}/` : ''}${name}:${port}`,
+      ...(backendRefs.length > 1 || weight === 0 ? [`weight ${weight}`] : []),
+      ...fieldLines(more),
+    ].join(' '),
+  )
+  const conditions = matches.map(({ path, ...more }) =>
+    [`${path?.value ?? '/'} (${path?.type ?? 'PathPrefix'})`, ...fieldLines(more)].join(' '),
+  )
+  return [
+    `${conditions.join(' or ')} → ${backends.join(', ') || 'no backend'}`,
+    ...fieldLines(settings).map((line) => `  ${line}`),
   ]
 }
 

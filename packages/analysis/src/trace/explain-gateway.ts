@@ -11,7 +11,13 @@ import {
   printPercent,
   printRef,
 } from '@kubewire/kube-model'
-import { anyHostname, coversHostname, type ResolvedListener, type ServiceBackend } from '@kubewire/kube-model/gateway'
+import {
+  anyHostname,
+  coversHostname,
+  type ResolvedListener,
+  type ResolvedRoute,
+  type ServiceBackend,
+} from '@kubewire/kube-model/gateway'
 import { type Model, printOutcome, type SimulatedRequest } from '@kubewire/nginx-gen'
 import {
   type GatewayBranch,
@@ -24,7 +30,10 @@ import { isPassedThrough } from '@kubewire/nginx-gen/internal'
 import { unhandledParents } from '../input/gateway-input.ts'
 import { explainAnswer } from '../layers/http-request.ts'
 
-/** Describes the listener, the matching rules, and the outcome for each weighted backend. */
+/**
+ * Describes the listener, the matching rules, and the outcome for each weighted backend. `port` is the Gateway's port
+ * that got the request, `rules` are the matching rules by precedence, and `others` are further Gateways that match.
+ */
 export function explainGateway(
   model: Model,
   request: SimulatedRequest,
@@ -39,7 +48,7 @@ export function explainGateway(
   const optionalSteps: readonly (Explanation | false)[] = [
     policy !== undefined && {
       where: 'Gateway',
-      what: `parametersRef applies ${policy.source}: ${extensionKeys(model, policy.source.replace('ConfigMap ', '')).join(', ')}`,
+      what: `parametersRef applies ${policy.source}: ${configMapKeys(model, policy.source.replace('ConfigMap ', '')).join(', ')}`,
       origin: [port.gateway],
     },
     others.length > 0 && {
@@ -130,6 +139,7 @@ function branchSteps(
   // Skip the steps in which nginx selects the server and the settings class (a named location shared by routes with
   // equal settings). The rule shown above summarizes them.
   const laterSteps = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
+  // The scheme `http` suppresses the step for the certificate, which `explainGateway` has already shown.
   const { steps = [] } = explainAnswer(
     { ...request, scheme: 'http' },
     { ...trace, steps: laterSteps.filter(({ phase }) => phase !== 'content') },
@@ -148,7 +158,7 @@ function branchSteps(
     },
     ...target.filters.extensions.map(({ name }) => ({
       where: 'filter',
-      what: `ExtensionRef applies ConfigMap ${name}: ${extensionKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
+      what: `ExtensionRef applies ConfigMap ${name}: ${configMapKeys(model, objectKey(trace.variables['namespace'], name)).join(', ')}`,
     })),
     ...target.filters.mirrors.map(({ backend, fraction }) => ({
       where: 'filter',
@@ -165,7 +175,7 @@ function branchSteps(
 }
 
 /** Returns the keys of a ConfigMap (`NAMESPACE/NAME`) that a Gateway or route refers to. */
-function extensionKeys({ gateway }: Model, key: string): readonly string[] {
+function configMapKeys({ gateway }: Model, key: string): readonly string[] {
   const configMap: ConfigMap | undefined = gateway?.loaded.find((one) => one.kind !== 'Secret' && keyOf(one) === key)
   return Object.keys(configMap?.data ?? {}).sort()
 }
@@ -185,9 +195,10 @@ export function routeHints(
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   const { routes = [], gateways = [] } = model.gateway?.resolution ?? {}
   const isServed = gatewayTrace === undefined ? hasIngressHost(model, host) : gatewayTrace.rules.length > 0
-  const covering = gateways
+  const listenersForHost = gateways
     .flatMap(({ listeners }) => listeners)
     .filter(({ hostname }) => coversHostname(hostname, host))
+  // Says why a listener to which a route is attached did not deliver the request to that route.
   const whyUnused = ({ ref, object, fault: failure }: ResolvedListener): string => {
     const listener = `listener ${object.name} of ${printRef(ref)}`
     if (failure !== undefined) return `is attached to ${listener}, which is invalid: ${failure.message}`
@@ -207,21 +218,11 @@ export function routeHints(
       hostnames.some((name) => (name === anyHostname ? !isServed : coversHostname(name, host))),
     )
     .flatMap((route) => {
-      const attached = covering.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
+      const attached = listenersForHost.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
       // The listeners need no explanation if a Gateway serves the request, or if the route is attached to the listener
       // that got it.
       const omitsListeners = gatewayTrace !== undefined && (isServed || attached.includes(gatewayTrace.listener))
-      const reasons = [
-        ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),
-        ...unhandledParents(snapshot, route).map(({ message }) => `does not attach: ${message}`),
-        ...route.parents
-          .flatMap(({ conditions }) => conditions)
-          .flatMap(({ type, status, reason, message }) => {
-            if (type === 'Accepted' && status === 'False') return `does not attach (${reason}): ${message}`
-            return type === 'PartiallyInvalid' ? `is partially invalid. ${message}` : []
-          }),
-        ...(omitsListeners ? [] : attached.map(whyUnused)),
-      ]
+      const reasons = [...attachmentProblems(snapshot, route), ...(omitsListeners ? [] : attached.map(whyUnused))]
       return [...new Set(reasons)].map((reason) => ({
         where: 'why',
         what: `${printRef(route.ref)} ${reason}`,
@@ -229,4 +230,18 @@ export function routeHints(
       }))
     })
     .slice(0, 10)
+}
+
+/** Says why a route does not attach to its parents, or is partly invalid. Each text follows the route's name. */
+function attachmentProblems(snapshot: ClusterSnapshot, route: ResolvedRoute): readonly string[] {
+  return [
+    ...(route.object.spec?.parentRefs?.length ? [] : ['does not attach: it has no parentRefs']),
+    ...unhandledParents(snapshot, route).map(({ message }) => `does not attach: ${message}`),
+    ...route.parents
+      .flatMap(({ conditions }) => conditions)
+      .flatMap(({ type, status, reason, message }) => {
+        if (type === 'Accepted' && status === 'False') return `does not attach (${reason}): ${message}`
+        return type === 'PartiallyInvalid' ? `is partially invalid. ${message}` : []
+      }),
+  ]
 }

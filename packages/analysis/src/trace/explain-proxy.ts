@@ -35,11 +35,12 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const input = toInput(source)
   const { protocol = '', rules } = connection
   const namespace = connection.namespace || input.namespace
-  // Each end is resolved to `text`, which `packetOf` can parse. If that needs an inferred Pod, the Pod is added to the
-  // returned `snapshot`, and `notes` says so.
+  // Each end is normalized to a `text` that `packetOf` can parse; a workload, for example, becomes one of its Pods. If
+  // that Pod had to be inferred, it is added to the returned `snapshot`, and `notes` says so.
   const from = resolveClientOrDestination(connection.from, input, namespace)
   const to = resolveClientOrDestination(connection.to, { ...input, snapshot: from.snapshot }, namespace)
   const { snapshot } = to
+  const inputWithEnds = { ...input, snapshot }
   const ends = { from: from.text, to: to.text, protocol }
   checkNode([snapshot], connection)
   const withNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
@@ -48,13 +49,13 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   // If the source Pod's address was assumed, make kube-proxy treat that address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
   const settings = isSourceAssumed ? withAssumedPod(withNode, node, packet.source) : withNode
-  const { trace, explanation, problems } = traceRules({ ...input, snapshot }, { ...connection, ...settings }, packet)
+  const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
   const accepted = trace.outcomes.filter(({ verdict }) => verdict === 'accept')
   const isDnat = accepted.some((outcome) => outcome.packet.isDnat)
   const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
   // The hints are derived from the manifests, so they do not apply to saved rules.
-  const failureHints =
-    alwaysReachesEndpoint || rules !== undefined ? [] : packetHints({ ...input, snapshot }, settings, packet)
+  const failureHints = alwaysReachesEndpoint || rules !== undefined ? [] : packetHints(inputWithEnds, settings, packet)
+  // At most one step, for a NetworkPolicy that denies the accepted packets or may. It leads the summary.
   const policySteps = policyHints(
     input,
     packet,

@@ -2,7 +2,7 @@
 // compare`. A change may have a `setting`: a ConfigMap key or flag that keeps the old behaviour, such as
 // `allow-snippet-annotations: true`. To see which Ingresses need a setting, they are translated with and without it.
 
-import { type ConfigMap, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
+import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { strictPathError } from '@kubewire/nginx-gen/internal'
 import { configMapNamed, findController, type InferredController } from '../input/find-controller.ts'
@@ -31,6 +31,7 @@ export function ingressChanges(
   const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
+  // The setting is either a key of the ConfigMap, or a flag, which shows as a controller option.
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const unset = applicableChanges('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
@@ -38,9 +39,30 @@ export function ingressChanges(
   // command). Such a setting makes the controller accept more, so a translation reveals which Ingresses need it. The
   // other changes are always returned, without Ingresses.
   const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
+  const ingressesNeeding = settingTester(input, controller, ingresses, testable)
+  const relevant = new Map<VersionChange, readonly string[]>()
+  for (const change of unset) {
+    const isTestable = testable.includes(change)
+    const affected = isTestable ? ingressesNeeding(change) : []
+    if (!isTestable || affected.length > 0) relevant.set(change, affected)
+  }
+  return relevant
+}
+
+/**
+ * Returns a function that lists the Ingresses that need the setting of one of the `testable` changes.
+ *
+ * @param ingresses - The controller's Ingresses, by `printRef`.
+ */
+function settingTester(
+  input: Input,
+  controller: InferredController,
+  ingresses: ReadonlyMap<string, Ingress>,
+  testable: readonly VersionChange[],
+): (change: VersionChange) => readonly string[] {
   // A problem has an `effect` if something is rejected, denied or ignored. If no problem has one, the extra
   // translations are skipped.
-  const hasErrors = translation.problems.some(({ effect }) => effect !== undefined)
+  const hasErrors = controller.translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
     hasErrors ? withSettings(input, controller, applied).translation.problems : []
   const problemKey = ({ object, path, code, effect, needsSetting }: Problem): string =>
@@ -48,7 +70,7 @@ export function ingressChanges(
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
   // setting adds a problem.
   const remaining = new Set(problemsWith(testable).map(problemKey))
-  const ingressesNeeding = (change: VersionChange): readonly string[] => {
+  return (change) => {
     // This setting affects only the admission webhook, so the translation does not show it.
     if (change.setting?.[0] === 'strict-validate-path-type')
       return [...ingresses].flatMap(([name, ingress]) => (strictPathError(ingress) ? name : []))
@@ -57,13 +79,6 @@ export function ingressChanges(
     )
     return [...new Set(added.map(({ object }) => printRef(object)))]
   }
-  const relevant = new Map<VersionChange, readonly string[]>()
-  for (const change of unset) {
-    const isTestable = testable.includes(change)
-    const affected = isTestable ? ingressesNeeding(change) : []
-    if (!isTestable || affected.length > 0) relevant.set(change, affected)
-  }
-  return relevant
 }
 
 /**

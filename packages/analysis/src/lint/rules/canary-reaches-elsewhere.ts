@@ -38,20 +38,22 @@ export const canaryReachesElsewhere: LintRule = {
       locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
     )
     const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
+    // A backend is one Service port. That of a canary has `canary` settings, and a main backend lists the names of its
+    // canary backends in `alternatives`.
     const canaryBackendsByService = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
-    const pairs = backends
+    const attachments = backends
       .filter(({ name }) => name !== defaultBackendName)
       .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
-    const pairsByCanary = groupBy(pairs, ({ canary }) => canary)
+    const attachmentsByCanary = groupBy(attachments, ({ canary }) => canary)
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
         // Goes from the canary's Services to its backends, then to the main backends that they are attached to, and
         // then to every host and path of those main backends.
-        const declared = hostPathsOf(ingress)
-        const alternatives = [...declared.services].flatMap((service) => canaryBackendsByService.get(service) ?? [])
-        const mains = alternatives.flatMap(({ name }) => pairsByCanary.get(name) ?? [])
-        const undeclaredHostPaths = mains
+        const declared = declaredBy(ingress)
+        const canaryBackends = [...declared.services].flatMap((service) => canaryBackendsByService.get(service) ?? [])
+        const undeclaredHostPaths = canaryBackends
+          .flatMap(({ name }) => attachmentsByCanary.get(name) ?? [])
           .flatMap(({ main }) => hostPathsOfBackend.get(main) ?? [])
           .map(({ hostPath }) => hostPath)
           .filter((hostPath) => !declared.hostPaths.has(hostPath))
@@ -74,7 +76,11 @@ function isServed(snapshot: ClusterSnapshot, hostPath: string): boolean {
   return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !== 'answer'
 }
 
-function hostPathsOf({ metadata, spec }: Ingress): {
+/**
+ * Returns what an Ingress declares: its hosts and paths, such as `shop.example.org/api` (the host `_` is nginx's
+ * catch-all server), and its Services, in the form of `printRef`.
+ */
+function declaredBy({ metadata, spec }: Ingress): {
   readonly hostPaths: ReadonlySet<string>
   readonly services: ReadonlySet<string>
 } {

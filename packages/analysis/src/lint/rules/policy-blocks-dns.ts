@@ -26,8 +26,10 @@ metadata: {name: tea, namespace: shop}
 spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
 `,
   check: (snapshot, objects = []) => {
+    // `policyIndex` takes a whole input, so the fields that a rule does not get are left empty.
     const policies = policyIndex({ objects, snapshot, problems: [], positions: new Map() })
     if (policies.all.length === 0) return []
+    // Each policy is reported once, for the first Pod that it affects.
     const findings = new Map<NetworkPolicy, LintFinding>()
     for (const pod of podIndex(objects).all) {
       const query = { from: peerOf(pod), to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
@@ -40,15 +42,11 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
       const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
       const hasDnsRule = rules.some(({ rule, peers, ports }) => (peers === true && ports === true) || mayAllowDns(rule))
       if (mayOtherPolicyKindDecide || hasDnsRule) continue
-      findings.set(
-        policy,
-        finding(
-          policy,
-          'spec.egress',
-          `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`,
-          isAllowed === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${isAllowed}`,
-        ),
-      )
+      const message = `no egress rule allows UDP port 53, so ${printRef(pod.ref)} cannot resolve names`
+      // Unless the input is known to be the whole cluster, an undecided result is only a note with this text.
+      const noteIfIncomplete =
+        isAllowed === false ? undefined : `${printRef(pod.ref)} probably cannot resolve names: ${isAllowed}`
+      findings.set(policy, finding(policy, 'spec.egress', message, noteIfIncomplete))
     }
     return [...findings.values()]
   },

@@ -11,7 +11,7 @@ import {
   rulesOf,
 } from '../../policy/network-policy.ts'
 import { networkPolicies } from '../../policy/policy-index.ts'
-import { finding, type LintRule } from '../lint-rule.ts'
+import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
 
 export const policyNamesServicePort: LintRule = {
   id: 'policy-names-service-port',
@@ -47,17 +47,26 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
           const targets = destinationSelectors(policy, direction, rule).flatMap((selector) =>
             pods.select(policy.metadata?.namespace, selector),
           )
-          return rule.ports.flatMap(({ port }, portIndex) => {
-            // If any selected Pod declares the port, the rule is probably meant for that Pod.
-            if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port)))
-              return []
-            const message = targets.map((pod) => describeMistake(rule, portIndex, pod, servicesOf(pod))).find(Boolean)
-            return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
-          })
+          return checkRule(policy, rule, targets, servicesOf)
         }),
       ),
     )
   },
+}
+
+/** Returns a finding for each mistaken port of a rule. `targets` are the rule's destination Pods. */
+function checkRule(
+  policy: NetworkPolicy,
+  rule: PolicyRule,
+  targets: readonly KnownPod[],
+  servicesOf: (pod: KnownPod) => readonly Service[],
+): readonly LintFinding[] {
+  return rule.ports.flatMap(({ port }, portIndex) => {
+    // If any selected Pod declares the port, the rule is probably meant for that Pod.
+    if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port))) return []
+    const message = targets.map((pod) => describeMistake(rule, portIndex, pod, servicesOf(pod))).find(Boolean)
+    return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
+  })
 }
 
 /** Returns the selectors of a rule's destination Pods. For egress, only peers in the policy's own namespace count. */
