@@ -1,5 +1,8 @@
 // Runs DNS test cases in this process, without sockets, for `kubewire test` and `dnsOf`. The case's objects are fed
 // directly to the plugins, and a forwarded query goes to the listener of the same server that has the upstream's port.
+//
+// A case (`DnsCase`) has Kubernetes objects, a Corefile, queries with their expected replies, and steps that change the
+// objects. A "bench" is the factory with which `runDnsCase` starts a server for a case.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
 import type { ObjectSink, Ports } from '../chain/ports.ts'
@@ -23,53 +26,52 @@ import { type DnsCase, type DnsCaseQuery, type DnsCaseStep, fillCorefile } from 
 /** The values of the Corefile placeholders `{{port}}` and `{{port2}}`. */
 const listenerPorts = { port: 53, port2: 5353 }
 
-/**
- * Creates a "bench", the factory with which `runDnsCase` starts a server. Its servers run in this process, with a
- * simulated clock.
- */
+/** Creates a bench whose servers run in this process, with a simulated clock. */
 export function createLibraryBench(): CaseServerBench {
-  return { start: async (scenario) => startLibrary(scenario), close: async () => {} }
+  return { start: async (dnsCase) => startLibrary(dnsCase), close: async () => {} }
 }
 
+/** The watch of one kubernetes plugin: which objects it wants, and the index of DNS names that they are fed into. */
 interface IndexWatch {
   readonly request: WatchRequest
   readonly index: ZoneIndex
 }
 
-function startLibrary(scenario: DnsCase): CaseServer {
-  const objects = new Map<string, KubeObject>(scenario.cluster.map((object) => [idOf(object), object]))
+function startLibrary(dnsCase: DnsCase): CaseServer {
+  const objects = new Map<string, KubeObject>(dnsCase.cluster.map((object) => [idOf(object), object]))
   // The kubernetes plugin receives objects through a zone index, which `watches` records. Other plugins receive them
   // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
   const watches: IndexWatch[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
   const clock = { nowMs: 1_700_000_000_000 }
-  const corefile = fillCorefile(scenario.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
+  const corefile = fillCorefile(dnsCase.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
   const plans = serverPlans(corefile, {
     fileName: 'Corefile',
     root: '/case',
     defaultPort: 53,
-    surroundings: { environment: (name) => scenario.env[name], files: { read: () => [] } },
+    surroundings: { environment: (name) => dnsCase.env[name], files: { read: () => [] } },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))
   // The daemon's fast path: a store of pre-encoded responses.
   const preEncoded = new HotAnswers()
+  // The server needs its I/O, and the I/O needs the server's listeners to forward queries, so it is assigned below.
   let server: DnsServer | undefined
   const listenerAt = (port: number): Listener | undefined => server?.listeners.find((l) => l.port === port)
   // `Ports` are the plugins' I/O interface, not port numbers. `plainPorts` is its in-memory implementation.
   const inMemoryIo: Ports = {
     ...plainPorts({
-      localAddresses: scenario.serverAddresses,
-      files: Object.fromEntries(Object.entries(scenario.files).map(([name, text]) => [`/case/${name}`, text])),
+      localAddresses: dnsCase.serverAddresses,
+      files: Object.fromEntries(Object.entries(dnsCase.files).map(([name, text]) => [`/case/${name}`, text])),
     }),
     nowMs: () => clock.nowMs,
     watchCluster: (request, index) => {
       watches.push({ request, index })
-      if (!scenario.noApiServer) fillIndex(request, index, objects.values(), clock.nowMs)
+      if (!dnsCase.noApiServer) fillIndex(request, index, objects.values(), clock.nowMs)
       return { close: () => {} }
     },
     watchObjects(resource, sink) {
       sinks.set(sink, resource)
-      if (!scenario.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
+      if (!dnsCase.noApiServer) fillSink(resource, sink, snapshotOf(objects.values()), objects.values())
       return { close: () => {} }
     },
     exchange: async (upstream, query) => exchangeInProcess(listenerAt(upstream.port), query),
@@ -165,6 +167,7 @@ async function queryListener(
   const messages = encodeAnswer(decoded.query, answer)
   const out = new Uint8Array(65_535)
   const family = client.address.includes(':') ? 6 : 4
+  // The number of bytes written to `out`, if the fast path has a response.
   const length = preEncoded.answer(bytes, bytes.length, { isDatagram: transport === 'udp', family }, out)
   if (length > 0) return readReply([out.subarray(0, length)])
   return messages.length === 0 ? undefined : readReply(messages)

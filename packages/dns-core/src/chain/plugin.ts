@@ -1,10 +1,16 @@
 // The interface of a running plugin, and the context in which it handles a query. A `PluginDefinition`
 // (plugin-definition.ts) creates the plugin.
 //
-// Several members exist for pre-encoded responses (see hot/): stored response bytes with which the server answers a
-// repeated query without running the plugin chain. They come from the kubernetes plugin (`ServerFacts.hot`) or from the
-// cache plugin (`ResendPermit`). The other plugins declare through `isTransparent`, `ignores` and `treatsAlike` when it
-// is safe to bypass them. `Eventually<T>` is a T or a promise of one.
+// A typical plugin needs only `handle`, which returns an `Outcome`: a reply, a failure, a drop, or `next` to pass the
+// query on. `Eventually<T>` is a T or a promise of one.
+//
+// Many of the other members exist for pre-encoded responses (see hot/): stored response bytes with which the server
+// answers a repeated query without running the plugin chain. There are two sources:
+// - The kubernetes plugin's answers, described by `ServerFacts.hot`.
+// - The cache plugin's answers, described by `ServerFacts.cached`. Each may be resent while its `ResendPermit` lasts.
+//
+// The other plugins declare when it is safe to bypass them: always (`isTransparent`), for one name and type
+// (`ignores`), or for all names below a suffix (`treatsAlike`).
 
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { ZoneOptions } from '../kube/zone-options.ts'
@@ -145,7 +151,10 @@ export interface ResendPermit {
   onEnd?(listener: (repeat: ResendPermit) => void): void
 }
 
-/** The listener, zone and view that handle a query. Metrics use them as labels. */
+/**
+ * The listener, zone and view that handle a query, which metrics use as labels, and which of the server block's
+ * responses may be pre-encoded.
+ */
 export interface ServerFacts {
   /** The listener's address, such as `dns://:53`. */
   readonly server: string
@@ -157,6 +166,7 @@ export interface ServerFacts {
   readonly isMeasured: boolean
   /** Set if the responses of the kubernetes plugin in this block may be pre-encoded for the fast ("hot") path. */
   readonly hot?: {
+    /** The cluster's names and addresses, from which the plugin answers. */
     readonly index: ZoneIndex
     readonly options: ZoneOptions
     /** Whether `loadbalance` shuffles the address records. */

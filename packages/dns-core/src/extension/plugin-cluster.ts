@@ -4,6 +4,9 @@
 //
 // The server stores responses and must drop them when they may be outdated. The store therefore notifies its listeners
 // of a change, but only if the plugin has read the kind or index that changed.
+//
+// A kind with `onlyFor: { kind, when }` is watched on demand: only while some object of that other kind satisfies
+// `when`. A watch delivers its objects to a sink (`sinkOf`).
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { ClusterInputs } from '../chain/plugin.ts'
@@ -42,10 +45,7 @@ interface KindStore {
   readonly resource: WatchedResource
   readonly objects: Map<string, KubeObject>
   readonly indexes: ObjectIndex[]
-  /**
-   * The IDs of the objects that need this kind. It applies to a resource with `onlyFor`, which is watched on demand:
-   * only while an object of another kind satisfies `onlyFor.when`.
-   */
+  /** For a kind that is watched on demand: the IDs of the other kind's objects that satisfy `onlyFor.when`. */
   readonly neededBy: Set<string>
   watch?: { close(): void } | undefined
   hasSynced: boolean
@@ -107,6 +107,7 @@ export function createClusterReader(
     const isWatching = store.watch !== undefined
     if (isNeeded === isWatching) return
     store.watch?.close()
+    // Delete the objects through the sink, so that the indexes and listeners follow.
     for (const id of store.objects.keys()) sinkOf(store).apply(id, undefined)
     // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
     store.blocksReadiness = isNeeded && !hasSynced()
@@ -128,6 +129,7 @@ export function createClusterReader(
         updateOnDemandWatch(dependent)
       }
     },
+    // An on-demand kind that cannot be listed does not keep the server unready.
     markFailed() {
       if (store.resource.onlyFor) store.blocksReadiness = false
     },
@@ -165,6 +167,7 @@ export function createClusterReader(
   }
 }
 
+/** Reports whether `object` requires the on-demand kind of this store. An exception is reported, and counts as no. */
 function isNeededBy(
   { resource }: KindStore,
   object: KubeObject | undefined,

@@ -1,6 +1,9 @@
 // Compiles Go templates (text/template) into functions, for the `template` plugin. It supports actions, pipelines,
 // variables, `if`, `range`, `with`, comments and trim markers. Unknown functions and syntax errors are rejected when
 // the Corefile is loaded, not when a query is answered.
+//
+// The text is first split into segments: literal text and `{{ }}` actions. Each action is then split into tokens. The
+// `read…` functions consume segments or tokens, and return closures that are run for each query.
 
 import { type TemplateFunction, templateFunctions } from './go-template-functions.ts'
 import { isTrue, printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
@@ -93,6 +96,7 @@ function readRenderers(reader: SegmentReader): Renderer[] {
   return renderers
 }
 
+/** Compiles an action that prints the value of its pipeline or, if it is an assignment, only stores it. */
 function readAction(text: string, reader: SegmentReader): Renderer {
   const { names, declares, expression } = readAssignment(text, reader)
   return (currentScope) => {
@@ -225,17 +229,25 @@ function readCall(reader: TokenReader): Expression {
   const builtin: TemplateFunction | undefined = Object.hasOwn(templateFunctions, head)
     ? templateFunctions[head]
     : undefined
-  if (builtin !== undefined) reader.at++
-  const operands: Expression[] = []
-  while (!isAtEndOfCall(reader)) operands.push(readOperand(reader))
-  if (builtin !== undefined) return (currentScope, piped) => builtin(evaluateArguments(operands, currentScope, piped))
-  const [first, ...args] = operands
+  if (builtin !== undefined) {
+    reader.at++
+    const operands = readOperands(reader)
+    return (currentScope, piped) => builtin(evaluateArguments(operands, currentScope, piped))
+  }
+  const [first, ...args] = readOperands(reader)
   if (first === undefined) throw new Error('missing value for command')
-  // A field may be a function: `.Meta "kubernetes/client-namespace"`.
+  // Without arguments, the command is just its first operand. With arguments, that operand must be a field that is a
+  // function, as in `.Meta "kubernetes/client-namespace"`, and is looked up by its text.
   return (currentScope, piped) => {
     const argValues = evaluateArguments(args, currentScope, piped)
     return argValues.length === 0 ? first(currentScope) : callField(head, currentScope, argValues)
   }
+}
+
+function readOperands(reader: TokenReader): Expression[] {
+  const operands: Expression[] = []
+  while (!isAtEndOfCall(reader)) operands.push(readOperand(reader))
+  return operands
 }
 
 function isAtEndOfCall({ tokens, at }: TokenReader): boolean {
