@@ -117,7 +117,12 @@ function cancellable<T>(
   }
 }
 
-/** Yields the events of one watch until it times out or is aborted. */
+/**
+ * Yields the events of one watch until it times out or is aborted.
+ *
+ * @param select - Returns an object as the watch delivers it, or `undefined` if it is outside the watch.
+ * @param current - Returns all objects of the watch that exist now.
+ */
 async function* watchEvents<T extends KubeObject>(
   state: DirectoryState,
   select: (object: KubeObject | undefined) => T | undefined,
@@ -125,6 +130,7 @@ async function* watchEvents<T extends KubeObject>(
   options: WatchOptions,
   signal: AbortSignal,
 ): AsyncGenerator<WatchFrame<T>, void, undefined> {
+  // The version up to which the consumer has seen all changes.
   let version = Number(options.resourceVersion ?? state.directory.version)
   if (options.sendInitialEvents === true) {
     version = state.directory.version
