@@ -1,6 +1,11 @@
 // Encodes a reply as a `ResponseEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
-// running the plugin chain. The reply comes either from the kubernetes plugin, and then has a `cluster`, or from the
-// cache plugin. To "fold" a name is to convert it to lower case. response-entry.ts describes each field of an entry.
+// running the plugin chain. To "fold" a name is to convert it to lower case.
+//
+// The reply comes from one of two plugins, and the options show which:
+// - The kubernetes plugin. `cluster` has its index and clock, and `evictionKey` is a string such as
+//   `NAMESPACE/SERVICE`, which names the object whose change evicts the entry.
+// - The cache plugin. `evictionKey` is then a `ResendPermit`, through which the cache says whether the reply may still
+//   be sent, and with which TTL.
 
 import { foldName, isUnder, joinName } from '../message/name.ts'
 import { type Query, queryOf } from '../message/query.ts'
@@ -14,24 +19,20 @@ import { hashOfQuestion } from './raw-question.ts'
 import { anyDnssecBits, flagsAndCountsBytes, type ResponseEntry, type Rotation } from './response-entry.ts'
 import type { ResponseTable } from './response-table.ts'
 
-/** The fields of a new entry that the caller supplies. `isShuffled` is set if `loadbalance` reorders the addresses. */
+/**
+ * The fields of a new entry that the caller supplies. `group` has its metric labels, `condition` restricts it to
+ * certain clients, and `coversSubtree` marks an NXDOMAIN that also answers every name below the query's.
+ */
 export interface ResponseEntryOptions
   extends Pick<
     ResponseEntry,
     'group' | 'evictionKey' | 'coversSubtree' | 'logger' | 'condition' | 'cluster' | 'maxUdpBytes'
   > {
+  /** Whether `loadbalance` reorders the addresses. */
   readonly isShuffled: boolean
 }
 
-/**
- * Creates an entry and stores its bytes in `table`.
- *
- * Name compression is forced, so that the reply's names point into the question and take on each client's letter case.
- * Two kinds of reply are instead compressed only where CoreDNS would compress them:
- *
- * - A reply of the cache plugin, which is encoded as the plugin chain would send it.
- * - An NXDOMAIN that covers a whole subtree. It cannot point into the question, whose length varies.
- */
+/** Creates an entry and stores its bytes in `table`. */
 export function createResponseEntry(
   query: Query,
   reply: Reply,
@@ -39,16 +40,10 @@ export function createResponseEntry(
   table: ResponseTable,
 ): ResponseEntry {
   const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
-  // For a reply of the cache plugin, `evictionKey` is a `ResendPermit`. The permit says whether the cached reply may
-  // still be sent, and with which TTL.
-  const repeat = typeof evictionKey === 'string' ? undefined : evictionKey
-  const isCached = repeat !== undefined
-  // Encode as for TCP without EDNS, so that the response is not truncated and has no OPT record.
-  const canonicalQuery = queryOf(foldName(query.name), query.type, { transport: 'tcp' })
-  const replyToEncode = isCached || canonicalQuery.name === query.name ? reply : foldReply(reply)
-  // `original` compresses only where CoreDNS would. The bytes are in the encoder's buffer, so they are copied below.
-  const compression = isCached || coversSubtree ? 'original' : 'compressed'
-  const bytes = borrowEncodedReply(canonicalQuery, replyToEncode, compression)
+  const resendPermit = typeof evictionKey === 'string' ? undefined : evictionKey
+  const isCached = resendPermit !== undefined
+  // The bytes are in the encoder's buffer, so they are copied below.
+  const bytes = isCached ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   const questionLength = questionEnd - headerBytes
   const recordsLength = bytes.length - questionEnd
@@ -71,6 +66,7 @@ export function createResponseEntry(
     at,
     questionLength,
     recordsLength,
+    // Whether a question must match in letter case. If not, it is folded before it is compared.
     isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
     dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
@@ -80,11 +76,32 @@ export function createResponseEntry(
     expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
     // A negative response ends in a SOA record, whose serial is kept up to date from `serials`.
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
-    repeat,
+    resendPermit,
     // A record's TTL starts 6 bytes before its data.
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
     patchedValue: notPatched,
   }
+}
+
+/** Encodes a reply of the cache plugin as the plugin chain would send it: compressed only where CoreDNS compresses. */
+function encodeCachedReply(query: Query, reply: Reply): Uint8Array {
+  return borrowEncodedReply(canonicalQueryOf(query), reply, 'original')
+}
+
+/**
+ * Encodes a reply of the kubernetes plugin in lower case. Name compression is forced, so that its names point into the
+ * question and take on each client's letter case. An NXDOMAIN for a whole subtree cannot point into the question, whose
+ * length varies, so it is compressed only where CoreDNS compresses (`original`).
+ */
+function encodeClusterReply(query: Query, reply: Reply, { coversSubtree }: ResponseEntryOptions): Uint8Array {
+  const canonicalQuery = canonicalQueryOf(query)
+  const foldedReply = canonicalQuery.name === query.name ? reply : foldReply(reply)
+  return borrowEncodedReply(canonicalQuery, foldedReply, coversSubtree ? 'original' : 'compressed')
+}
+
+/** Returns the query in lower case, over TCP and without EDNS, so that its response is whole and has no OPT record. */
+function canonicalQueryOf({ name, type }: Query): Query {
+  return queryOf(foldName(name), type, { transport: 'tcp' })
 }
 
 /**

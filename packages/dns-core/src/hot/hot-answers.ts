@@ -1,9 +1,14 @@
 // The server's fast ("hot") path: a store of pre-encoded responses, keyed by the bytes of the question, which answers a
 // repeated query without decoding it or running the plugin chain. The daemon has one for each listener.
 //
-// A response of the kubernetes plugin is reused until its TTL ends or an object that it depends on changes. A response
-// of the cache plugin is reused as long as the cache allows, which a `ResendPermit` object reports. Nothing is stored
-// if other plugins may change the response.
+// Responses come from two plugins. Each is stored with an *eviction key*, which says what it depends on:
+// - The kubernetes plugin. The key is a string such as `NAMESPACE/SERVICE`, and the response is reused until that
+//   object changes or the TTL ends.
+// - The cache plugin. The key is the cache's `ResendPermit` (`answer.repeat`), which says how long it may be reused.
+//
+// `answer.facts` describes the listener, zone and view that handled a query. Its `hot` is set if the kubernetes
+// plugin's responses may be stored, and its `cached` if the cache plugin's may. In both, `skipped` represents the
+// plugins that a stored response bypasses, such as `log` and `rewrite`.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendPermit, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -58,6 +63,7 @@ const minUdpBytes = 512
  * the result to `learn`.
  */
 export class HotAnswers {
+  // `answer` returns only a length, to avoid an allocation. The next three fields describe its last response.
   /** The metric labels of the last response. Valid only after `answer` has returned a response. */
   answered: HotGroup = {
     facts: undefined as unknown as ServerFacts,
@@ -90,7 +96,7 @@ export class HotAnswers {
   private groupCount = 0
   /** The label counts of the names whose NXDOMAIN entry also answers for every name below them (`coversSubtree`). */
   private subtreeDepths: number[] = []
-  private readonly evictCached = (repeat: ResendPermit): void => this.table.deleteByEvictionKey(repeat)
+  private readonly evictCached = (permit: ResendPermit): void => this.table.deleteByEvictionKey(permit)
 
   constructor(options: HotOptions = {}) {
     this.options = options
@@ -123,16 +129,17 @@ export class HotAnswers {
       const isValidForClient = sender !== undefined && condition.holdsFor(sender.client())
       if (!isValidForClient) return 0
     }
+    // Apply the limit of the `bufsize` plugin. The response's OPT record advertises this size too.
     question.udpSize = Math.min(question.udpSize, entry.maxUdpBytes)
     let limit = isDatagram ? Math.max(minUdpBytes, question.udpSize) : maxMessageBytes
     // A cached response is stored uncompressed. If it would be fragmented, leave it to the normal path, which
     // compresses it.
-    if (isDatagram && entry.repeat !== undefined) limit = Math.min(limit, fragmentBytes[family])
+    if (isDatagram && entry.resendPermit !== undefined) limit = Math.min(limit, fragmentBytes[family])
     const written = writeResponse(entry, bytes, question, limit, out)
     // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
-    condition?.count()
+    condition?.count() // Updates the metrics of `autopath`, which set the condition.
     this.logger = entry.logger
     this.answered = entry.group
     this.isDnssecOk = question.dnssecOk
@@ -142,12 +149,8 @@ export class HotAnswers {
   /** Stores the result of the plugin chain, if it is safe to resend. */
   learn(query: Query, answer: Answer): void {
     if (answer.kind !== 'reply') return
-    // `facts` describes the listener, zone and view that handled the query. Its `hot` is set if responses of the
-    // kubernetes plugin may be pre-encoded, and its `cached` if those of the cache plugin may.
     const source = answer.facts.hot ?? answer.facts.cached
-    // `skipped` describes the plugins that a pre-encoded response bypasses.
     if (!isPlainReply(query, answer.reply, source?.skipped?.maxUdpBytes)) return
-    // `repeat` is the cache's `ResendPermit` for this reply.
     if (answer.repeat !== undefined) this.learnCached(query, answer)
     // `hasOtherInputs` means that the reply depends on more than the objects behind its name, as with a CNAME target.
     else if (answer.plugin === 'kubernetes' && !answer.hasOtherInputs) this.learnCluster(query, answer)
@@ -161,7 +164,10 @@ export class HotAnswers {
     this.subtreeDepths = []
   }
 
-  /** Finds the entry for the name that starts at offset `start` of the message. */
+  /**
+   * Finds the entry for the name that starts at offset `start` of the message. That is the query name itself if it
+   * directly follows the header, and otherwise an ancestor, which only an entry with `coversSubtree` can match.
+   */
   private find(bytes: Uint8Array, hash: number, start: number): ResponseEntry | undefined {
     const isAncestor = start > headerBytes
     for (let entry = this.table.first(hash); entry !== undefined; entry = entry.next) {
@@ -196,7 +202,6 @@ export class HotAnswers {
     const ancestor = mayCoverSubtree ? coveringAncestorOf(name, query.type, source) : undefined
     const entryName = ancestor ?? name
     if (this.seenNames?.add(entryName, query.type) === 'new') return
-    // The eviction key names what the response depends on, such as `NAMESPACE/SERVICE`. A change to that evicts it.
     const evictionKey = watchedEvictionKeyOf(entryName, source)
     if (evictionKey === undefined) return
     const coversSubtree = ancestor !== undefined
@@ -205,25 +210,26 @@ export class HotAnswers {
 
   /** Stores a response of the cache plugin. */
   private learnCached(query: Query, answer: ReplyAnswer): void {
-    const { reply, facts: serverInfo, repeat } = answer
-    if (serverInfo.cached === undefined || repeat === undefined) return
+    const { reply, facts: serverInfo, repeat: resendPermit } = answer
+    if (serverInfo.cached === undefined || resendPermit === undefined) return
     const name = foldName(query.name)
     // `needsCondition` is set if `autopath` precedes the cache. A response is then stored only with a `condition` on
     // the clients that may get it. The CNAME that `autopath` adds copies the question's letter case, so it is learned
     // only from a lower-case question.
     if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seenNames?.add(name, query.type) === 'new') return
+    // A stored response can imitate the shuffling of `loadbalance` only by rotating its addresses.
     if (serverInfo.cached.isShuffled && !isRotatable(reply)) return
-    repeat.onEnd?.(this.evictCached)
-    this.store(query, answer, repeat, false)
+    resendPermit.onEnd?.(this.evictCached)
+    this.store(query, answer, resendPermit)
   }
 
-  /** Stores a response. Its eviction key is a string for the kubernetes plugin, or the cache's `ResendPermit`. */
+  /** Stores a response. With `coversSubtree`, it is an NXDOMAIN that also answers all names below the query's. */
   private store(
     query: Query,
     answer: ReplyAnswer,
     evictionKey: ResponseEntry['evictionKey'],
-    coversSubtree: boolean,
+    coversSubtree = false,
   ): void {
     const { reply, facts: serverInfo, condition } = answer
     const isCluster = typeof evictionKey === 'string'
@@ -245,6 +251,7 @@ export class HotAnswers {
     if (!this.subtreeDepths.includes(depth)) this.subtreeDepths.push(depth)
   }
 
+  /** Returns the object with an answer's metric labels, which all responses with the same labels share. */
   private groupOf({ facts: serverInfo, reply, plugin }: ReplyAnswer, type: number): HotGroup {
     const groups = this.groups.get(serverInfo) ?? new Map<string, HotGroup>()
     const key = `${reply.rcode} ${type} ${plugin}`

@@ -1,7 +1,9 @@
 // The layout of one pre-encoded response, and the code with which `HotAnswers` matches and sends it. An entry stores
 // three parts: the lower-case question, the header's flags and record counts, and all records except OPT.
 // Sending it is a byte copy. SOA serials and TTLs are patched in the stored bytes when they change.
-// A response comes from the kubernetes plugin (`cluster` is set) or from the cache plugin (`repeat` is set).
+//
+// A response comes from one of two plugins. One of the kubernetes plugin has `cluster` set, and is valid until
+// `expiresMs`. One of the cache plugin has `resendPermit` set, through which the cache says how long it is valid.
 
 import type { ClusterSource } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendCondition, ResendPermit, ServerFacts } from '../chain/plugin.ts'
@@ -26,7 +28,10 @@ export interface HotGroup {
 export interface ResponseEntry {
   readonly hash: number
   readonly group: HotGroup
-  /** What the response depends on: `NAMESPACE/SERVICE`, a name, or a cache entry. */
+  /**
+   * What the response depends on, so that a change to it evicts the entry. For the kubernetes plugin, it is
+   * `NAMESPACE/SERVICE` or a DNS name. For the cache plugin, it is `resendPermit`.
+   */
   readonly evictionKey: string | ResendPermit
   /** Whether this is an NXDOMAIN that applies to every name below the entry's name (RFC 8020). */
   readonly coversSubtree: boolean
@@ -54,14 +59,17 @@ export interface ResponseEntry {
   sentCount: number
   /** The `bufsize` plugin's limit on the size that a client advertises. */
   readonly maxUdpBytes: number
-  /** Set for a response of the kubernetes plugin. */
+  /** For a response of the kubernetes plugin: that plugin's index of cluster objects, its settings and its clock. */
   readonly cluster: ClusterSource | undefined
   /** The end of the TTL, on the clock of `cluster`. */
   readonly expiresMs: number
-  /** For a negative response: the source of the current serial for the SOA, which is the last record. */
+  /**
+   * For a negative response of the kubernetes plugin: the index's SOA serials, which change in place. `internal` is
+   * that of the cluster zones.
+   */
   readonly serials: { readonly internal: number } | undefined
   /** For a cached response: the cache's permission to resend it. */
-  readonly repeat: ResendPermit | undefined
+  readonly resendPermit: ResendPermit | undefined
   /** For a cached response: the offsets of the TTL fields within the records. */
   readonly ttlOffsets: readonly number[]
   /** The serial or TTL that was last written into the stored bytes. */
@@ -153,7 +161,7 @@ function appendOpt(out: Uint8Array, at: number, { udpSize, dnssecOk }: RawQuesti
 
 /** Updates the serial and TTLs in the stored bytes. Returns false if the entry has expired. */
 function patchStoredBytes(entry: ResponseEntry): boolean {
-  const { cluster, serials, repeat, memory, at, questionLength } = entry
+  const { cluster, serials, resendPermit, memory, at, questionLength } = entry
   if (cluster !== undefined && (cluster.nowMs?.() ?? 0) >= entry.expiresMs) return false
   const recordsAt = at + questionLength + flagsAndCountsBytes
   if (serials !== undefined && serials.internal !== entry.patchedValue) {
@@ -161,9 +169,9 @@ function patchStoredBytes(entry: ResponseEntry): boolean {
     // The SOA is the last record, and the serial is the first of the five 32-bit numbers that end it.
     writeUint32(memory, recordsAt + entry.recordsLength - 20, entry.patchedValue)
   }
-  if (repeat === undefined) return true
+  if (resendPermit === undefined) return true
   // `take` counts a cache hit and returns the remaining TTL, or `undefined` once the response may not be resent.
-  const ttlSeconds = repeat.take()
+  const ttlSeconds = resendPermit.take()
   if (ttlSeconds === undefined) return false
   if (ttlSeconds !== entry.patchedValue) {
     entry.patchedValue = ttlSeconds

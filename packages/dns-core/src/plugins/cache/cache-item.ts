@@ -37,14 +37,14 @@ export interface CacheItem {
   isSuperseded: boolean
   /**
    * Keys for the cluster data that the reply depends on, such as `NAMESPACE/SERVICE`. They are used to invalidate the
-   * item (see `evictionKeyOf`).
+   * item when that data changes.
    */
   evictionKeys: readonly string[]
   /**
    * Lets the server resend the reply as a pre-encoded response, without running the plugin chain, until `end` is
    * called. It is created on the first hit.
    */
-  repeat: (ResendPermit & { end(): void }) | undefined
+  resendPermit: (ResendPermit & { end(): void }) | undefined
 }
 
 /** Classifies a reply for caching. */
@@ -87,8 +87,18 @@ export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): 
  * `serve_stale_policy prefer_positive`, it must contain the queried type.
  */
 export function replacesStale(query: Query, reply: Reply, prefersPositive: boolean): boolean {
+  return prefersPositive ? isPositiveAnswer(query, reply) : isDefinitiveAnswer(query, reply)
+}
+
+/** Reports whether a reply is a complete NOERROR response that contains the queried type. */
+export function isPositiveAnswer(query: Query, reply: Reply): boolean {
   if (reply.truncated || reply.hasQuestion === false) return false
-  if (prefersPositive) return reply.rcode === rcode.NOERROR && hasAnswers(reply) && answersType(query, reply)
+  return reply.rcode === rcode.NOERROR && hasAnswers(reply) && answersType(query, reply)
+}
+
+/** Reports whether a reply is a complete NOERROR or NXDOMAIN response, of a class that the cache stores. */
+export function isDefinitiveAnswer(query: Query, reply: Reply): boolean {
+  if (reply.truncated || reply.hasQuestion === false) return false
   const isAnswer = reply.rcode === rcode.NOERROR || reply.rcode === rcode.NXDOMAIN
   return isAnswer && classifyReply(query, reply) !== 'other'
 }
@@ -137,7 +147,7 @@ export function createItem(
     retryAfterMs: 0,
     isSuperseded: false,
     evictionKeys: noEvictionKeys,
-    repeat: undefined,
+    resendPermit: undefined,
   }
 }
 
@@ -151,11 +161,11 @@ export interface ClassifiedReply {
 
 const noEvictionKeys: readonly string[] = []
 
-/** Marks an item as replaced, which evicts the pre-encoded responses that were made from it. */
+/** Marks an item as replaced or evicted, which evicts the pre-encoded responses that were made from it. */
 export function supersede(item: CacheItem): void {
   item.isSuperseded = true
-  item.repeat?.end()
-  item.repeat = undefined
+  item.resendPermit?.end()
+  item.resendPermit = undefined
 }
 
 const maxTtlSeconds = 2 ** 31 - 1

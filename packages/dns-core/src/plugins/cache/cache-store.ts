@@ -1,6 +1,7 @@
 // The storage of the cache plugin: a success cache and a denial cache (NXDOMAIN, NODATA and failures). It also indexes
 // entries by eviction key, which names the Service or address that a reply depends on, so that a cluster change evicts
-// only the affected entries.
+// only the affected entries. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
+// A plain `key`, or cache key, identifies a question. Both caches may have an item for the same key.
 
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
@@ -27,7 +28,6 @@ export class CacheStore {
     denial: new ItemQueue(),
   }
   private readonly config: CacheConfig
-  /** A cache key identifies the question, and is the `key` of an item. */
   private readonly cacheKeysByEvictionKey = new Map<string, Set<string>>()
   /** The zones of the kubernetes and k8s_external plugins. `follow` sets them. */
   private clusterZones: { readonly options: ZoneOptions; readonly externalZones: readonly Name[] } | undefined
@@ -96,10 +96,10 @@ export class CacheStore {
     const cacheType = cacheTypeOf(item.replyClass)
     const queue = this.queues[cacheType]
     this.remove(cacheType, key)
-    // The new item may change which item `get` returns. `supersede` evicts the pre-encoded responses made from the item
-    // in the other cache, because they are sent without calling `get`.
-    const oppositeItem = this.peek(key)
-    if (oppositeItem !== undefined) supersede(oppositeItem)
+    // The new item may change which item `get` returns. The server may be resending the other cache's item as stored
+    // bytes, without calling `get`, and `supersede` stops that.
+    const itemInOtherCache = this.peek(key)
+    if (itemInOtherCache !== undefined) supersede(itemInOtherCache)
     if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
     for (const evictionKey of evictionKeys) this.addEvictionKey(item, evictionKey)
     queue.add(item)
@@ -154,8 +154,8 @@ export class CacheStore {
   private dropChanged(changed: ChangedNames): number {
     const hasClusterEntries = this.cacheKeysByEvictionKey.size > 0
     if (hasClusterEntries && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
-    // Treat everything as changed. Without cluster entries, as during the initial lists, that drops nothing and saves
-    // computing the eviction keys of each change.
+    // Drop all entries that depend on the cluster, and mark all replies in flight as outdated. This is also done if
+    // there are no such entries, as during the initial lists, because it saves computing the keys of each change.
     this.changes.addAll()
     return this.drop([...this.cacheKeysByEvictionKey.keys()])
   }

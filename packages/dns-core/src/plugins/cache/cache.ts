@@ -1,15 +1,17 @@
-// The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike CoreDNS, it evicts an
-// entry as soon as a cluster object that it depends on changes. It also lets the server resend a hit as a pre-encoded
-// response, without running the plugin chain (`ItemResendPermit`).
+// The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike in CoreDNS:
+// - An entry is evicted as soon as cluster data that it depends on changes. An *eviction key*, such as
+//   `NAMESPACE/SERVICE`, names such data.
+// - The server may store the bytes of a hit ("pre-encode" it), and resend them without running the plugin chain, for as
+//   long as an `ItemResendPermit` allows.
 //
-// `context.answeredBy` carries information about the current reply between the plugins and the server. `whenReady` is
-// `then` for a value that may not be a promise.
+// `ports` is the plugin's interface to the clock, timers and metrics. `context.answeredBy` carries information about
+// the current reply between the plugins and the server. `whenReady` is `then` for a value that may not be a promise.
 
 import { coveringAncestorOf } from '../../chain/covering-ancestor.ts'
 import type { Context, Plugin, ResendPermit } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
 import type { Ports } from '../../chain/ports.ts'
-import { foldName, hasZoneUnder, longestZone } from '../../message/name.ts'
+import { foldName, hasZoneUnder, longestZone, type Name } from '../../message/name.ts'
 import { type Eventually, failed, next, type Outcome, replied, whenReady } from '../../message/outcome.ts'
 import type { Query } from '../../message/query.ts'
 import { targetOf } from '../../message/record.ts'
@@ -23,6 +25,8 @@ import {
   type ClassifiedReply,
   classifyReply,
   createItem,
+  isDefinitiveAnswer,
+  isPositiveAnswer,
   isStorable,
   lifetimeSeconds,
   remainingSeconds,
@@ -67,7 +71,7 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       const reply = item && unpackReply(item.packed)
       if (item === undefined || reply === undefined) {
         ports.metrics.add('coredns_cache_misses_total', labels)
-        return refresh(state, query, key, context, isSearchMiss ? 'bypass' : 'miss')
+        return queryAndStore(state, query, key, context, isSearchMiss ? 'bypass' : 'miss')
       }
       context.answeredBy.isCacheable = true
       ports.metrics.add('coredns_cache_hits_total', cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)))
@@ -81,6 +85,7 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
     // One pre-encoded NXDOMAIN may answer for all names below `suffix`, unless one of the cache's zones is at or below
     // `suffix`.
     treatsAlike: (suffix) => !hasZoneUnder(suffix, config.zones),
+    // Once all plugins of the block exist, subscribe to the cluster changes that they see.
     join(plugins) {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
       const externalZones = plugins.flatMap(({ plugin }) => (isExternal(plugin) ? plugin.externalZones : []))
@@ -151,11 +156,9 @@ function verifyFirst(
     if (item.isRefreshing || ports.nowMs() < item.retryAfterMs) return serveStored()
     item.isRefreshing = true
   }
-  const verifiedOutcome = whenReady(refresh(state, query, item.key, context, 'verify'), (outcome) => {
-    item.isRefreshing = false
-    const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
-    if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
-    return isReplacement ? outcome : serveStored()
+  const verifiedOutcome = whenReady(queryAndStore(state, query, item.key, context, 'verify'), (outcome) => {
+    const isReplaced = endRefresh(state, item, query, outcome, recheckMs)
+    return isReplaced ? outcome : serveStored()
   })
   if (verifyTimeoutMs === 0 || !(verifiedOutcome instanceof Promise)) return verifiedOutcome
   return new Promise((resolve, reject) => {
@@ -170,10 +173,10 @@ function refreshInBackground(
   item: CacheItem,
   query: Query,
   context: Context,
-  mode: 'prefetch' | 'stale',
+  reason: 'prefetch' | 'stale',
 ): void {
   const { config, ports } = state
-  const recheckMs = mode === 'stale' ? (config.stale?.recheckMs ?? 0) : 0
+  const recheckMs = reason === 'stale' ? (config.stale?.recheckMs ?? 0) : 0
   if (item.isRefreshing) return
   if (recheckMs > 0 && ports.nowMs() < item.retryAfterMs) return
   item.isRefreshing = true
@@ -181,15 +184,21 @@ function refreshInBackground(
   const refreshQuery: Query = { ...query, transport: 'tcp' }
   ports.metrics.add('coredns_cache_prefetch_total', metricLabels(state, context))
   ports.schedule(0, () => {
-    void whenReady(refresh(state, refreshQuery, item.key, context, mode), (outcome) => {
-      item.isRefreshing = false
-      const isReplacement = outcome.kind === 'reply' && replacesStale(query, outcome.reply, config.prefersPositive)
-      if (!isReplacement && recheckMs > 0) item.retryAfterMs = ports.nowMs() + recheckMs
+    void whenReady(queryAndStore(state, refreshQuery, item.key, context, reason), (outcome) => {
+      endRefresh(state, item, query, outcome, recheckMs)
       const renewed = state.store.peek(item.key)
       // The new item inherits the hit count, so that a popular name keeps being prefetched.
       if (renewed !== undefined && renewed !== item) renewed.hits = item.hits
     })
   })
+}
+
+/** Ends an item's refresh, and reports whether the outcome replaces it. If not, the next refresh waits `recheckMs`. */
+function endRefresh(state: CacheState, item: CacheItem, query: Query, outcome: Outcome, recheckMs: number): boolean {
+  item.isRefreshing = false
+  const isReplaced = outcome.kind === 'reply' && replacesStale(query, outcome.reply, state.config.prefersPositive)
+  if (!isReplaced && recheckMs > 0) item.retryAfterMs = state.ports.nowMs() + recheckMs
+  return isReplaced
 }
 
 /**
@@ -199,39 +208,42 @@ function refreshInBackground(
  * - `verify`: a stale entry is verified before it is served.
  * - `prefetch`, `stale`: an entry is refreshed in the background.
  */
-type RefreshMode = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
+type QueryReason = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
 /**
  * Reports whether a new reply may be stored. When a stale entry is refreshed, a failure is not stored. With
  * `prefer_positive` it is, because the stale success is still served in preference to it.
  */
-function shouldStore({ prefersPositive }: CacheConfig, mode: RefreshMode, query: Query, reply: Reply): boolean {
-  if (mode === 'bypass') return false
-  if (mode === 'miss' || mode === 'prefetch' || prefersPositive) return true
-  return replacesStale(query, reply, false)
+function shouldStore({ prefersPositive }: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
+  if (reason === 'bypass') return false
+  if (reason === 'miss' || reason === 'prefetch' || prefersPositive) return true
+  return isDefinitiveAnswer(query, reply)
 }
 
 /** Queries the later plugins, stores the reply if allowed, and returns it with the cache's TTL. */
-function refresh(
+function queryAndStore(
   state: CacheState,
   query: Query,
   key: string,
   context: Context,
-  mode: RefreshMode,
+  reason: QueryReason,
 ): Eventually<Outcome> {
   const changeCountAtQuery = state.store.changes.count
   // COMPAT: the query is sent with AD set, so that the stored entry records whether the data is authenticated (CoreDNS
   // authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = state
+    // A `fail` outcome is an rcode without a reply. After a miss, a SERVFAIL with an error, such as an upstream's
+    // timeout, is cached for the `servfail` duration.
     if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
-      if (config.failSeconds > 0 && mode === 'miss') {
+      if (config.failSeconds > 0 && reason === 'miss') {
         const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
         const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
-        storeReply(state, key, query, failure, mode, context, changeCountAtQuery)
+        storeReply(state, key, query, failure, reason, context, changeCountAtQuery)
       }
       return failed(outcome.rcode, outcome.error)
     }
+    // The messages of a zone transfer get the cache's TTL, but are not stored.
     if (outcome.kind === 'stream') {
       return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
     }
@@ -243,9 +255,9 @@ function refresh(
     }
     if (outcome.kind !== 'reply') return outcome
     const { reply, seconds, replyClass } = withCacheTtl(state, query, outcome.reply)
-    const mayStore = shouldStore(config, mode, query, outcome.reply)
+    const mayStore = shouldStore(config, reason, query, outcome.reply)
     if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
-      storeReply(state, key, query, { reply: outcome.reply, replyClass, seconds }, mode, context, changeCountAtQuery)
+      storeReply(state, key, query, { reply: outcome.reply, replyClass, seconds }, reason, context, changeCountAtQuery)
     }
     return replied(reply)
   })
@@ -261,7 +273,7 @@ function storeReply(
   key: string,
   query: Query,
   classified: ClassifiedReply,
-  mode: RefreshMode,
+  reason: QueryReason,
   context: Context,
   changeCountAtQuery: number,
 ): void {
@@ -270,20 +282,12 @@ function storeReply(
   if (!store.accepts(replyClass, query.name)) return
   context.answeredBy.isCacheable = true
   const { received, aliases = [] } = context.answeredBy
-  const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
-  const watchingPlugins = state.watchingPlugins.filter((watchingPlugin) => watchingPlugin.mayAffect(query, aliases))
-  // An eviction key identifies a piece of cluster data whose change evicts the entry.
-  const evictionKeys = [...store.evictionKeysOfNames(names), ...watchingPlugins.map(({ evictionKey }) => evictionKey)]
+  const evictionKeys = evictionKeysOf(state, query, reply, aliases)
   if (evictionKeys.some((evictionKey) => store.changes.hasChanged(evictionKey, changeCountAtQuery))) return
   // If no plugin has changed the upstream's reply, its original bytes can be stored without encoding it again.
   const packed = packReply(query, reply, received?.reply === reply ? received.bytes : undefined)
-  // A verification with a timeout may finish after the client has been answered, so it counts as background too.
-  const hasVerifyTimeout = (config.stale?.verifyTimeoutMs ?? 0) > 0
-  const isBackground = mode === 'verify' ? hasVerifyTimeout : mode !== 'miss'
-  // A success from a background refresh removes a stored denial (NXDOMAIN or NODATA), which would otherwise hide it.
-  // With `prefer_positive`, the denial is removed by any reply that contains the queried type.
-  const replacesDenial = config.prefersPositive ? replacesStale(query, reply, true) : isBackground
-  const evicted = store.set(createItem(key, packed, classified, ports.nowMs()), evictionKeys, replacesDenial)
+  const item = createItem(key, packed, classified, ports.nowMs())
+  const evicted = store.set(item, evictionKeys, replacesDenial(config, reason, query, reply))
   if (evicted > 0)
     ports.metrics.add(
       'coredns_cache_evictions_total',
@@ -292,6 +296,24 @@ function storeReply(
     )
   ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'success'), store.size('success'))
   ports.metrics.set('coredns_cache_entries', cacheTypeLabels(state, context, 'denial'), store.size('denial'))
+}
+
+/** Returns the eviction keys of a reply. `aliases` are the names that later plugins looked up to build it. */
+function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: readonly Name[]): string[] {
+  const names = [query.name, ...aliases, ...(reply.encoded?.aliases ?? reply.answer.map(targetOf))]
+  const watchingPlugins = state.watchingPlugins.filter((watchingPlugin) => watchingPlugin.mayAffect(query, aliases))
+  return [...state.store.evictionKeysOfNames(names), ...watchingPlugins.map(({ evictionKey }) => evictionKey)]
+}
+
+/**
+ * Reports whether a new success removes a stored denial (NXDOMAIN or NODATA), which would otherwise hide it. It does if
+ * it comes from a background refresh. With `prefer_positive`, it does if it contains the queried type.
+ */
+function replacesDenial(config: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
+  if (config.prefersPositive) return isPositiveAnswer(query, reply)
+  // A verification with a timeout may finish after the client has been answered, so it counts as background too.
+  if (reason === 'verify') return (config.stale?.verifyTimeoutMs ?? 0) > 0
+  return reason !== 'miss'
 }
 
 /**
@@ -306,8 +328,8 @@ function withCacheTtl(state: CacheState, query: Query, reply: Reply): Classified
 /** Allows the server to resend this hit as a pre-encoded response. */
 function allowResend(state: CacheState, item: CacheItem, context: Context): void {
   if (item.isSuperseded) return
-  item.repeat ??= new ItemResendPermit(state, item, context)
-  context.answeredBy.repeat = item.repeat
+  item.resendPermit ??= new ItemResendPermit(state, item, context)
+  context.answeredBy.repeat = item.resendPermit
 }
 
 /** Allows answering from an item without the chain, until it expires, is superseded, or may be due for a prefetch. */
@@ -316,7 +338,7 @@ class ItemResendPermit implements ResendPermit {
   private readonly item: CacheItem
   private readonly requests: { value: number }
   private readonly hits: { value: number }
-  private listeners: readonly ((repeat: ResendPermit) => void)[] = []
+  private listeners: readonly ((permit: ResendPermit) => void)[] = []
 
   constructor(state: CacheState, item: CacheItem, context: Context) {
     const { metrics } = state.ports
@@ -329,6 +351,7 @@ class ItemResendPermit implements ResendPermit {
     )
   }
 
+  /** Counts a hit and returns the TTL to send, or `undefined` if the query must go through the chain. */
   take(): number | undefined {
     const { item } = this
     const { config, ports } = this.state
@@ -341,7 +364,8 @@ class ItemResendPermit implements ResendPermit {
     return config.keepsTtl ? item.ttlSeconds : secondsLeft
   }
 
-  onEnd(listener: (repeat: ResendPermit) => void): void {
+  /** Registers a listener for `end`, which is called when the item is replaced or evicted. */
+  onEnd(listener: (permit: ResendPermit) => void): void {
     if (!this.listeners.includes(listener)) this.listeners = this.listeners.concat(listener)
   }
 
