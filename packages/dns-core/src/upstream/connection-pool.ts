@@ -3,6 +3,10 @@
 //
 // Each connection carries one query at a time, so concurrent UDP queries have different source ports as well as random
 // IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
+//
+// An exchange takes an idle connection or dials a new one. If the limits allow neither, it waits in a queue. It has one
+// timer. With `maxHandshakes`, that timer restarts at each stage: in the queue, during the handshake, and while waiting
+// for the response.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
@@ -67,8 +71,8 @@ interface Exchange {
   stopTimer: () => void
   /** `undefined` while the exchange waits for a free connection. */
   connection: Connection | undefined
-  /** The exchange's node in `pending`, which is the handle for removing it. */
-  pendingNode: WaitingListNode<Exchange> | undefined
+  /** The exchange's node in `unfinished`, which is the handle for removing it. */
+  unfinishedNode: WaitingListNode<Exchange> | undefined
 }
 
 /** A UDP socket is closed after this many queries, so that learning its source port is of little use to a spoofer. */
@@ -81,15 +85,17 @@ const handshakeSlotMs = 20
 export class ConnectionPool {
   private readonly ports: PoolPorts
   private readonly options: ExchangeOptions
-  /** The idle connections, least recently used first. */
+  /** The idle connections, least recently used first. One that has failed stays here until it is taken or swept. */
   private idle: Connection[] = []
   /** The exchanges that wait for a free connection. */
-  private readonly waiting = new Set<Exchange>()
+  private readonly queued = new Set<Exchange>()
   /** All unfinished exchanges, queued or sent, oldest first. */
-  private readonly pending = new WaitingList<Exchange>()
+  private readonly unfinished = new WaitingList<Exchange>()
+  /** The connections that count against `maxHandshakes`. It stays empty without that limit. */
   private readonly handshaking = new Set<Connection>()
   private openCount = 0
   private isClosed = false
+  /** Cancels the next check for expired idle connections. `undefined` while none is scheduled. */
   private stopSweep: (() => void) | undefined
 
   constructor(ports: PoolPorts, options: ExchangeOptions) {
@@ -114,21 +120,21 @@ export class ConnectionPool {
         timeoutMs,
         stopTimer,
         connection: undefined,
-        pendingNode: undefined,
+        unfinishedNode: undefined,
       }
-      exchange.pendingNode = this.pending.add(exchange)
+      exchange.unfinishedNode = this.unfinished.add(exchange)
       if (this.hasCapacity()) this.start(exchange)
-      else this.waiting.add(exchange)
+      else this.queued.add(exchange)
     })
   }
 
   /** Ends the oldest exchange of a query with an error, and closes its connection. */
   abandon(query: Query): void {
-    for (const exchange of this.pending) {
+    for (const exchange of this.unfinished) {
       if (exchange.query !== query) continue
-      this.waiting.delete(exchange)
+      this.queued.delete(exchange)
       this.finish(exchange, exchangeFailure('abandoned'))
-      this.startWaiting()
+      this.startQueued()
       return
     }
   }
@@ -163,17 +169,18 @@ export class ConnectionPool {
     }
   }
 
-  private startWaiting(): void {
-    if (this.waiting.size === 0) return
-    for (const exchange of this.waiting) {
+  private startQueued(): void {
+    if (this.queued.size === 0) return
+    for (const exchange of this.queued) {
       if (!this.hasCapacity()) return
-      this.waiting.delete(exchange)
+      this.queued.delete(exchange)
       // The time spent in the queue does not count against the handshake or the response.
       if (this.ports.maxHandshakes !== undefined) this.restartTimer(exchange)
       this.start(exchange)
     }
   }
 
+  /** Restarts an exchange's timer, by default with its own timeout. */
   private restartTimer(exchange: Exchange | undefined, timeoutMs?: number): void {
     if (exchange === undefined) return
     exchange.stopTimer()
@@ -196,7 +203,7 @@ export class ConnectionPool {
       onConnected: () => {
         this.handshaking.delete(connection)
         this.restartTimer(connection.exchange)
-        this.startWaiting()
+        this.startQueued()
       },
     })
     const openedMs = this.ports.nowMs()
@@ -212,7 +219,7 @@ export class ConnectionPool {
     if (this.ports.maxHandshakes === undefined) return connection
     this.handshaking.add(connection)
     this.ports.schedule(handshakeSlotMs, () => {
-      if (this.handshaking.delete(connection)) this.startWaiting()
+      if (this.handshaking.delete(connection)) this.startQueued()
     })
     return connection
   }
@@ -222,7 +229,7 @@ export class ConnectionPool {
     // Ignore a message that is not a response or has the wrong ID, and keep waiting.
     if (!isResponse || readUint16(message, 0) !== exchange?.id) return
     this.finish(exchange, readResponse(message, this.ports.network === 'udp', exchange.acceptsEncoded))
-    this.startWaiting()
+    this.startQueued()
   }
 
   private fail(connection: Connection, cause: unknown): void {
@@ -234,12 +241,12 @@ export class ConnectionPool {
       const error = exchangeErrorText(cause, this.describe(connection))
       this.finish(connection.exchange, { kind: 'error', error, isTimeout: false, wasCached })
     }
-    this.startWaiting()
+    this.startQueued()
   }
 
   private timeOut(exchange: Exchange): void {
     const { connection } = exchange
-    this.waiting.delete(exchange)
+    this.queued.delete(exchange)
     const error = timeoutText(this.describe(connection))
     this.finish(exchange, { kind: 'error', error, isTimeout: true, wasCached: false })
     // Close idle connections that have not been used since this query was sent. They may be dead too, for example if a
@@ -248,13 +255,13 @@ export class ConnectionPool {
       this.closeConnection(this.idle[0])
       this.idle.shift()
     }
-    this.startWaiting()
+    this.startQueued()
   }
 
   /** Settles an exchange, and either returns its connection to `idle` or closes it. */
   private finish(exchange: Exchange, result: ExchangeResult): void {
-    const { connection, pendingNode, stopTimer, resolve } = exchange
-    if (pendingNode !== undefined) this.pending.remove(pendingNode)
+    const { connection, unfinishedNode, stopTimer, resolve } = exchange
+    if (unfinishedNode !== undefined) this.unfinished.remove(unfinishedNode)
     stopTimer()
     // An error can occur without any I/O. Report it on the next turn of the event loop, so that unlimited retries
     // cannot starve other queries.

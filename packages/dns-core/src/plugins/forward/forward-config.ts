@@ -159,13 +159,15 @@ function withoutPositions(input: ConfigureInput): ConfigureInput {
 
 /** Parses one `forward` directive. */
 export function configureForward(inputWithPosition: ConfigureInput, directive: Directive): ForwardConfig {
-  // COMPAT: most errors of this plugin have no file position.
+  // COMPAT: most errors of this plugin have no file position, and use `input`. The few that have one in CoreDNS use
+  // `inputWithPosition`.
   const input = withoutPositions(inputWithPosition)
   const [from, ...to] = directive.args
   const zones = parseZones(from?.text ?? '')
   if (zones === undefined || zones[0] === undefined) input.fail(`unable to normalize '${from?.text}'`, directive.end)
   if (to.length > maxUpstreams) input.fail(`more than ${maxUpstreams} TOs configured: ${to.length}`, directive.end)
   const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  // The first argument of a property. If the property is repeated, the last line wins.
   const arg = (name: string): DirectiveToken | undefined => lines(name).pop()?.args[0]
   const tlsPaths = lines('tls')
     .pop()
@@ -218,19 +220,17 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
 export function parseUpstream(text: string): Upstream | undefined {
   // A TLS server name is written before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
   // Move it to the end.
-  const ordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
-  // The groups are the scheme, the host with its port, and the TLS server name.
-  const match = /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(ordered)
-  const scheme = match?.[1] ?? 'dns'
+  const reordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
+  // `[SCHEME://]HOST[:PORT][%SERVER_NAME]`
+  const [, scheme = 'dns', hostAndPort = '', serverName] =
+    /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(reordered) ?? []
   if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined
-  const host = match?.[2] ?? ''
-  const bracketed = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(host)
-  const plain = /^([0-9.]+)(?::([0-9]+))?$/.exec(host)
-  const address = parseGoIp(bracketed?.[1] ?? plain?.[1] ?? host)
-  const portText = bracketed?.[2] ?? plain?.[2]
+  const bracketed = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(hostAndPort)
+  const ipv4 = /^([0-9.]+)(?::([0-9]+))?$/.exec(hostAndPort)
+  // An IPv6 address without brackets matches neither pattern, and cannot have a port.
+  const [, host = hostAndPort, portText] = bracketed ?? ipv4 ?? []
+  const address = parseGoIp(host)
   if (address === undefined) return undefined
-
-  const serverName = match?.[3]
   const port = portText === undefined ? defaultPorts[scheme] : Number(portText)
   return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
 }

@@ -1,5 +1,6 @@
 // Sends one query to the upstreams of a `forward` directive, applying its policy, retries and failover.
-// shared-exchanges.ts calls it.
+// shared-exchanges.ts calls it. Queries that wait for an upstream share a memory budget, so that an unresponsive
+// upstream cannot exhaust the process's memory.
 
 import type { ExchangeResult, Ports } from '../../chain/ports.ts'
 import { foldName } from '../../message/name.ts'
@@ -43,7 +44,12 @@ const noAttempt: Attempt = {
 }
 
 /**
- * Tries the upstreams until one replies, or the attempts or the time run out.
+ * Tries the upstreams in turn until one replies, or the attempts or the time run out. It moves on to the next upstream
+ * in four cases, each with its own count:
+ * - The upstream is unhealthy (`downCount`).
+ * - The memory budget has no room for the query at this upstream (`outOfMemoryCount`).
+ * - The exchange fails (`failedAttempts`).
+ * - The reply has one of the `failover` codes (`failovers`).
  *
  * @param acceptsEncoded - whether the reply's records may stay in wire format, in `Reply.encoded`
  * @param progress - its `upstream` is set to the upstream that is currently being queried
@@ -57,14 +63,11 @@ export async function queryUpstreams(
   const { config, ports } = group
   const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
-  const configuredAttempts = config.maxConnectAttempts ?? 2 * upstreams.length
-  // `max_connect_attempts 0` means no limit. Only errors count as attempts, not replies that cause a failover.
-  const maxAttempts = configuredAttempts === 0 ? Number.POSITIVE_INFINITY : configuredAttempts
+  const maxAttempts = maxAttemptsOf(group)
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let failedAttempts = 0
   let failovers = 0
-  // A round is one pass over all upstreams. These count the upstreams that the current round has skipped because they
-  // were unhealthy, or because the memory budget had no room for the query.
+  // These two are reset for each round, which is one pass over all upstreams.
   let downCount = 0
   let outOfMemoryCount = 0
   const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
@@ -81,7 +84,8 @@ export async function queryUpstreams(
     if (upstream === undefined) break
     if (upstream.isDown()) {
       // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless `failsFast` is set.
-      if (++downCount < upstreams.length) continue
+      downCount++
+      if (downCount < upstreams.length) continue
       ports.metrics.add('coredns_forward_healthcheck_broken_total', [])
       if (config.failsFast) break
       upstream = upstreams[Math.floor(ports.random() * upstreams.length)] ?? upstream
@@ -98,8 +102,8 @@ export async function queryUpstreams(
       if (result === undefined) break
       if (result.kind === 'reply') {
         upstream.observe(result.reply.rcode, ports.nowMs() - startMs)
-        const needsTcp = result.reply.truncated && config.preferUdp
-        if (useTcp || !needsTcp) break
+        const retriesOverTcp = !useTcp && result.reply.truncated && config.preferUdp
+        if (!retriesOverTcp) break
         useTcp = true
       } else {
         staleConnections++
@@ -112,6 +116,7 @@ export async function queryUpstreams(
     }
     lastAttempt = { result, upstream }
     if (result.kind === 'error') {
+      // An error starts health checks, unless `max_fails 0` disables them.
       if (config.maxFails > 0) upstream.startProbing()
       failedAttempts++
       continue
@@ -125,6 +130,12 @@ export async function queryUpstreams(
   return lastAttempt
 }
 
+/** Returns the number of failed exchanges after which a query gives up. `max_connect_attempts 0` means no limit. */
+function maxAttemptsOf({ config, upstreams }: UpstreamGroup): number {
+  if (config.maxConnectAttempts === 0) return Number.POSITIVE_INFINITY
+  return config.maxConnectAttempts ?? 2 * upstreams.length
+}
+
 function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'class'> | undefined): boolean {
   if (question?.type !== query.type || question.class !== query.class) return false
   return question.name === query.name || foldName(question.name) === foldName(query.name)
@@ -134,12 +145,12 @@ function isSameQuestion(query: Query, question: Pick<Query, 'name' | 'type' | 'c
 function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   const { upstreams, config, ports } = group
   if (upstreams.length < 2 || config.policy === 'sequential') return upstreams
-  const start =
-    config.policy === 'round_robin'
-      ? group.roundRobinCount++ % upstreams.length
-      : Math.floor(ports.random() * upstreams.length)
-  const rotated = [...upstreams.slice(start), ...upstreams.slice(0, start)]
-  if (config.policy === 'round_robin') return rotated
-  const [first, ...rest] = rotated
+  if (config.policy === 'round_robin') return rotate(upstreams, group.roundRobinCount++ % upstreams.length)
+  // `random`: choose the first upstream uniformly, and shuffle the others.
+  const [first, ...rest] = rotate(upstreams, Math.floor(ports.random() * upstreams.length))
   return first === undefined ? [] : [first, ...rest.sort(() => ports.random() - 0.5)]
+}
+
+function rotate(upstreams: readonly UpstreamHealth[], start: number): readonly UpstreamHealth[] {
+  return [...upstreams.slice(start), ...upstreams.slice(0, start)]
 }

@@ -15,6 +15,7 @@ const joinWindowMs = 100
 /** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
+/** One run of `queryUpstreams`, retries included. Its result, an `Attempt`, is a reply or error and the upstream. */
 interface Exchange {
   readonly startMs: number
   /** The upstream that is currently being queried. `queryUpstreams` sets it. */
@@ -22,15 +23,15 @@ interface Exchange {
   // The two results are cleared when the exchange ends, so that their replies can be freed: V8 keeps a Map's outgrown
   // tables, and with them this object, alive until a full garbage collection.
   /** The result for the first query. */
-  attempt: Promise<Attempt> | undefined
+  firstResult: Promise<Attempt> | undefined
   /** The result for the queries that joined. */
-  joined: Promise<Attempt> | undefined
+  joinedResult: Promise<Attempt> | undefined
 }
 
 /** The exchanges of one forward directive. */
 export class SharedExchanges {
   private readonly group: UpstreamGroup
-  private readonly latestByKey = new Map<string, Exchange>()
+  private readonly latestExchanges = new Map<string, Exchange>()
 
   constructor(group: UpstreamGroup) {
     this.group = group
@@ -42,52 +43,61 @@ export class SharedExchanges {
    * @param acceptsEncoded - whether the reply's records may stay in wire format
    */
   send(query: Query, acceptsEncoded: boolean): Promise<Attempt> {
-    const { group, latestByKey } = this
+    const { group, latestExchanges } = this
     const key = mergeKey(query)
     const startMs = group.ports.nowMs()
-    const running = key === undefined ? undefined : latestByKey.get(key)
-    const joined = running && this.join(running, startMs, query, acceptsEncoded)
-    if (joined !== undefined) return joined
-    const exchange: Exchange = { startMs, upstream: undefined, attempt: undefined, joined: undefined }
-    const attempt = queryUpstreams(group, query, acceptsEncoded, exchange)
-    if (key === undefined) return attempt
-    exchange.attempt = attempt
-    latestByKey.set(key, exchange)
+    const running = key === undefined ? undefined : latestExchanges.get(key)
+    const joinedResult = running && this.join(running, startMs, query, acceptsEncoded)
+    if (joinedResult !== undefined) return joinedResult
+    const exchange: Exchange = { startMs, upstream: undefined, firstResult: undefined, joinedResult: undefined }
+    const result = queryUpstreams(group, query, acceptsEncoded, exchange)
+    if (key === undefined) return result
+    exchange.firstResult = result
+    latestExchanges.set(key, exchange)
     const end = (): void => {
-      exchange.attempt = undefined
-      exchange.joined = undefined
-      if (latestByKey.get(key) === exchange) latestByKey.delete(key)
+      exchange.firstResult = undefined
+      exchange.joinedResult = undefined
+      if (latestExchanges.get(key) === exchange) latestExchanges.delete(key)
     }
-    attempt.then(end, end)
-    return attempt
+    result.then(end, end)
+    return result
   }
 
   /** Returns the shared result, or `undefined` if the exchange can no longer be joined or the memory budget is full. */
   private join(exchange: Exchange, nowMs: number, query: Query, acceptsEncoded: boolean): Promise<Attempt> | undefined {
     const { group } = this
-    const { attempt, upstream } = exchange
+    const { firstResult, upstream } = exchange
     const windowLeftMs = exchange.startMs + joinWindowMs - nowMs
-    if (windowLeftMs <= 0 || attempt === undefined || upstream === undefined) return undefined
-    // With a memory limit, a joined query is charged to the upstream's share. If its reservation is later evicted to
-    // make room for other queries, it ends with `outOfMemory`.
+    if (windowLeftMs <= 0 || firstResult === undefined || upstream === undefined) return undefined
+    // With a memory limit, a joined query reserves bytes from the upstream's part of the budget. If its reservation is
+    // later evicted to make room for other queries, it ends with `outOfMemory`.
     const reservation = upstream.memory?.claim(joinedQueryBytes)
     if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
-    // The joined queries get the first exchange's result. If it has not arrived when the join window ends, a second
-    // exchange starts, and its reply is used if it arrives first.
-    exchange.joined ??= new Promise((resolve, reject) => {
-      const cancel = group.ports.schedule(windowLeftMs, () => {
+    exchange.joinedResult ??= this.withRetry(firstResult, windowLeftMs, query, acceptsEncoded)
+    const { joinedResult } = exchange
+    if (reservation === undefined) return joinedResult
+    return new Promise<Attempt>((resolve, reject) => {
+      reservation.onEvicted = () => resolve(outOfMemory)
+      joinedResult.finally(reservation.release).then(resolve, reject)
+    })
+  }
+
+  /** Returns `result`. After `delayMs` without it, the query is sent again, and that reply wins if it comes first. */
+  private withRetry(
+    result: Promise<Attempt>,
+    delayMs: number,
+    query: Query,
+    acceptsEncoded: boolean,
+  ): Promise<Attempt> {
+    const { group } = this
+    return new Promise((resolve, reject) => {
+      const cancelRetry = group.ports.schedule(delayMs, () => {
         queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((retry) => {
           if (retry.result.kind === 'reply') resolve(retry)
         }, reject)
       })
-      attempt.finally(cancel).then(resolve, reject)
-    })
-    const { joined } = exchange
-    if (reservation === undefined) return joined
-    return new Promise<Attempt>((resolve, reject) => {
-      reservation.onEvicted = () => resolve(outOfMemory)
-      joined.finally(reservation.release).then(resolve, reject)
+      result.finally(cancelRetry).then(resolve, reject)
     })
   }
 }

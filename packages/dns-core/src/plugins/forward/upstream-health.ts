@@ -1,4 +1,7 @@
 // Wraps one upstream of the `forward` plugin with health checks and memory accounting (CoreDNS plugin/pkg/proxy).
+//
+// The queries that wait for upstreams share one memory budget, `ports.pendingQueries`, in which each upstream has an
+// account. When the budget is full, a new query may evict the reservation of another, which is then abandoned.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/ports.ts'
@@ -41,18 +44,19 @@ export function createUpstreamHealth(
   const label = joinHostPort(upstream.address, upstream.port)
   const probeQuery = queryOf(healthCheck.domain, rrType.NS, { recursionDesired: healthCheck.recursionDesired })
   // Build the four combinations of options once, so that no query has to allocate its own.
-  const variantsFor = (useTcp: boolean) => ({
+  const variantsFor = ({ useTcp }: { useTcp: boolean }) => ({
     decoded: { ...options, useTcp, acceptsEncoded: false },
     encoded: { ...options, useTcp, acceptsEncoded: true },
   })
-  const udpOptions = variantsFor(false)
-  const tcpOptions = variantsFor(true)
+  const udpOptions = variantsFor({ useTcp: false })
+  const tcpOptions = variantsFor({ useTcp: true })
   const memory = ports.pendingQueries?.holder()
   let replyCount = 0
   let failedProbes = 0
   let isProbing = false
   let isClosed = false
   let cancelNextProbe = (): void => {}
+  // Sends one health check, and schedules the next if it fails. Probing also ends if the upstream was closed meanwhile.
   const probeOnce = async (): Promise<void> => {
     const result = await ports.exchange(target, probeQuery, { ...options, useTcp: config.forceTcp, timeoutMs: 1000 })
     // Any reply counts as healthy, whatever its code.
@@ -73,6 +77,36 @@ export function createUpstreamHealth(
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
     cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
+  // Runs an exchange while holding a reservation of `bytes` in the upstream's account.
+  const exchangeWithinBudget = (account: FairHolder, bytes: number, query: Query, exchangeOptions: ExchangeOptions) =>
+    new Promise<ExchangeResult | undefined>((resolve, reject) => {
+      const reservation = account.claim(bytes)
+      if (reservation === undefined) return resolve(undefined)
+      reservation.onEvicted = () => {
+        ports.abandonExchange?.(target, query)
+        resolve(undefined)
+      }
+      const replyCountBefore = replyCount
+      const onResult = (result: ExchangeResult): void => {
+        reservation.release()
+        // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it. A
+        // timeout sets it, unless the upstream answered other queries in the meantime.
+        if (result.kind === 'reply') {
+          replyCount++
+          account.isFailing = false
+        } else if (result.isTimeout) account.isFailing = replyCount === replyCountBefore
+        resolve(result)
+      }
+      const onException = (cause: unknown): void => {
+        reservation.release()
+        reject(cause)
+      }
+      try {
+        ports.exchange(target, query, exchangeOptions).then(onResult, onException)
+      } catch (cause) {
+        onException(cause)
+      }
+    })
   return {
     label,
     memory,
@@ -80,35 +114,7 @@ export function createUpstreamHealth(
       const variants = useTcp ? tcpOptions : udpOptions
       const exchangeOptions = acceptsEncoded ? variants.encoded : variants.decoded
       if (memory === undefined) return ports.exchange(target, query, exchangeOptions)
-      return new Promise((resolve, reject) => {
-        const reservation = memory.claim(bytes)
-        if (reservation === undefined) return resolve(undefined)
-        reservation.onEvicted = () => {
-          ports.abandonExchange?.(target, query)
-          resolve(undefined)
-        }
-        const replyCountBefore = replyCount
-        const onResult = (result: ExchangeResult): void => {
-          reservation.release()
-
-          // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it.
-          // A timeout sets it, unless the upstream answered other queries in the meantime.
-          if (result.kind === 'reply') {
-            replyCount++
-            memory.isFailing = false
-          } else if (result.isTimeout) memory.isFailing = replyCount === replyCountBefore
-          resolve(result)
-        }
-        const fail = (cause: unknown): void => {
-          reservation.release()
-          reject(cause)
-        }
-        try {
-          ports.exchange(target, query, exchangeOptions).then(onResult, fail)
-        } catch (cause) {
-          fail(cause)
-        }
-      })
+      return exchangeWithinBudget(memory, bytes, query, exchangeOptions)
     },
     observe(rcode, durationMs) {
       ports.metrics.observe(
