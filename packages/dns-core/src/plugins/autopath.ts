@@ -2,6 +2,11 @@
 // final answer, through a CNAME. For example, a Pod that resolves `example.com` first queries
 // `example.com.shop.svc.cluster.local`. The plugin removes the first search domain to get the base name, `example.com`,
 // and tries the candidates: the base name with each search domain, and finally on its own.
+//
+// The server may also store the bytes of a cached response ("pre-encode" it), and resend them without running any
+// plugin. An `autopath` response is correct only for clients with the same search path, so it is stored with a
+// `SameSearchPath` condition, which the server checks for each client. `ServerFacts` describes the listener and zone of
+// a query. Its `searched` gives access to the kubernetes plugin's index of Namespaces and Services.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { Context, Plugin, ResendCondition, ServerFacts } from '../chain/plugin.ts'
@@ -48,11 +53,11 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
   const resolvConfSearchPath = parseSearchPath(resolvConf ?? '')
   // With `@PLUGIN`, `join` replaces this function once all plugins of the server block exist.
   let searchPathOf = (_query: Query): readonly Name[] => resolvConfSearchPath
-  const searches = new Map<ServerFacts, SearchState>()
+  const searchStates = new Map<ServerFacts, SearchState>()
   const searchStateOf = (server: ServerFacts): SearchState => {
-    const search = searches.get(server) ?? createSearchState(server, searchPathOf, ports)
-    searches.set(server, search)
-    return search
+    const state = searchStates.get(server) ?? createSearchState(server, searchPathOf, ports)
+    searchStates.set(server, state)
+    return state
   }
   return {
     startError,
@@ -72,18 +77,13 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         return failed(rcode.SERVFAIL, `trimzone: overshot qname: ${query.name}for zone ${firstDomain}`)
       const walked = walk(query, context, baseOf(query.name, firstDomain), searchPath)
       return whenReady(walked, ({ outcome, isHit, skippedCount }) => {
+        const { answeredBy, server } = context
         // The `plugin` label of CoreDNS's metrics is the plugin that writes the response.
-        context.answeredBy.plugin = 'autopath'
-        if (isHit) ports.metrics.add('coredns_autopath_success_total', [context.server.server])
-        // `repeat` means that the cache allows this response to be stored pre-encoded, and resent without running the
-        // plugins. That is correct only for clients with the same search path, which `SameSearchPath` checks.
-        if (skippedCount !== undefined && context.answeredBy.repeat !== undefined)
-          context.answeredBy.condition = new SameSearchPath(
-            searchStateOf(context.server),
-            query,
-            firstDomain,
-            skippedCount,
-          )
+        answeredBy.plugin = 'autopath'
+        if (isHit) ports.metrics.add('coredns_autopath_success_total', [server.server])
+        // The cache sets `repeat` if it allows its response to be pre-encoded.
+        if (skippedCount !== undefined && answeredBy.repeat !== undefined)
+          answeredBy.condition = new SameSearchPath(searchStateOf(server), query, firstDomain, skippedCount)
         return outcome
       })
     },
@@ -104,7 +104,8 @@ interface WalkResult {
 /** Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN. */
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<WalkResult> {
   let lookups = 0
-  // `originalOutcome` is the outcome for the first candidate, which is the name in the client's query.
+  // Tries the candidates from `index` on. `originalOutcome` is the outcome for the first candidate, which is the name
+  // in the client's query. It is `undefined` until that has been looked up, and stays so if it was skipped.
   const step = (index: number, originalOutcome: Outcome | undefined): Eventually<WalkResult> => {
     const domain = path[index]
     // If no candidate exists, the client gets the response for its original name.
@@ -128,7 +129,7 @@ function walk(query: Query, context: Context, base: string, path: readonly Name[
 
 /**
  * Reports whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or
- * Service. `searched` has the kubernetes plugin's index, for the queries that `autopath` generates.
+ * Service.
  */
 function isKnownAbsent(name: Name, type: number, { searched: cluster }: ServerFacts): boolean {
   return cluster !== undefined && coveringAncestorOf(foldName(name), type, cluster) !== undefined
@@ -147,6 +148,7 @@ function candidateOf(base: string, domain: Name): Name {
 /** The state that all `SameSearchPath` conditions of one listener and zone share. */
 interface SearchState {
   readonly server: ServerFacts
+  /** The counter of `coredns_autopath_success_total`. */
   readonly successes: { value: number }
   /** Incremented whenever a name may have been added or removed. */
   changeCount: number
@@ -178,7 +180,7 @@ class SameSearchPath implements ResendCondition {
   /** The first search domain. It contains the client's namespace, and determines the other domains. */
   private readonly firstDomain: Name
   private readonly skippedCount: number
-  /** The value of `search.changeCount` when the skipped candidates were last verified. */
+  /** The value of `search.changeCount` when the skipped candidates were last verified, or -1 before that. */
   private checkedChangeCount = -1
 
   constructor(search: SearchState, { name, type }: Query, firstDomain: Name, skippedCount: number) {
@@ -189,6 +191,7 @@ class SameSearchPath implements ResendCondition {
     this.skippedCount = skippedCount
   }
 
+  /** Reports whether the response may be sent to this client. */
   holdsFor(client: PeerAddress): boolean {
     const { search, name, type, firstDomain } = this
     const path = search.searchPathOf(queryOf(name, type, { client }))
@@ -201,6 +204,7 @@ class SameSearchPath implements ResendCondition {
     return true
   }
 
+  /** Counts a resent response as a success. */
   count(): void {
     this.search.successes.value++
   }

@@ -82,6 +82,7 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
   const aliases: Name[] = []
   let addressCount = 0
   let leastTtlSeconds = 2 ** 31 - 1
+  // A compression pointer is a 16-bit number: `pointerTag` (the two high bits) plus the offset of a name.
   // Each owner must be a pointer to the current name of the chain, which is at first the question's name.
   let ownerPointer = pointerTag | headerBytes
   let end = start
@@ -109,6 +110,8 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
   // The authority section must have one record in a negative response, and none otherwise.
   if (readUint16(bytes, authorityCountOffset) !== (addressCount === 0 ? 1 : 0)) return undefined
   if (addressCount === 0) {
+    // That record must be a SOA. Its owner name is followed by the same fields as above, and its data is two names
+    // (MNAME and RNAME) and five numbers. An invalid name gives -1, which fails the last comparison.
     const ownerEnd = scanName(bytes, end)
     if (ownerEnd < 0 || readUint16(bytes, ownerEnd) !== rrType.SOA) return undefined
     leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + 4))
@@ -126,7 +129,7 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
 /**
  * Validates a name, records its labels in `nameLengths`, and returns the offset after it, or -1 if it is invalid. A
  * pointer must lead to a label of an earlier name. One that points into the header, a TTL or an address would change
- * its meaning when those are rewritten.
+ * its meaning when those are rewritten. A `start` of -1 gives -1.
  */
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start
@@ -135,7 +138,7 @@ function scanName(bytes: Uint8Array, start: number): number {
     at += size + 1
     size = bytes[at]
   }
-  // The name ends with the root (1 byte) or with a pointer.
+  // The name ends with the root (1 byte) or with a pointer. `tailLength` is the uncompressed length of that ending.
   const tailLength = size === 0 ? 1 : pointedNameLength(bytes, at, start)
   if (tailLength === 0 || at - start + tailLength > maxNameBytes) return -1
   for (let label = start; label < at; label += (bytes[label] as number) + 1)

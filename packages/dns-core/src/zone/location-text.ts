@@ -8,20 +8,20 @@ import { Buffer } from '../wire/buffer.ts'
 
 /** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
 export function parseLocationText(tokens: readonly string[]): Uint8Array | undefined {
-  const reader = { tokens, at: 0 }
-  const latitude = readAngle(reader, 90, 'NS')
-  const longitude = readAngle(reader, 180, 'EW')
-  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = tokens.slice(reader.at)
+  const latitude = readAngle(tokens, latitudeAxis)
+  if (latitude === undefined) return undefined
+  const longitude = readAngle(latitude.rest, longitudeAxis)
+  if (longitude === undefined) return undefined
+  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = longitude.rest
   const altitudeCm = altitude === undefined ? undefined : centimeters(altitude)
   const sizes = [size, horizontal, vertical].map((text) => encodeSize(centimeters(text)))
-  if (latitude === undefined || longitude === undefined) return undefined
   if (altitudeCm === undefined || extraToken !== undefined) return undefined
   const encodedAltitude = altitudeCm + altitudeBaseCm
   if (sizes.includes(undefined) || encodedAltitude < 0 || encodedAltitude >= 2 ** 32) return undefined
   const out = Buffer.alloc(16)
   for (const [i, value] of sizes.entries()) out.writeUInt8(value ?? 0, 1 + i)
-  out.writeUInt32BE(latitude, 4)
-  out.writeUInt32BE(longitude, 8)
+  out.writeUInt32BE(latitude.encoded, 4)
+  out.writeUInt32BE(longitude.encoded, 8)
   out.writeUInt32BE(encodedAltitude, 12)
   return Uint8Array.from(out)
 }
@@ -35,30 +35,33 @@ const maxCentimeters = 9e9
 /** The encoding of 0 degrees latitude or longitude. */
 const zeroDegrees = 2 ** 31
 
+/** The range of an angle, and the letters of its two hemispheres. */
+interface Axis {
+  readonly maxDegrees: number
+  readonly positive: string
+  readonly negative: string
+}
+
+const latitudeAxis: Axis = { maxDegrees: 90, positive: 'N', negative: 'S' }
+const longitudeAxis: Axis = { maxDegrees: 180, positive: 'E', negative: 'W' }
+
 /**
- * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE`, and encodes it in thousandths of an arc second from `zeroDegrees`.
- * `hemispheres` lists the positive hemisphere and then the negative one.
+ * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE` from the start of `tokens`. Returns the angle in thousandths of an arc
+ * second from `zeroDegrees`, and the remaining tokens.
  */
 function readAngle(
-  reader: { readonly tokens: readonly string[]; at: number },
-  maxDegrees: number,
-  hemispheres: string,
-): number | undefined {
-  const numbers: number[] = []
-  for (; numbers.length < 4; reader.at++) {
-    const token = reader.tokens[reader.at] ?? ''
-    if (hemispheres.includes(token.toUpperCase()) && token.length === 1) {
-      reader.at++
-      const [degrees, minutes = 0, seconds = 0] = numbers
-      if (degrees === undefined || degrees > maxDegrees) return undefined
-      if (minutes >= 60 || seconds >= 60) return undefined
-      const milliarcseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
-      return token.toUpperCase() === hemispheres[0] ? zeroDegrees + milliarcseconds : zeroDegrees - milliarcseconds
-    }
-    if (!/^[0-9]+(?:\.[0-9]+)?$/.test(token)) return undefined
-    numbers.push(Number(token))
-  }
-  return undefined
+  tokens: readonly string[],
+  { maxDegrees, positive, negative }: Axis,
+): { readonly encoded: number; readonly rest: readonly string[] } | undefined {
+  const numberCount = tokens.findIndex((token) => !/^[0-9]+(?:\.[0-9]+)?$/.test(token))
+  if (numberCount < 1 || numberCount > 3) return undefined
+  const hemisphere = tokens[numberCount]?.toUpperCase()
+  if (hemisphere !== positive && hemisphere !== negative) return undefined
+  const [degrees = 0, minutes = 0, seconds = 0] = tokens.slice(0, numberCount).map(Number)
+  if (degrees > maxDegrees || minutes >= 60 || seconds >= 60) return undefined
+  const milliarcseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
+  const encoded = hemisphere === positive ? zeroDegrees + milliarcseconds : zeroDegrees - milliarcseconds
+  return { encoded, rest: tokens.slice(numberCount + 1) }
 }
 
 function centimeters(text: string): number | undefined {
@@ -79,7 +82,8 @@ function encodeSize(value: number | undefined): number | undefined {
 export function printLocationText(bytes: Uint8Array): string | undefined {
   const data = Buffer.from(bytes)
   if (data.length !== 16 || data[0] !== 0) return undefined
-  const [latitude, longitude] = [angleText(data.readUInt32BE(4), 'NS'), angleText(data.readUInt32BE(8), 'EW')]
+  const latitude = angleText(data.readUInt32BE(4), latitudeAxis)
+  const longitude = angleText(data.readUInt32BE(8), longitudeAxis)
   const altitudeMeters = (data.readUInt32BE(12) - altitudeBaseCm) / 100
   const sizes = [1, 2, 3].map((at) => `${sizeText(data.readUInt8(at))}m`)
   return [
@@ -90,12 +94,12 @@ export function printLocationText(bytes: Uint8Array): string | undefined {
   ].join(' ')
 }
 
-function angleText(value: number, hemispheres: string): string {
+function angleText(value: number, { positive, negative }: Axis): string {
   const distance = Math.abs(value - zeroDegrees)
   const seconds = ((distance % 60_000) / 1000).toFixed(3)
   const [degrees, minutes] = [Math.floor(distance / 3_600_000), Math.floor(distance / 60_000) % 60]
   const twoDigits = (part: number): string => String(part).padStart(2, '0')
-  const hemisphere = value >= zeroDegrees ? hemispheres[0] : hemispheres[1]
+  const hemisphere = value >= zeroDegrees ? positive : negative
   return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${hemisphere}`
 }
 

@@ -1,5 +1,6 @@
 // Parses one record in zone-file syntax, for zone files, templates and test expectations. Less common types are
-// delegated to the `*-text.ts` files. Every type may also use the generic form of RFC 3597.
+// delegated to the `*-text.ts` files. Every type may also use the generic form of RFC 3597. The error messages are
+// those of miekg/dns, the DNS library of CoreDNS.
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, isValidName, type Name } from '../message/name.ts'
@@ -38,35 +39,21 @@ export function parseRecordLine(
   isIndented: boolean,
   defaults: RecordDefaults,
 ): ParsedRecord {
-  let at = 0
-  const owner = isIndented ? defaults.owner : resolveName(tokens[at++]?.text ?? '', defaults.origin)
-  let ttlSeconds = defaults.ttlSeconds
-  let recordClass: number | undefined
-  let hasTtl = false
-  for (; at < tokens.length; at++) {
-    const text = tokens[at]?.text ?? ''
-    const ttl: number | undefined = hasTtl ? undefined : parseTtl(text)
-    const parsedClass = recordClass === undefined ? classNumber(text) : undefined
-    if (ttl !== undefined) {
-      ttlSeconds = ttl
-      hasTtl = true
-      continue
-    }
-    // `ANY` is also the name of a type, and is read as one here.
-    if (parsedClass === undefined || parsedClass === rrClass.ANY) break
-    recordClass = parsedClass
-  }
-  const typeText = tokens[at]?.text ?? ''
+  const owner = isIndented ? defaults.owner : resolveName(tokens[0]?.text ?? '', defaults.origin)
+  const { explicitTtl, recordClass, typeAt } = readTtlAndClass(tokens, isIndented ? 0 : 1)
+  const typeToken = tokens[typeAt]
+  const typeText = typeToken?.text ?? ''
   const type = typeNumber(typeText)
   const fail = (message: string, token = tokens[tokens.length - 1]): ParsedRecord => {
     return { error: `${message}: ${JSON.stringify(token?.text ?? '')}`, place: token?.position ?? '1:0' }
   }
   if (owner === undefined) return fail('bad owner name', tokens[0])
-  if (type === undefined) return fail(typeProblem(hasTtl, recordClass !== undefined), tokens[at])
+  if (type === undefined) return fail(typeProblem(explicitTtl, recordClass), typeToken)
+  let ttlSeconds = explicitTtl ?? defaults.ttlSeconds
   // COMPAT: without a TTL, a record that has a class or no owner gets TTL 0 instead of an error (miekg/dns ZoneParser).
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
-  if (ttlSeconds === undefined) return fail('missing TTL with no previous value', tokens[at])
-  const dataTokens = tokens.slice(at + 1)
+  if (ttlSeconds === undefined) return fail('missing TTL with no previous value', typeToken)
+  const dataTokens = tokens.slice(typeAt + 1)
   const unclosedToken = dataTokens.find(({ isUnclosed }) => isUnclosed)
   if (unclosedToken !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, unclosedToken)
   // `\#` starts the generic form, which may have any number of tokens.
@@ -74,14 +61,37 @@ export function parseRecordLine(
   if (maxTokens !== undefined && dataTokens.length > maxTokens)
     return fail('garbage after rdata', dataTokens[maxTokens])
   const data = parseData(type, dataTokens, defaults.origin)
-  if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, tokens[at + 1])
+  if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, dataTokens[0])
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
 }
 
+/** Reads the optional TTL and class from index `start` on. `typeAt` is the index of the token after them. */
+function readTtlAndClass(
+  tokens: readonly ZoneToken[],
+  start: number,
+): { explicitTtl: number | undefined; recordClass: number | undefined; typeAt: number } {
+  let explicitTtl: number | undefined
+  let recordClass: number | undefined
+  let at = start
+  for (; at < tokens.length; at++) {
+    const text = tokens[at]?.text ?? ''
+    if (explicitTtl === undefined) {
+      explicitTtl = parseTtl(text)
+      if (explicitTtl !== undefined) continue
+    }
+    if (recordClass !== undefined) break
+    const parsedClass = classNumber(text)
+    // `ANY` is also the name of a type, and is read as one here.
+    if (parsedClass === undefined || parsedClass === rrClass.ANY) break
+    recordClass = parsedClass
+  }
+  return { explicitTtl, recordClass, typeAt: at }
+}
+
 /** Returns the error message of miekg/dns for an invalid record type, which depends on the preceding fields. */
-function typeProblem(hasTtl: boolean, hasClass: boolean): string {
-  if (hasTtl) return hasClass ? 'unknown RR type' : 'expecting RR type or class, not this...'
-  return 'not a TTL'
+function typeProblem(explicitTtl: number | undefined, recordClass: number | undefined): string {
+  if (explicitTtl === undefined) return 'not a TTL'
+  return recordClass === undefined ? 'expecting RR type or class, not this...' : 'unknown RR type'
 }
 
 /** The maximum number of data tokens of each type. Types that are not listed have no limit here. */

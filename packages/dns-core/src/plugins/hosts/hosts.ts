@@ -40,6 +40,7 @@ export const hosts: PluginDefinition<HostsConfig> = definePlugin({
   summary: 'Answers names from a hosts file and from inline lines.',
   syntax: '[FILE [ZONES...]]',
   args: { min: 0, max: Number.POSITIVE_INFINITY },
+  // The block may contain hosts entries, so `configureHosts` checks its lines itself.
   properties: undefined,
   isOnce: true,
   configure: configureHosts,
@@ -115,6 +116,8 @@ function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
 }
 
 function createHosts(config: HostsConfig, ports: Ports): Plugin {
+  // `beginLoad` reports whether the file needs to be read again. After a failed read, `error` is set. `isFailing` is
+  // set too, unless the file has simply never existed.
   const file = new FollowedFile()
   // Returns the file's text, or `undefined` if it has not changed since the last read or cannot be read.
   const readChanged = (): string | undefined => {
@@ -135,7 +138,8 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
-    // If this plugin would pass a query on, the server may skip it and send a later plugin's pre-encoded response.
+    // The server may store the bytes of a later plugin's response ("pre-encode" it), and resend them without running
+    // this plugin, for the queries that this plugin passes on.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
     // One pre-encoded NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
     treatsAlike(suffix) {
@@ -144,6 +148,7 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
       if (isOutsideZones) return true
       return fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix))
     },
+    // The server subscribes in order to drop its pre-encoded responses when the file changes.
     onChange: (listener) => void listeners.push(listener),
     close: pollEvery(ports, config.reloadMs, poll),
   }

@@ -72,54 +72,76 @@ export function configureGateway(input: ConfigureInput): GatewayBlock {
   return { directives, zones: directives.flatMap(({ zones }) => zones), kubeconfig }
 }
 
+/** Parses `input.directives`, which all have the same zones, as one directive. */
 function configureDirective(input: ConfigureInput): GatewayConfig {
-  const propertyLines = input.directives.flatMap(({ block = [] }) => block)
-  const lines = (name: string): readonly Directive[] => propertyLines.filter((line) => line.name.text === name)
-  // If a property is repeated, the last line wins.
-  const argumentsOf = (name: string): readonly string[] =>
-    lines(name)
-      .at(-1)
-      ?.args.map(({ text }) => text) ?? []
-  // Reports an invalid value. It does nothing if the property is absent.
-  const check = (isValid: boolean, name: string, message: string): void => {
-    const at = lines(name).at(-1)?.name
-    if (!isValid && at !== undefined) input.fail(message, at)
-  }
-  const ttlSeconds = integerArgument(input, lines('ttl').at(-1)?.args[0]) ?? 60
-  check(ttlSeconds >= 0 && ttlSeconds <= 3600, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
-  const [nodeAddressType = 'InternalIP'] = argumentsOf('nodeAddressType')
-  const addressTypeError = `nodeAddressType must be 'InternalIP' or 'ExternalIP', got: ${nodeAddressType}`
-  check(/^(?:In|Ex)ternalIP$/.test(nodeAddressType), 'nodeAddressType', addressTypeError)
-  const [preference = 'hostname'] = argumentsOf('loadBalancerAddressPreference')
-  const preferenceError = `loadBalancerAddressPreference must be 'hostname' or 'ip', got: ${preference}`
-  check(preference === 'hostname' || preference === 'ip', 'loadBalancerAddressPreference', preferenceError)
-  // Returns a list with the property's name server, or an empty one if the property is absent.
-  const nameServerOf = (property: string): readonly string[] => {
-    const names = argumentsOf(property).slice(0, 1)
-    check(names.every(isValidName), property, `expected NAME.NAMESPACE, got '${names}'`)
-    return names.map((name) => name.toLowerCase().replace(/\.$/, ''))
-  }
-  const [apex = 'dns1.kube-system'] = nameServerOf('apex')
-  const [key, ...kinds] = argumentsOf('controllerService')
-  check(/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''), 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
-  const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
-  check(invalidKind === undefined, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
-  const [file, context] = argumentsOf('kubeconfig')
-  const fallthrough = lines('fallthrough').at(-1)
+  const ttlSeconds = integerArgument(input, linesOf(input, 'ttl').at(-1)?.args[0]) ?? 60
+  if (ttlSeconds < 0 || ttlSeconds > 3600) reject(input, 'ttl', `ttl must be in range [0, 3600]: ${ttlSeconds}`)
+  const nodeAddressType = choiceOf(input, 'nodeAddressType', 'InternalIP', 'ExternalIP')
+  const preference = choiceOf(input, 'loadBalancerAddressPreference', 'hostname', 'ip')
+  const primary = nameServerOf(input, 'apex') ?? 'dns1.kube-system'
+  const controller = controllerOf(input)
+  const zones = zonesOrBlock(input, input.directives.at(-1)?.args ?? [])
+  const serviceSelectors = linesOf(input, 'serviceLabelSelectors').flatMap((line) => selectorsOf(input, line))
+  const secondary = nameServerOf(input, 'secondary')
+  const hasResources = linesOf(input, 'resources').length > 0
+  const [file, context] = argumentsOf(input, 'kubeconfig')
+  const fallthrough = linesOf(input, 'fallthrough').at(-1)
   return {
-    zones: zonesOrBlock(input, input.directives.at(-1)?.args ?? []),
-    resources: lines('resources').length === 0 ? ['Ingress', 'Service'] : [...new Set(argumentsOf('resources'))],
-    ingressClasses: argumentsOf('ingressClasses'),
-    gatewayClasses: argumentsOf('gatewayClasses'),
-    serviceSelectors: lines('serviceLabelSelectors').flatMap((line) => selectorsOf(input, line)),
+    zones,
+    resources: hasResources ? [...new Set(argumentsOf(input, 'resources'))] : ['Ingress', 'Service'],
+    ingressClasses: argumentsOf(input, 'ingressClasses'),
+    gatewayClasses: argumentsOf(input, 'gatewayClasses'),
+    serviceSelectors,
     nodeAddressType,
     prefersIp: preference === 'ip',
     ttlSeconds,
-    nameServers: [apex, ...nameServerOf('secondary')],
+    nameServers: secondary === undefined ? [primary] : [primary, secondary],
     fallthrough: fallthrough === undefined ? [] : fallthroughZones(fallthrough),
     kubeconfig: file === undefined ? undefined : { file, ...(context && { context }) },
-    controller: key === undefined ? undefined : { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds },
+    controller,
   }
+}
+
+function linesOf(input: ConfigureInput, property: string): readonly Directive[] {
+  return input.directives.flatMap(({ block = [] }) => block).filter((line) => line.name.text === property)
+}
+
+/** Returns the arguments of a property. If it is repeated, the last line wins. */
+function argumentsOf(input: ConfigureInput, property: string): readonly string[] {
+  const line = linesOf(input, property).at(-1)
+  return line?.args.map(({ text }) => text) ?? []
+}
+
+/** Reports an error at a property's last line. This rejects the Corefile but does not throw. */
+function reject(input: ConfigureInput, property: string, message: string): void {
+  const line = linesOf(input, property).at(-1)
+  if (line !== undefined) input.fail(message, line.name)
+}
+
+/** Parses a property that has two possible values. */
+function choiceOf(input: ConfigureInput, property: string, defaultValue: string, otherValue: string): string {
+  const [value = defaultValue] = argumentsOf(input, property)
+  if (value !== defaultValue && value !== otherValue)
+    reject(input, property, `${property} must be '${defaultValue}' or '${otherValue}', got: ${value}`)
+  return value
+}
+
+function nameServerOf(input: ConfigureInput, property: 'apex' | 'secondary'): string | undefined {
+  const [name] = argumentsOf(input, property)
+  if (name === undefined) return undefined
+  if (!isValidName(name)) reject(input, property, `expected NAME.NAMESPACE, got '${name}'`)
+  return name.toLowerCase().replace(/\.$/, '')
+}
+
+/** Parses `controllerService NAMESPACE/NAME [KIND...]`. */
+function controllerOf(input: ConfigureInput): GatewayConfig['controller'] {
+  const [key, ...kinds] = argumentsOf(input, 'controllerService')
+  if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''))
+    reject(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
+  const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
+  if (invalidKind !== undefined)
+    reject(input, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
+  return key === undefined ? undefined : { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds }
 }
 
 function selectorsOf(input: ConfigureInput, { args }: Directive): readonly Selector[] {

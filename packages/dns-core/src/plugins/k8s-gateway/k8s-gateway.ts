@@ -1,6 +1,11 @@
 // The `k8s_gateway` plugin: answers the hostnames of Ingresses, Gateway API routes and LoadBalancer Services, like
 // github.com/k8s-gateway/k8s_gateway. It is written against the public API for custom plugins.
 // docs/dns-ingress-hostnames.md lists the differences from that project.
+//
+// A *source* finds the objects of one resource kind by hostname, and returns their *targets*: the IP addresses, load
+// balancer hostnames and TXT values that the hostname resolves to. For example, an Ingress with the host
+// `shop.example.org` gives that name the addresses in its status. `dns` has the helpers that build replies and records,
+// and `whenReady` is `then` for a value that may not be a promise.
 
 import type { PluginDefinition } from '../../chain/plugin-definition.ts'
 import { definePlugin } from '../../extension/define-plugin.ts'
@@ -49,6 +54,7 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
         const served = zoneOf(query.name)
         return served === undefined ? dns.next : answerInZone({ ...served, query, context, ownTargets, resolveHost })
       },
+      // For names outside the zones, the server may resend a stored response without calling this plugin.
       ignores: (query) => zoneOf(query.name) === undefined,
     }
   },
@@ -136,6 +142,7 @@ function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
   return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
+/** Resolves a name server's Service, whose default hostname is `NAME.NAMESPACE`, to records of `query`'s type. */
 function nameServerAddresses(
   zoneQuery: GatewayQuery,
   hostname: string,

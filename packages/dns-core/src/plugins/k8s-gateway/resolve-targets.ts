@@ -66,25 +66,32 @@ export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readon
  * type.
  */
 function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventually<readonly string[] | undefined> {
-  const { context, resolveHost, ownTargets } = targetContext
+  const { resolveHost } = targetContext
   // Desktop clusters report `localhost` as the load balancer's hostname. It is always loopback (RFC 6761 §6.3).
   if (isUnder('localhost.', name)) return ['127.0.0.1', '::1']
   // `aliasSteps` counts the hostnames that were followed to get to this query. `followingAlias` increments it.
   if ((targetContext.query.aliasSteps ?? 0) >= maxAliasSteps) return undefined
-  const query = followingAlias(targetContext.query, name)
-  const targetsInZone = ownTargets(name)
-  const queryLaterPlugins = (): Eventually<Reply | undefined> =>
-    whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
-  // The plugin's zone hides the same names in public DNS. So if the hostname is in that zone but no Kubernetes object
-  // defines it, the later plugins, such as `forward`, are queried directly. The same applies if the hostname is its own
-  // target, which would loop.
-  const retryIfHidden = (reply: Reply | undefined): Eventually<Reply | undefined> =>
-    targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN ? queryLaterPlugins() : reply
-  const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
-  const pendingReply = isOwnTarget ? queryLaterPlugins() : whenReady(context.lookup(query), retryIfHidden)
-  return whenReady(pendingReply, (reply): Eventually<readonly string[] | undefined> => {
+  return whenReady(queryThisServer(targetContext, name), (reply): Eventually<readonly string[] | undefined> => {
     if (reply?.rcode === rcode.NOERROR)
       return reply.answer.flatMap(({ data }) => (data.kind === 'address' ? [data.address] : []))
+    // Fall back to the system's resolver, if there is one.
     return resolveHost?.(name).then((addresses) => (addresses.length > 0 ? addresses : undefined))
+  })
+}
+
+/** Looks up a hostname in this server. In two cases, it asks only the later plugins, such as `forward`. */
+function queryThisServer(targetContext: DnsTargetContext, name: Name): Eventually<Reply | undefined> {
+  const { context, ownTargets } = targetContext
+  const query = followingAlias(targetContext.query, name)
+  const queryLaterPlugins = (): Eventually<Reply | undefined> =>
+    whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
+  const targetsInZone = ownTargets(name)
+  // This plugin would resolve the hostname to itself, which is a loop.
+  const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
+  if (isOwnTarget) return queryLaterPlugins()
+  return whenReady(context.lookup(query), (reply) => {
+    // The hostname is in this plugin's zone, but no Kubernetes object defines it. Public DNS may still have it.
+    const isHiddenByZone = targetsInZone?.length === 0 && reply?.rcode === rcode.NXDOMAIN
+    return isHiddenByZone ? queryLaterPlugins() : reply
   })
 }

@@ -1,4 +1,9 @@
 // Parses each `rewrite` directive into a `RewriteRule`, which rewrite.ts applies to queries (CoreDNS plugin/rewrite).
+//
+// A rule's `apply` returns `undefined` if it does not match. Otherwise it returns the changed query and `replyRules`,
+// the edits to make to the reply. An `owner` edit changes a record's name, and a `value` edit the name in its data.
+// KIND, in the syntax below, is how a rule matches names: `exact` (the default), `prefix`, `suffix`, `substring` or
+// `regex`. The mode, `stop` or `continue`, says whether later rules still run after a match.
 
 import type { ConfigureInput } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
@@ -63,13 +68,14 @@ function isMatchKind(text: string): text is MatchKind {
 /** Parses `name [KIND] FROM TO [metadata] [answer …]`. */
 function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError('too few arguments for a name rule')
-  const kind = args.length === 2 ? 'exact' : (args[0] ?? '').toLowerCase()
-  const [from = '', to = ''] = args.length === 2 ? args : args.slice(1)
+  const hasKind = args.length > 2
+  const kind = hasKind ? (args[0] ?? '').toLowerCase() : 'exact'
+  const [from = '', to = ''] = hasKind ? args.slice(1) : args
   const hasMetadata = args[3] === 'metadata'
   if (hasMetadata && kind !== 'regex' && isMatchKind(kind)) {
     throw new RuleError('metadata is only supported for regex name rules')
   }
-  const answers = answerRules(kind, args.slice(hasMetadata ? 4 : 3))
+  const answerOptions = parseAnswerOptions(kind, args.slice(hasMetadata ? 4 : 3))
   if (!isMatchKind(kind)) {
     throw new RuleError(
       `name rule supports only exact, prefix, suffix, substring, and regex name matching, received: ${kind}`,
@@ -79,10 +85,12 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   // Names in the reply are renamed back for every `exact` rule, and for other rules with `answer auto`. A suffix rule
   // swaps the suffix back in all names. The other kinds map the rewritten name to the original one.
   const suffixUndoRules =
-    kind === 'suffix' && answers.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
-  const restoresWholeName = kind === 'exact' || (answers.isAuto && kind !== 'suffix')
+    kind === 'suffix' && answerOptions.isAuto ? suffixUndo(absoluteLowerCase(to), absoluteLowerCase(from)) : []
+  const restoresWholeName = kind === 'exact' || (answerOptions.isAuto && kind !== 'suffix')
   return {
     mode,
+    // These two tell the server which stored responses it may resend without running the rule. Metadata varies by
+    // client, and `nameEnding` is a suffix of every name that the rule can match.
     dependsOnClient: hasMetadata,
     ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: absoluteLowerCase(from) } : {}),
     apply(query, metadata) {
@@ -90,7 +98,7 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
       const renamed = rename(name, (label) => metadata.get(label)?.() ?? '')
       if (renamed === undefined) return undefined
       const undoRules = restoresWholeName ? wholeNameUndo(renamed, name) : suffixUndoRules
-      return { query: { ...query, name: renamed }, replyRules: [...undoRules, ...answers.rules] }
+      return { query: { ...query, name: renamed }, replyRules: [...undoRules, ...answerOptions.rules] }
     },
   }
 }
@@ -128,32 +136,19 @@ function metadataRenamer(
   from: string,
   to: string,
 ): (name: Name, metadataValueOf: (label: string) => string) => Name | undefined {
+  // `parsePlaceholder` checks the replacement, so `patternOf` gets none.
   const pattern = patternOf(from, '')
   // `split` puts literal text at even indexes, and placeholders at odd ones.
-  const parts = withFinalDot(to).split(/(\{[^}]*\}?)/)
-  for (const [i, part] of parts.entries()) {
-    if (i % 2 === 0) {
-      if (part.includes('}')) throw new RuleError('unmatched closing brace in metadata name replacement')
-      continue
-    }
-    if (!part.endsWith('}')) throw new RuleError('unclosed placeholder in metadata name replacement')
-    const label = part.slice(1, -1)
-    if (/^[+-]?[0-9]+$/.test(label)) {
-      if (Number(label) >= 0 && Number(label) <= pattern.groupCount) continue
-      throw new RuleError(`capture group ${label} does not exist in name matching pattern`)
-    }
-    if (!isLabel(label) || label.includes('{')) {
-      throw new RuleError(`invalid metadata label ${JSON.stringify(label)} in name replacement`)
-    }
-  }
+  const parts = withFinalDot(to)
+    .split(/(\{[^}]*\}?)/)
+    .map((text, i) => (i % 2 === 0 ? parseLiteral(text) : parsePlaceholder(text, pattern)))
   return (name, metadataValueOf) => {
     const match = pattern.exec(name)
     if (!match) return undefined
-    const filled = parts.map((part, i) => {
-      if (i % 2 === 0) return part.toLowerCase()
-      const label = part.slice(1, -1)
-      if (/^[+-]?[0-9]+$/.test(label)) return match[Number(label)] ?? ''
-      const value = metadataValueOf(label)
+    const filled = parts.map((part) => {
+      if (part.kind === 'literal') return part.text
+      if (part.kind === 'group') return match[part.index] ?? ''
+      const value = metadataValueOf(part.label)
       return value === '' ? undefined : value.toLowerCase()
     })
     // An absent or empty label skips the rule (CoreDNS plugin/rewrite/name_metadata.go).
@@ -161,13 +156,38 @@ function metadataRenamer(
   }
 }
 
+type ReplacementPart =
+  | { readonly kind: 'literal'; readonly text: string }
+  | { readonly kind: 'group'; readonly index: number }
+  | { readonly kind: 'metadata'; readonly label: string }
+
+function parseLiteral(text: string): ReplacementPart {
+  if (text.includes('}')) throw new RuleError('unmatched closing brace in metadata name replacement')
+  return { kind: 'literal', text: text.toLowerCase() }
+}
+
+function parsePlaceholder(text: string, pattern: GoRegexp): ReplacementPart {
+  if (!text.endsWith('}')) throw new RuleError('unclosed placeholder in metadata name replacement')
+  const label = text.slice(1, -1)
+  if (/^[+-]?[0-9]+$/.test(label)) {
+    const index = Number(label)
+    if (index >= 0 && index <= pattern.groupCount) return { kind: 'group', index }
+    throw new RuleError(`capture group ${label} does not exist in name matching pattern`)
+  }
+  if (!isLabel(label) || label.includes('{')) {
+    throw new RuleError(`invalid metadata label ${JSON.stringify(label)} in name replacement`)
+  }
+  return { kind: 'metadata', label }
+}
+
 /** Parses the `answer auto` and `answer name|value FROM TO` options of a name rule. */
-function answerRules(kind: string, tokens: readonly string[]): { isAuto: boolean; rules: readonly ReplyRule[] } {
+function parseAnswerOptions(kind: string, tokens: readonly string[]): { isAuto: boolean; rules: readonly ReplyRule[] } {
   if (tokens.length === 0) return { isAuto: false, rules: [] }
   if (tokens.length < 2) throw new RuleError(`invalid arguments for ${kind} rule`)
   const rules: ReplyRule[] = []
   let isAuto = false
   for (let at = 0; at < tokens.length; ) {
+    // Only the first option needs the keyword `answer`.
     if (tokens[at] === 'answer') at++
     else if (at === 0) {
       throw new RuleError(`exceeded the number of arguments for a non-answer rule argument for ${kind} rule`)

@@ -1,6 +1,11 @@
 // The `rewrite` plugin: rewrites a query before later plugins see it, and edits their reply, for example to restore the
 // original name. rewrite-config.ts parses the rules. A rule that matches returns the changed query, and the edits for
 // the reply (`replyRules`). The mode of a rule, `stop` or `continue`, says whether later rules still run.
+//
+// An `edns0` rule changes the query's EDNS options. Those that an `edns0 local` rule names are then *echoed*: copied
+// into the reply, through its `repeatedOptions`. With `revert`, the rule's change is undone before they are copied.
+// Later plugins return an `Outcome`: a `reply`, a `stream` of them (a zone transfer), `fail` (only an rcode), `drop`,
+// or `next` (none answered). `whenReady` is `then` for a value that may not be a promise.
 
 import type { Context } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -51,6 +56,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     rewrittenQuery = effect.query
     replyRules.push(...effect.replyRules)
     if (effect.revertedOption !== undefined) optionsToRevert.unshift(effect.revertedOption)
+    // `isNonMatch` marks an `edns0 … replace` rule that found no option to replace.
     hasStopped = rule.mode === 'stop' && !effect.isNonMatch
     if (hasStopped) break
   }
@@ -150,14 +156,16 @@ function rewriteTargets(reply: Reply, rules: readonly ReplyRule[], query: Query,
   for (const rule of rules) {
     if (rule.kind !== 'cname') continue
     for (const [index, record] of reply.answer.entries()) {
-      const target = record.type === rrType.CNAME ? rule.rewrite(targetOf(record) ?? '') : undefined
-      if (target === undefined || target === foldName(targetOf(record) ?? '')) continue
+      if (record.type !== rrType.CNAME) continue
+      const oldTarget = targetOf(record) ?? ''
+      const target = rule.rewrite(oldTarget)
+      if (target === undefined || target === foldName(oldTarget)) continue
       if (hasTooManyAliases(query)) return reply
       return whenReady(context.lookup(followingAlias(query, target)), (targetReply) => {
         if (targetReply === undefined) return reply
-        const kept = reply.answer.slice(0, index).filter((r) => r.type === rrType.CNAME)
+        const earlierCnames = reply.answer.slice(0, index).filter((r) => r.type === rrType.CNAME)
         const alias = nameRecord(record.name, rrType.CNAME, record.ttlSeconds, target)
-        return { ...reply, answer: [...kept, alias, ...targetReply.answer], truncated: targetReply.truncated }
+        return { ...reply, answer: [...earlierCnames, alias, ...targetReply.answer], truncated: targetReply.truncated }
       })
     }
   }
