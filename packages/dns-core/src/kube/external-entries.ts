@@ -1,6 +1,9 @@
 // Resolves names to the external addresses of Services, and builds their records, for the k8s_external plugin (CoreDNS
 // plugin/kubernetes/external.go). `recordFamily` classifies a host as `A`, `AAAA`, or `name` if it is not an IP
 // address. COMPAT marks behaviour that exists only to match CoreDNS.
+//
+// A name is first resolved to "entries", one for each host and port. The records of the queried type are then built
+// from those.
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
@@ -48,11 +51,13 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   const matchesPort = (candidate: ClusterPort): boolean =>
     (port === '' || port === candidate.name.toLowerCase()) &&
     (protocol === '' || protocol === candidate.protocol.toLowerCase())
-  const usesEndpoints = service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
-  const entries =
-    source.hasHeadless && usesEndpoints
-      ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
-      : addressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
+  // With the `headless` option, a Service without external addresses resolves to its endpoints, if it is headless or
+  // the name selects an endpoint.
+  const usesEndpoints =
+    source.hasHeadless && service.externalAddresses.length === 0 && (service.kind === 'headless' || endpoint !== '')
+  const entries = usesEndpoints
+    ? endpointEntries(source, service, zone, matchesPort).filter(({ label }) => endpoint === '' || label === endpoint)
+    : addressEntries(service, zone).filter(({ servicePort }) => matchesPort(servicePort))
   return entries.length === 0 ? undefined : entries
 }
 
@@ -143,6 +148,7 @@ export function externalSrvRecords(
   const glue = new Map<string, DnsRecord>()
   const hosts = new Set<Name>()
   for (const { host, port, target } of entries) {
+    // A Service that declares no ports has a placeholder port, which gets no SRV record.
     if (port === noPort) continue
     const isName = recordFamily(host) === 'name'
     const srvTarget = isName ? absoluteName(host) : target

@@ -1,8 +1,11 @@
 // Lists the records of a k8s_external zone for zone transfers (CoreDNS plugin/k8s_external/transfer.go).
+//
+// Records are built from "entries", one for each host and port of a Service. An entry's `host` is an IP address or a
+// load balancer's host name, and its `target` is the DNS name of its Service or endpoint, such as `web.shop.ZONE`.
 
 import { absoluteName, labelsOf, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
-import type { ClusterService } from './cluster-objects.ts'
+import type { ClusterPort, ClusterService } from './cluster-objects.ts'
 import {
   addressEntries,
   type ExternalEntry,
@@ -34,19 +37,19 @@ function addressListing(
   zone: Name,
   seenOwners: Set<Name>,
 ): DnsRecord[] {
-  const firstPerOwner = (records: readonly DnsRecord[]): DnsRecord[] =>
-    records.filter(({ name }) => {
+  const firstSrvRecord = (entry: ExternalEntry, owner: Name): DnsRecord[] =>
+    externalSrvRecords(source, [entry], owner).answer.filter(({ name }) => {
       const isFirst = !seenOwners.has(name)
       seenOwners.add(name)
       return isFirst
     })
   return addressEntries(service, zone).flatMap(({ servicePort, ...entry }) => {
-    const addressRecords = addressesOf(source, [entry], entry.target)
-    const serviceSrvRecords = firstPerOwner(externalSrvRecords(source, [entry], entry.target).answer)
-    const portOwner = `_${servicePort.name}._${servicePort.protocol}.`.toLowerCase() + entry.target
     const portEntry = { ...entry, host: withoutFirstTwoLabels(entry.host) }
-    const portSrvRecords = firstPerOwner(externalSrvRecords(source, [portEntry], portOwner).answer)
-    return [...addressRecords, ...serviceSrvRecords, ...portSrvRecords]
+    return [
+      ...addressesOf(source, [entry], entry.target),
+      ...firstSrvRecord(entry, entry.target),
+      ...firstSrvRecord(portEntry, portOwnerOf(servicePort, entry.target)),
+    ]
   })
 }
 
@@ -60,7 +63,8 @@ function withoutFirstTwoLabels(host: string): string {
 
 /** Lists the records of a headless Service: those of its own name, of each endpoint, and of each named port. */
 function endpointListing(source: ExternalSource, service: ClusterService, zone: Name): DnsRecord[] {
-  const entries = endpointEntries(source, service, zone, () => true)
+  const matchesAnyPort = (): boolean => true
+  const entries = endpointEntries(source, service, zone, matchesAnyPort)
   const [first] = entries
   if (first === undefined) return []
   // Removing the endpoint's label leaves the name of the Service.
@@ -68,7 +72,8 @@ function endpointListing(source: ExternalSource, service: ClusterService, zone: 
   const entriesByPortOwner = new Map<Name, ExternalEntry[]>()
   for (const { servicePort, target, port } of entries) {
     if (servicePort.name === '') continue
-    const owner = `_${servicePort.name}._${servicePort.protocol}.`.toLowerCase() + serviceName
+    const owner = portOwnerOf(servicePort, serviceName)
+    // With the endpoint's name as its host, the SRV record points to that name.
     entriesByPortOwner.set(owner, [...(entriesByPortOwner.get(owner) ?? []), { host: target, port, target }])
   }
   return [
@@ -82,6 +87,12 @@ function endpointListing(source: ExternalSource, service: ClusterService, zone: 
   ]
 }
 
+/** Returns `_PORT._PROTOCOL.SERVICE_NAME`, the owner name of a port's SRV records. */
+function portOwnerOf({ name, protocol }: ClusterPort, serviceName: Name): Name {
+  return `_${name}._${protocol}.`.toLowerCase() + serviceName
+}
+
+/** Returns the CNAME, A and AAAA records of the entries. */
 function addressesOf(source: ExternalSource, entries: readonly ExternalEntry[], owner: Name): DnsRecord[] {
   const aliases = externalAliases(source, entries, owner)
   return [

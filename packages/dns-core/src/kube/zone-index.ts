@@ -66,6 +66,7 @@ export interface ZoneIndex {
   importedSlices(namespace: string, service: string): Iterable<ClusterSlice>
 }
 
+/** A `GroupedStore` holds objects by `NAMESPACE/NAME`, and also finds them by secondary keys, its *groups*. */
 interface Stores {
   readonly namespaces: Set<string>
   readonly services: GroupedStore<ClusterService>
@@ -82,7 +83,8 @@ interface Stores {
  * DNS names that select endpoints by topology zone.
  */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
-  // A store's *groups* are its secondary keys. A slice can be found by its Service, and by each of its addresses.
+  // Each store is given a function that returns an object's groups. A slice can be found by its Service, and by each of
+  // its addresses.
   const sliceGroups = (slice: ClusterSlice): string[] => [
     `${slice.namespace}/${slice.service}`,
     ...new Set(slice.addresses.map((a) => a.address)),
@@ -138,49 +140,35 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
 
 /** Applies a change, and returns the names that it affects, or `undefined` if it affects none. */
 function applyChange(stores: Stores, change: ClusterChange, nowSeconds: number): ChangedNames | undefined {
-  const key = `${change.namespace}/${change.name}`
-  switch (change.kind) {
+  const { kind, name, object } = change
+  const { serials, keepsZones } = stores
+  const key = `${change.namespace}/${name}`
+  switch (kind) {
     case 'Namespace': {
-      const existedBefore = stores.namespaces.has(change.name)
-      if (change.object === undefined) stores.namespaces.delete(change.name)
-      else stores.namespaces.add(change.name)
-      return existedBefore === stores.namespaces.has(change.name) ? undefined : { addresses: [], isEverything: true }
+      const existedBefore = stores.namespaces.has(name)
+      if (object === undefined) stores.namespaces.delete(name)
+      else stores.namespaces.add(name)
+      return existedBefore === stores.namespaces.has(name) ? undefined : { addresses: [], isEverything: true }
     }
     case 'Service': {
-      const after = change.object && clusterService(change.object as Service)
-      return updateStore(
-        stores.services,
-        key,
-        after,
-        stores.serials,
-        nowSeconds,
-        serialsAdvancedByService,
-        serviceNames,
-      )
+      const after = object && clusterService(object as Service)
+      return updateStore(stores.services, serviceRules, key, after, serials, nowSeconds)
     }
     case 'EndpointSlice': {
-      const after =
-        change.object &&
-        clusterSlice(change.object as EndpointSlice, { isImported: false, keepsZones: stores.keepsZones })
-      const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
-        sliceAdvancesSerial(a, b) ? ['internal'] : []
-      return updateStore(stores.slices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
+      const after = object && clusterSlice(object as EndpointSlice, { isImported: false, keepsZones })
+      return updateStore(stores.slices, sliceRules, key, after, serials, nowSeconds)
     }
+    // An EndpointSlice of a ServiceImport, which comes from another cluster.
     case 'ImportedSlice': {
-      const after =
-        change.object && clusterSlice(change.object as EndpointSlice, { isImported: true, keepsZones: false })
-      const advancedSerials = (a: ClusterSlice, b: ClusterSlice): readonly (keyof Serials)[] =>
-        sliceAdvancesSerial(a, b) ? ['multicluster'] : []
-      return updateStore(stores.importedSlices, key, after, stores.serials, nowSeconds, advancedSerials, sliceNames)
+      const after = object && clusterSlice(object as EndpointSlice, { isImported: true, keepsZones: false })
+      return updateStore(stores.importedSlices, importedSliceRules, key, after, serials, nowSeconds)
     }
     case 'ServiceImport': {
-      const after = change.object && importedService(change.object as ServiceImport)
-      const advancedSerials = (a: ClusterService, b: ClusterService): readonly (keyof Serials)[] =>
-        importAdvancesSerial(a, b) ? ['multicluster'] : []
-      return updateStore(stores.imports, key, after, stores.serials, nowSeconds, advancedSerials, serviceNames)
+      const after = object && importedService(object as ServiceImport)
+      return updateStore(stores.imports, importRules, key, after, serials, nowSeconds)
     }
     case 'Pod':
-      return applyPod(stores, key, change.object as Pod | undefined, nowSeconds)
+      return applyPod(stores, key, object as Pod | undefined, nowSeconds)
   }
 }
 
@@ -193,24 +181,46 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSecon
     if (before === undefined || before.isTerminating) return undefined
     after = { ...before, version: after.version, isTerminating: true }
   }
-  const advancedSerials = (a: ClusterPod, b: ClusterPod): readonly (keyof Serials)[] =>
-    podAdvancesSerial(a, b) ? ['internal'] : []
-  return updateStore(stores.pods, key, after, stores.serials, nowSeconds, advancedSerials, podNames)
+  return updateStore(stores.pods, podRules, key, after, stores.serials, nowSeconds)
+}
+
+/** What a change to an object of one kind affects. */
+interface KindRules<T> {
+  /** Returns the serials that an update advances. */
+  readonly serialsAdvancedBy: (before: T, after: T) => readonly (keyof Serials)[]
+  readonly namesOf: (value: T) => ObjectNames
+}
+
+const serviceRules: KindRules<ClusterService> = { serialsAdvancedBy: serialsAdvancedByService, namesOf: serviceNames }
+const sliceRules: KindRules<ClusterSlice> = {
+  serialsAdvancedBy: (before, after) => (sliceAdvancesSerial(before, after) ? ['internal'] : []),
+  namesOf: sliceNames,
+}
+const importedSliceRules: KindRules<ClusterSlice> = {
+  serialsAdvancedBy: (before, after) => (sliceAdvancesSerial(before, after) ? ['multicluster'] : []),
+  namesOf: sliceNames,
+}
+const importRules: KindRules<ClusterService> = {
+  serialsAdvancedBy: (before, after) => (importAdvancesSerial(before, after) ? ['multicluster'] : []),
+  namesOf: serviceNames,
+}
+const podRules: KindRules<ClusterPod> = {
+  serialsAdvancedBy: (before, after) => (podAdvancesSerial(before, after) ? ['internal'] : []),
+  namesOf: podNames,
 }
 
 /**
- * Stores or deletes a value, advances the serials, and returns the affected names. Returns `undefined` if nothing
- * changed. An update advances the serials that `serialsAdvancedBy` returns. An addition or deletion always advances the
- * internal serial. The new serial is `nowSeconds`, the Unix time.
+ * Stores `after` under `key`, or deletes the key if `after` is `undefined`. Returns the affected names, or `undefined`
+ * if nothing changed. An addition or deletion always advances the internal serial, and an update those that the kind's
+ * rules name. The new serial is `nowSeconds`, the Unix time.
  */
 function updateStore<T extends { readonly version: string }>(
   store: GroupedStore<T>,
+  { serialsAdvancedBy, namesOf }: KindRules<T>,
   key: string,
   after: T | undefined,
   serials: Serials,
   nowSeconds: number,
-  serialsAdvancedBy: (before: T, after: T) => readonly (keyof Serials)[],
-  namesOf: (value: T) => ObjectNames,
 ): ChangedNames | undefined {
   const before = store.get(key)
   if (before === undefined && after === undefined) return undefined

@@ -94,6 +94,17 @@ interface ServedZone {
   readonly serverInfo: ServerFacts
 }
 
+/** What a listener needs to answer queries. */
+interface ListenerState {
+  readonly ports: Ports
+  /** Logs and counts the exceptions of plugins. */
+  readonly boundary: ErrorBoundary
+  readonly zonesLongestFirst: readonly ServedZone[]
+  readonly acceptsOtherClasses: boolean
+  /** The answer to a query that no server block handles. */
+  readonly refused: Answer
+}
+
 /** The maximum nesting of internal lookups. COMPAT: CoreDNS has no limit, and recurses until it runs out of memory. */
 const maxLookupDepth = 64
 
@@ -122,10 +133,10 @@ export function createDnsServer(plans: readonly ServerPlan[], ports: Ports): Dns
 function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[] {
   const started: NamedPlugin[] = []
   const startBlock = (plan: ServerPlan): RunningBlock => {
-    const from = started.length
+    const blockStart = started.length
     for (const { definition, config } of plan.plugins)
       started.push({ name: definition.name, plugin: definition.create(config, ports, plan.facts) })
-    const plugins = started.slice(from)
+    const plugins = started.slice(blockStart)
     // `join` lets a plugin find the other plugins of its block.
     for (const { plugin } of plugins) plugin.join?.(plugins)
     return { plan, view: viewOf(plan), plugins }
@@ -177,87 +188,87 @@ function createListener(
   const { scheme, port, bind } = group
   const serverLabel = `${scheme}://${bind[0] ?? ''}:${port}`
   const servedZones = servedZonesOf(group, serverLabel, ports)
-  const longestFirst = servedZones.toSorted((a, b) => b.zone.length - a.zone.length)
-  // The metric labels of queries that reach no server block. CoreDNS counts them under the zone `dropped`.
-  const noBlockLabels: ServerFacts = { server: serverLabel, zone: 'dropped', view: '', isMeasured: true }
-  const refused: Answer = {
-    kind: 'reply',
-    reply: { ...emptyReply, rcode: rcode.REFUSED },
-    facts: noBlockLabels,
-    plugin: '',
+  // CoreDNS counts the queries that reach no server block under the zone `dropped`.
+  const noBlockInfo: ServerFacts = { server: serverLabel, zone: 'dropped', view: '', isMeasured: true }
+  const state: ListenerState = {
+    ports,
+    boundary,
+    zonesLongestFirst: servedZones.toSorted((a, b) => b.zone.length - a.zone.length),
+    // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`,
+    // `forward` or `proxy` plugin.
+    acceptsOtherClasses: servedZones.some(({ block }) =>
+      block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
+    ),
+    refused: { kind: 'reply', reply: { ...emptyReply, rcode: rcode.REFUSED }, facts: noBlockInfo, plugin: '' },
   }
-  // COMPAT: queries of classes other than IN are accepted only if some block of the listener has the `chaos`, `forward`
-  // or `proxy` plugin.
-  const acceptsOtherClasses = servedZones.some(({ block }) =>
-    block.plugins.some(({ name }) => name === 'chaos' || name === 'forward' || name === 'proxy'),
-  )
-  // Answers a client's query, for which `outerLookups` is empty, or a plugin's internal lookup.
-  const answer = (
-    query: Query,
-    outerLookups: readonly Query[],
-    answeredBy: Context['answeredBy'],
-    observe?: ChainObserver,
-    acceptsEncoded = false,
-  ): Eventually<Answer> => {
-    if (query.class !== rrClass.IN && !acceptsOtherClasses) return refused
-    if ((query.edns?.version ?? 0) !== 0) {
-      // Unlike the REFUSED responses here, BADVERS is not counted in metrics. Its OPT record has a UDP size of 0.
-      const serverInfo = { ...noBlockLabels, isMeasured: false }
-      return {
-        kind: 'reply',
-        reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 },
-        facts: serverInfo,
-        plugin: '',
-      }
-    }
-    const servedZone = chooseBlock(longestFirst, query)
-    if (servedZone === undefined || !servedZone.hasHandlers) return refused
-    const context: ChainContext = {
-      server: servedZone.serverInfo,
-      metadata: new Map(),
-      answeredBy,
-      lookup: (inner) => internalLookup(inner, outerLookups, answeredBy),
-      observe,
-      acceptsEncoded,
-    }
-    return runGuarded(servedZone, query, context, boundary)
-  }
-  // Runs a plugin's internal lookup, such as that of a CNAME target. `outerLookups` are the internal lookups that led
-  // to this one, so a query that is already among them is a loop.
-  const internalLookup = (
-    query: Query,
-    outerLookups: readonly Query[],
-    callerAnsweredBy: Context['answeredBy'],
-  ): Eventually<Reply | undefined> => {
-    const isLoop = outerLookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
-    if (isLoop || outerLookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
-    const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
-    const startMs = ports.nowMs()
-    const answeredBy: Context['answeredBy'] = { plugin: '' }
-    return whenReady(answer(inner, [...outerLookups, inner], answeredBy), (result) => {
-      // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
-      // when one of them changes.
-      callerAnsweredBy.aliases = [...(callerAnsweredBy.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
-      const lookupResult = result.kind === 'reply' ? { reply: result.reply, plugin: result.plugin } : { plugin: '' }
-      // `askedItself` counts the internal lookup in the metrics.
-      ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
-      return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
-    })
-  }
-  const zones = [...new Set(servedZones.map(({ zone }) => zone))]
-  const blocks = [...new Set(servedZones.map(({ block }) => block))]
   return {
     scheme,
     port,
     bind,
-    zones,
-    blocks,
+    zones: [...new Set(servedZones.map(({ zone }) => zone))],
+    blocks: [...new Set(servedZones.map(({ block }) => block))],
     answer(query, observe, acceptsEncoded) {
-      const pending = answer(query, [], { plugin: '' }, observe, acceptsEncoded)
+      const pending = answerQuery(state, query, [], { plugin: '' }, observe, acceptsEncoded)
       if (query.edns === undefined || echoedCodes.size === 0) return pending
       return whenReady(pending, (result) => echoOptions(result, query, echoedCodes))
     },
   }
+}
+
+/** Answers a client's query, for which `outerLookups` is empty, or a plugin's internal lookup. */
+function answerQuery(
+  listener: ListenerState,
+  query: Query,
+  outerLookups: readonly Query[],
+  answeredBy: Context['answeredBy'],
+  observe?: ChainObserver,
+  acceptsEncoded = false,
+): Eventually<Answer> {
+  const { refused } = listener
+  if (query.class !== rrClass.IN && !listener.acceptsOtherClasses) return refused
+  if ((query.edns?.version ?? 0) !== 0) {
+    // Unlike the REFUSED responses here, BADVERS is not counted in metrics. Its OPT record has a UDP size of 0.
+    const serverInfo = { ...refused.facts, isMeasured: false }
+    return { kind: 'reply', reply: { ...emptyReply, rcode: rcode.BADVERS, udpSize: 0 }, facts: serverInfo, plugin: '' }
+  }
+  const servedZone = chooseBlock(listener.zonesLongestFirst, query)
+  if (servedZone === undefined || !servedZone.hasHandlers) return refused
+  const context: ChainContext = {
+    server: servedZone.serverInfo,
+    metadata: new Map(),
+    answeredBy,
+    lookup: (inner) => internalLookup(listener, inner, outerLookups, answeredBy),
+    observe,
+    acceptsEncoded,
+  }
+  return runGuarded(servedZone, query, context, listener.boundary)
+}
+
+/**
+ * Runs a plugin's internal lookup, such as that of a CNAME target. `outerLookups` are the internal lookups that led to
+ * this one, so a query that is already among them is a loop.
+ */
+function internalLookup(
+  listener: ListenerState,
+  query: Query,
+  outerLookups: readonly Query[],
+  callerAnsweredBy: Context['answeredBy'],
+): Eventually<Reply | undefined> {
+  const { ports } = listener
+  const isLoop = outerLookups.some(({ name, type }) => type === query.type && foldName(name) === foldName(query.name))
+  if (isLoop || outerLookups.length >= maxLookupDepth || !isValidName(query.name)) return undefined
+  const inner = { ...query, opcode: opcode.QUERY, class: rrClass.IN }
+  const startMs = ports.nowMs()
+  const answeredBy: Context['answeredBy'] = { plugin: '' }
+  return whenReady(answerQuery(listener, inner, [...outerLookups, inner], answeredBy), (result) => {
+    // Record the looked-up names for the query that caused this lookup, so that the cache evicts that query's reply
+    // when one of them changes.
+    callerAnsweredBy.aliases = [...(callerAnsweredBy.aliases ?? []), inner.name, ...(answeredBy.aliases ?? [])]
+    const lookupResult = result.kind === 'reply' ? { reply: result.reply, plugin: result.plugin } : { plugin: '' }
+    // `askedItself` counts the internal lookup in the metrics.
+    ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
+    return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
+  })
 }
 
 /**
@@ -342,6 +353,7 @@ function runGuarded(
 }
 
 function answerOf(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context['answeredBy']): Answer {
+  // `aliases` lists the names that plugins looked up for this reply, and `isCacheable` is set by the cache plugin.
   const { plugin, repeat, condition, aliases, isCacheable } = answeredBy
   switch (outcome.kind) {
     case 'reply':

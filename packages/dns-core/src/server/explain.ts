@@ -43,6 +43,14 @@ interface PendingStep extends Pick<Explanation, 'kind' | 'name'> {
  */
 type FailedSteps = Map<PendingStep, readonly string[] | undefined>
 
+/** What has been observed of one query. `root` is the step of the server block, which contains those of its plugins. */
+interface Trace {
+  readonly root: PendingStep
+  readonly failedSteps: FailedSteps
+  /** Set if a plugin threw an exception. */
+  exceptionMessage: string | undefined
+}
+
 /** A plugin that has been called and has not returned yet, with the query that it received. */
 interface PluginCall {
   readonly step: PendingStep
@@ -61,10 +69,29 @@ interface PluginCall {
  */
 export function explainQuery(listener: Listener, query: Query): Eventually<QueryExplanation> {
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
+  const trace: Trace = { root, failedSteps: new Map(), exceptionMessage: undefined }
+  return whenReady(listener.answer(query, observerOf(trace, query)), (answer) => {
+    const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
+    const upstreams = isServerFailure(answer) ? unreachedInside(root, trace.failedSteps) : undefined
+    const why = reasonOf(trace, answer)
+    const openAlias = openAliasOf(query, answer)
+    return {
+      ...root,
+      where: zone === undefined ? root.where : blockName(listener, zone),
+      what: `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`,
+      ...(why === undefined ? {} : { why }),
+      outcome: upstreams === undefined ? outcomeOf(answer) : 'forwarded',
+      ...(zone === undefined ? {} : { zone }),
+      ...(openAlias === undefined ? {} : { openAlias }),
+    }
+  })
+}
+
+/** Returns an observer that records in `trace` each plugin that the chain enters and leaves. */
+function observerOf(trace: Trace, query: Query): ChainObserver {
+  const { root, failedSteps } = trace
   const stack: PluginCall[] = [{ step: root, query }]
-  const failedSteps: FailedSteps = new Map()
-  let exceptionMessage: string | undefined
-  const observer: ChainObserver = {
+  return {
     enter(name, pluginQuery) {
       const step: PendingStep = { where: `plugin ${name}`, what: '', steps: [], kind: 'plugin', name }
       const caller = stack.at(-1)
@@ -86,30 +113,18 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
       // The innermost running plugin threw the exception, and the plugins that called it are interrupted.
       const running = stack.splice(1).map(({ step }) => step)
       const thrower = running.pop() ?? root
-      exceptionMessage = cause instanceof Error ? cause.message : String(cause)
+      trace.exceptionMessage = cause instanceof Error ? cause.message : String(cause)
       for (const step of running) step.what = 'is interrupted'
       thrower.what = 'throws an exception'
     },
   }
-  return whenReady(listener.answer(query, observer), (answer) => {
-    const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
-    if (zone !== undefined) root.where = blockName(listener, zone)
-    const upstreams = isServerFailure(answer) ? unreachedInside(root, failedSteps) : undefined
-    root.what = `${questionText(query)} → ${upstreams === undefined ? answerText(answer) : forwardedText(upstreams)}`
-    const hasNoBlock = root.steps.length === 0 && answer.kind === 'reply'
-    const outcome = upstreams === undefined ? outcomeOf(answer) : 'forwarded'
-    const why = 'no server block on this port serves this zone, class or EDNS version'
-    const openAlias = openAliasOf(query, answer)
-    return {
-      ...root,
-      ...(hasNoBlock ? { why } : {}),
-      // `why` is printed after the word "because".
-      ...(exceptionMessage === undefined ? {} : { why: `of an exception: ${exceptionMessage}` }),
-      outcome,
-      ...(zone === undefined ? {} : { zone }),
-      ...(openAlias === undefined ? {} : { openAlias }),
-    }
-  })
+}
+
+/** Returns the reason for an answer that no plugin gave. It is printed after the word "because". */
+function reasonOf({ root, exceptionMessage }: Trace, answer: Answer): string | undefined {
+  if (exceptionMessage !== undefined) return `of an exception: ${exceptionMessage}`
+  const hasNoBlock = root.steps.length === 0 && answer.kind === 'reply'
+  return hasNoBlock ? 'no server block on this port serves this zone, class or EDNS version' : undefined
 }
 
 /** Returns the name of a server block as CoreDNS prints it at startup, such as `example.org.:53` or `tls://.:853`. */

@@ -87,13 +87,8 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   const startWarnings: Problem[] = []
   for (const { name, plugin } of server.blocks.flatMap((block) => block.plugins)) {
     if (plugin.startError === undefined) continue
-    const isOnlyWarning =
-      pluginsThatMayFailToStart.includes(name) || (name === 'file' && lacksZoneFile(plans.value, missingPaths))
-    if (!isOnlyWarning) fail(`plugin/${name}: ${plugin.startError}`)
-    const remedy = name === 'forward' && missingPaths.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
-    startWarnings.push(
-      warning('DNS_NEEDS_OPTION', 'plugin', name, plugin.startError + remedy, 'CoreDNS would not start'),
-    )
+    if (!mayFailToStart(name, plans.value, missingPaths)) fail(`plugin/${name}: ${plugin.startError}`)
+    startWarnings.push(startWarning(name, plugin.startError, missingPaths))
   }
   const plainDnsListeners = server.listeners.filter(({ scheme }) => scheme === 'dns')
   const listener =
@@ -101,16 +96,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     plainDnsListeners[0] ??
     fail('expected a Corefile with a server block for plain DNS')
   return {
-    missing: [
-      ...[...missingPaths]
-        .filter((path) => !systemFiles.includes(path))
-        .map((path) =>
-          warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'),
-        ),
-      ...[...unsetVariables].map((name) =>
-        warning('DNS_NEEDS_OPTION', 'Variable', name, 'the option env does not set it', 'it is empty'),
-      ),
-    ],
+    missing: missingInputWarnings(missingPaths, unsetVariables),
     unserved: [...startWarnings, ...networkWarnings(server, listener)],
     async answer(query) {
       const result = await listener.answer(query)
@@ -119,6 +105,26 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
     },
     close: server.close,
   }
+}
+
+/** Reports whether a plugin's start error is only a warning, because it may be due to a file that was not passed. */
+function mayFailToStart(name: string, plans: readonly ServerPlan[], missingPaths: ReadonlySet<string>): boolean {
+  return pluginsThatMayFailToStart.includes(name) || (name === 'file' && lacksZoneFile(plans, missingPaths))
+}
+
+function startWarning(name: string, startError: string, missingPaths: ReadonlySet<string>): Problem {
+  const remedy = name === 'forward' && missingPaths.has(resolvConf) ? `; pass ${resolvConf} in the option files` : ''
+  return warning('DNS_NEEDS_OPTION', 'plugin', name, startError + remedy, 'CoreDNS would not start')
+}
+
+function missingInputWarnings(missingPaths: ReadonlySet<string>, unsetVariables: ReadonlySet<string>): Problem[] {
+  const fileWarnings = [...missingPaths]
+    .filter((path) => !systemFiles.includes(path))
+    .map((path) => warning('DNS_NEEDS_OPTION', 'File', path, 'the option files has no such path', 'it is not read'))
+  const variableWarnings = [...unsetVariables].map((name) =>
+    warning('DNS_NEEDS_OPTION', 'Variable', name, 'the option env does not set it', 'it is empty'),
+  )
+  return [...fileWarnings, ...variableWarnings]
 }
 
 /** Reports whether a `file` directive with reloading disabled lacks its zone file, which is a start error. */

@@ -62,29 +62,22 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   const typeCode = typeNumber(type)
   if (typeCode === undefined) throw new Error(`expected a record type such as A or SRV, got ${JSON.stringify(type)}`)
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
-  const { objects, problems: skipped } = receivedObjects(objectsOf(manifests))
+  const { objects, problems: skippedObjectProblems } = receivedObjects(objectsOf(manifests))
   // `ports` are the plugins' interfaces to their environment, such as the cluster, files and clock, not network ports.
   const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
-  const errors: string[] = []
-  let hasThrown = false
-  // The server turns a plugin's exception into SERVFAIL. Detect it by its metric, to rethrow it below.
-  const detectPanic = (metric: string): void => {
-    hasThrown ||= metric === 'coredns_panics_total'
-  }
-  const log: Ports['log'] = (level, message) => {
-    if (level === 'error') errors.push(message)
-  }
-  const server = startOfflineServer(
-    corefile,
-    { ...ports, log, metrics: { ...ports.metrics, add: detectPanic } },
-    options,
-  )
-  const problems = [...skipped, ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'), ...server.missing]
+  const { log, countMetric, throwIfPluginThrew } = createExceptionDetector()
+  const metrics = { ...ports.metrics, add: countMetric }
+  const server = startOfflineServer(corefile, { ...ports, log, metrics }, options)
+  const problems = [
+    ...skippedObjectProblems,
+    ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
+    ...server.missing,
+  ]
   try {
     // Use TCP, so that a large response is not truncated.
     const query = queryOf(absoluteName(name), typeCode, { transport: 'tcp', client: { address: client, port: 53000 } })
     const sent = await server.answer(query)
-    if (hasThrown) throw new Error(errors.join('\n'))
+    throwIfPluginThrew()
     const replies = sent.map((reply) => asReceived(query, reply))
     const lines = (section: 'answer' | 'authority' | 'additional'): string[] =>
       replies.flatMap((reply) => reply[section].map((record) => printRecord(record)))
@@ -98,6 +91,30 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
     }
   } finally {
     server.close()
+  }
+}
+
+/**
+ * The server turns a plugin's exception into SERVFAIL, logs it, and counts it in `coredns_panics_total`. This returns
+ * the `log` and metric functions that notice that, and a function that then throws the logged errors.
+ */
+function createExceptionDetector(): {
+  readonly log: Ports['log']
+  readonly countMetric: (metric: string) => void
+  readonly throwIfPluginThrew: () => void
+} {
+  const errors: string[] = []
+  let hasThrown = false
+  return {
+    log(level, message) {
+      if (level === 'error') errors.push(message)
+    },
+    countMetric(metric) {
+      hasThrown ||= metric === 'coredns_panics_total'
+    },
+    throwIfPluginThrew() {
+      if (hasThrown) throw new Error(errors.join('\n'))
+    },
   }
 }
 

@@ -36,15 +36,16 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
   const services = changedObjects(before?.snapshot.services ?? [], snapshot.services)
   const slices = changedObjects(before?.snapshot.endpointSlices ?? [], snapshot.endpointSlices)
   const gone = new Set([...services.gone, ...slices.gone])
-  const kept = <T extends KubeObject>(old: readonly T[] = []): T[] => old.filter((item) => !gone.has(item))
+  // A changed object is in both `gone` and `added`, so it is examined again.
+  const unchanged = <T extends KubeObject>(earlier: readonly T[] = []): T[] => earlier.filter((item) => !gone.has(item))
   const lacksAddress = ({ spec }: Service): boolean =>
     !isAddress(spec?.clusterIP ?? '') || isMissingOrInvalid(spec?.clusterIPs)
   const hasInvalidAddress = ({ endpoints = [] }: EndpointSlice): boolean =>
     endpoints.some(({ addresses }) => isMissingOrInvalid(addresses))
   return {
     snapshot,
-    services: [...kept(before?.services), ...services.added.filter(lacksAddress)],
-    slices: [...kept(before?.slices), ...slices.added.filter(hasInvalidAddress)],
+    services: [...unchanged(before?.services), ...services.added.filter(lacksAddress)],
+    slices: [...unchanged(before?.slices), ...slices.added.filter(hasInvalidAddress)],
   }
 }
 
@@ -58,30 +59,37 @@ export function unansweredServices(
 ): readonly Problem[] {
   const servicesToCheck = [...(candidates?.services ?? services)].sort(compareObjects)
   const headlessWithSlices = headlessKeysWithSlices(servicesToCheck, endpointSlices)
-  const serviceProblems = servicesToCheck.flatMap((service): Problem | [] => {
-    const unanswered = (path: string, message: string): Problem => ({
-      code: 'DNS_SERVICE_NO_RECORDS',
-      severity: 'warning',
-      object: refOf(service, 'Service'),
-      path,
-      message,
-      fallback: 'its name has no address',
-    })
-    const { metadata: { namespace = '' } = {}, spec } = service
-    if (namespaces.get(namespace) === undefined)
-      return unanswered('metadata.namespace', `the objects have no Namespace "${namespace}"; add it`)
-    if (spec?.type === 'ExternalName') return []
-    if (!spec?.clusterIP)
-      return unanswered('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
-    const invalid = [spec.clusterIP, ...(spec.clusterIPs ?? [])].find((text) => text !== 'None' && !isAddress(text))
-    if (invalid !== undefined) return unanswered('spec.clusterIP', `expected an IP address, got ${quoteFound(invalid)}`)
-    if (spec.clusterIP !== 'None' || headlessWithSlices.has(keyOf(service))) return []
-    return unanswered('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
-  })
+  const slicesToCheck = [...(candidates?.slices ?? endpointSlices)].sort(compareObjects)
   return [
-    ...serviceProblems,
-    ...[...(candidates?.slices ?? endpointSlices)].sort(compareObjects).flatMap(invalidEndpoints),
+    ...servicesToCheck.flatMap((service) => serviceProblem(service, namespaces, headlessWithSlices) ?? []),
+    ...slicesToCheck.flatMap(invalidEndpoints),
   ]
+}
+
+/** Returns a warning with the first reason why a Service gets no records, or `undefined` if it gets some. */
+function serviceProblem(
+  service: Service,
+  namespaces: ClusterSnapshot['namespaces'],
+  headlessWithSlices: ReadonlySet<string>,
+): Problem | undefined {
+  const warning = (path: string, message: string): Problem => ({
+    code: 'DNS_SERVICE_NO_RECORDS',
+    severity: 'warning',
+    object: refOf(service, 'Service'),
+    path,
+    message,
+    fallback: 'its name has no address',
+  })
+  const { metadata: { namespace = '' } = {}, spec } = service
+  if (namespaces.get(namespace) === undefined)
+    return warning('metadata.namespace', `the objects have no Namespace "${namespace}"; add it`)
+  if (spec?.type === 'ExternalName') return undefined
+  if (!spec?.clusterIP)
+    return warning('spec.clusterIP', 'no cluster IP is set; the option isPreview of createResolver assumes one')
+  const invalid = [spec.clusterIP, ...(spec.clusterIPs ?? [])].find((text) => text !== 'None' && !isAddress(text))
+  if (invalid !== undefined) return warning('spec.clusterIP', `expected an IP address, got ${quoteFound(invalid)}`)
+  if (spec.clusterIP !== 'None' || headlessWithSlices.has(keyOf(service))) return undefined
+  return warning('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
 }
 
 /** Returns the keys of the headless Services that have an EndpointSlice. */
