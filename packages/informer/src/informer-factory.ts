@@ -31,20 +31,25 @@ export interface InformerFactory extends AsyncDisposable {
   close(): Promise<void>
 }
 
+/** An informer whose object type and index names are erased, so that informers of all resources fit in one map. */
+type UntypedInformer = Informer<never, never>
+
 /**
  * Creates a factory of shared informers for a cluster. Request informers with `informer`, then call `start` and await
  * `synced`. `defaults` apply to every informer that does not override them.
  */
 export function createInformerFactory(cluster: Cluster, defaults: WatchResourceOptions = {}): InformerFactory {
-  const byResource = new Map<Resource<never>, Map<string, Informer<never, never>>>()
+  // The informers by resource, and then by the JSON of their scope.
+  const byResource = new Map<Resource<KubeObject>, Map<string, UntypedInformer>>()
   const errors = new Subject<WatchError>()
-  const all = (): Informer<never, never>[] => [...byResource.values()].flatMap((scopes) => [...scopes.values()])
+  const allInformers = (): UntypedInformer[] => [...byResource.values()].flatMap((byScope) => [...byScope.values()])
   const factory: InformerFactory = {
     informer: (resource, options = {}) => {
       const { namespace, labelSelector, fieldSelector, metadataOnly, managedFields, retries, ...informerOptions } =
         options
-      const scopes = byResource.get(resource as Resource<never>) ?? new Map<string, Informer<never, never>>()
-      byResource.set(resource as Resource<never>, scopes)
+      const byScope = byResource.get(resource) ?? new Map<string, UntypedInformer>()
+      byResource.set(resource, byScope)
+      // `retries` is not part of the key, so the first call's value applies.
       const scopeKey = JSON.stringify([
         namespace,
         labelSelector,
@@ -52,8 +57,9 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         metadataOnly === true,
         managedFields === true,
       ])
-      const existing = scopes.get(scopeKey) as Informer<never, never> | undefined
+      const existing = byScope.get(scopeKey)
       if (existing !== undefined) {
+        // It was created for the same resource, so it has the caller's object type.
         return existing.addIndexers((options.indexers ?? {}) as never) as never
       }
       const scope: Scope = {
@@ -69,20 +75,20 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...definedOptions(informerOptions),
       })
       // Forget an informer when it is closed, so that the next request creates a new one.
-      informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => scopes.delete(scopeKey) })
-      scopes.set(scopeKey, informer as unknown as Informer<never, never>)
+      informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => byScope.delete(scopeKey) })
+      byScope.set(scopeKey, informer as unknown as UntypedInformer)
       return informer
     },
     start: (options) => {
-      for (const informer of all()) informer.start(options)
+      for (const informer of allInformers()) informer.start(options)
       return factory
     },
     synced: async (options) => {
-      await Promise.all(all().map((informer) => informer.synced(options)))
+      await Promise.all(allInformers().map((informer) => informer.synced(options)))
     },
     errors$: errors.asObservable(),
     close: async () => {
-      await Promise.all(all().map((informer) => informer.close()))
+      await Promise.all(allInformers().map((informer) => informer.close()))
       errors.complete()
     },
     [Symbol.asyncDispose]: () => factory.close(),

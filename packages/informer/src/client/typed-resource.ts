@@ -52,23 +52,21 @@ export function typedResource(
   modelOrCustom: (new () => KubeObject) | { apiVersion: string; kind: string; plural: string; isNamespaced?: boolean },
   apiVersion = '',
 ): Resource<KubeObject> {
-  if (typeof modelOrCustom === 'function') {
-    if (!isModel(modelOrCustom)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
-    // If the class is not from this package's copy of client-node, the nested objects are still built from that copy.
-    // Its models may lack fields that the caller's version has, so unknown fields are kept.
-    const keepsUnknown = ![...clientNodeExports.values()].includes(modelOrCustom)
-    return transformed(builtInResource(modelOrCustom, apiVersion), (object) =>
-      toModel(modelOrCustom, object, keepsUnknown),
-    )
-  }
+  if (typeof modelOrCustom === 'function') return typedBuiltInResource(modelOrCustom, apiVersion)
   const { kind, plural, isNamespaced = true } = modelOrCustom
-  return transformed(
-    defineResource({ ...splitVersion(modelOrCustom.apiVersion), kind, plural, isNamespaced }),
-    (object) => ({
-      ...object,
-      metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}, false),
-    }),
-  )
+  const resource = defineResource({ ...splitVersion(modelOrCustom.apiVersion), kind, plural, isNamespaced })
+  return transformed(resource, (object) => ({
+    ...object,
+    metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}),
+  }))
+}
+
+function typedBuiltInResource(model: new () => KubeObject, apiVersion: string): Resource<KubeObject> {
+  if (!isModel(model)) throw new Error('expected a class of @kubernetes/client-node, such as V1Deployment')
+  // If the class is not from this package's copy of client-node, the nested objects are still built from that copy. Its
+  // models may lack fields that the caller's version has, so unknown fields are kept.
+  const keepsUnknown = ![...clientNodeExports.values()].includes(model)
+  return transformed(builtInResource(model, apiVersion), (object) => toModel(model, object, keepsUnknown))
 }
 
 const clientNodeExports: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
@@ -84,9 +82,7 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name
   // `V1beta1Foo` gives `V1beta1` and `Foo`.
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
-  // Derive the name of the API class: `networking.k8s.io/v1` gives `NetworkingV1Api`.
-  const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
-  const api = clientNodeExports.get(parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join(''))
+  const api = clientNodeExports.get(apiClassName(group, version))
   const apiHasMethod = (method: string): boolean => typeof api === 'function' && method in api.prototype
   // A built-in group is either one of these five or ends in `.k8s.io`. This rejects a misspelling such as `networking`,
   // which would give a valid class name.
@@ -96,6 +92,12 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   if (!isBuiltInGroup || !isListable || modelVersion?.toLowerCase() !== version)
     throw new Error(`expected the apiVersion of ${modelName}, as in its manifests, got ${JSON.stringify(apiVersion)}`)
   return defineResource({ group, version, kind, plural: pluralOf(kind), isNamespaced })
+}
+
+/** Returns the name of client-node's API class: `networking.k8s.io` and `v1` give `NetworkingV1Api`. */
+function apiClassName(group: string, version: string): string {
+  const parts = [...(group || 'core').replace(/\.k8s\.io$/, '').split('.'), version, 'api']
+  return parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join('')
 }
 
 function splitVersion(apiVersion: string): { readonly group: string; readonly version: string } {
@@ -117,7 +119,7 @@ const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
  * Converts JSON to a model instance. client-node does not export its own deserializer, which would also leave each
  * `V1MicroTime` as a string. With `keepsUnknown`, nested objects keep the fields that their models lack.
  */
-function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown: boolean): T {
+function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown = false): T {
   const instance = new model()
   for (const { name, baseName, type } of model.getAttributeTypeMap()) {
     const value: unknown = Reflect.get(json, baseName) ?? (requiredLists.includes(type) ? [] : undefined)

@@ -1,6 +1,9 @@
 // Leader election with a Lease: `runAsLeader` and `watchLeadership`. This file makes the requests and handles the
 // timing; the pure decisions are in lease-machine.ts. The defaults are those of client-go's `tools/leaderelection`:
 // lease duration 15 s, renew deadline 10 s, retry period 2 s, jitter factor 1.2.
+//
+// Two deadlines run from a leader's last renewal. It stops acting as leader at the renew deadline (`stillLeads`). The
+// Lease expires later, after the lease duration (`holdsLease`), and only then may another candidate take it.
 
 import { Observable } from 'rxjs'
 import type { Cluster } from '../api/source.ts'
@@ -111,40 +114,36 @@ export async function runAsLeader(
   lease.signal.addEventListener('abort', stop)
   const unregister = cluster.onClose?.(() => lifetime.abort(clusterClosed))
   // A term is one call of `lead`. It has the controller of its signal, and a promise for its end.
-  let term: { readonly loss: AbortController; readonly work: Promise<void> } | undefined
+  let term: { readonly controller: AbortController; readonly ended: Promise<void> } | undefined
+  // The first rejection of `lead`. It is wrapped, because the rejected value may be `undefined`.
   let failure: { readonly error: unknown } | undefined
   const beginTerm = (): void => {
-    const loss = new AbortController()
-    const work = lead(loss.signal).then(
+    const controller = new AbortController()
+    const ended = lead(controller.signal).then(
       () => {
         // Returning while leading means that the job is done.
-        if (!loss.signal.aborted) stop()
+        if (!controller.signal.aborted) stop()
       },
       (error: unknown) => {
         failure ??= { error }
         stop()
       },
     )
-    term = { loss, work }
+    term = { controller, ended }
   }
+  const abortTerm = (): void => term?.controller.abort()
   const endTerm = async (): Promise<void> => {
-    term?.loss.abort()
-    await term?.work
+    abortTerm()
+    await term?.ended
     term = undefined
   }
-  const abortTerm = (): void => term?.loss.abort()
+  const onChange = async ({ isLeader }: Leadership): Promise<void> => {
+    if (isLeader && term === undefined) beginTerm()
+    else if (!isLeader && term !== undefined) await endTerm()
+  }
   lifetime.signal.addEventListener('abort', abortTerm)
   try {
-    await campaign(
-      cluster,
-      election,
-      lifetime.signal,
-      async ({ isLeader }) => {
-        if (isLeader && term === undefined) beginTerm()
-        else if (!isLeader && term !== undefined) await endTerm()
-      },
-      endTerm,
-    )
+    await campaign(cluster, election, lifetime.signal, onChange, endTerm)
   } finally {
     lease.signal.removeEventListener('abort', stop)
     unregister?.()
@@ -202,7 +201,8 @@ async function campaign(
   // True if the shutdown interrupted an attempt. Its write may have been stored, so this candidate may hold the Lease
   // without knowing it.
   let isWriteInDoubt = false
-  const announce = async (isLeader: boolean): Promise<void> => {
+  // Calls `onChange`, unless nothing has changed.
+  const announce = async ({ isLeader }: Pick<Leadership, 'isLeader'>): Promise<void> => {
     const leadership = { isLeader, leader: leaseHolder(state) }
     if (reported?.isLeader === isLeader && reported.leader === leadership.leader) return
     reported = leadership
@@ -215,13 +215,13 @@ async function campaign(
     if (signal.aborted) break
     // An attempt is undecided after an error or a lost race. Only a leader needs to report then, because it may have
     // passed its renew deadline.
-    if (attempt.isDecided || reported?.isLeader) await announce(stillLeads(state, election))
+    if (attempt.isDecided || reported?.isLeader) await announce({ isLeader: stillLeads(state, election) })
     // A leader wakes up no later than its renew deadline. Other candidates add jitter.
     const pauseMs = reported?.isLeader
       ? Math.min(retryMs, msUntilRenewDeadline(state, election))
       : retryMs * (1 + jitterFactor * random())
     await clock.sleep(pauseMs, signal)
-    if (reported?.isLeader && !stillLeads(state, election)) await announce(false)
+    if (reported?.isLeader && !stillLeads(state, election)) await announce({ isLeader: false })
   }
   await beforeRelease()
   if (signal.reason === clusterClosed) return
@@ -256,11 +256,7 @@ async function tryAcquireOrRenew(
   signal: AbortSignal,
 ): Promise<Attempt> {
   const { candidate, clock } = election
-  // A leader's requests time out at the renew deadline, but get at least a second. Without the timeout, a hanging
-  // request would hide the loss of leadership.
-  const isHolder = holdsLease(state, candidate, clock.nowMs())
-  const timeoutMs = isHolder ? Math.max(1000, msUntilRenewDeadline(state, election)) : election.renewDeadlineMs
-  const limits = { signal, timeoutMs: Math.min(timeoutMs, election.renewDeadlineMs) }
+  const limits = { signal, timeoutMs: requestTimeoutMs(state, election) }
   try {
     // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
     // candidate.
@@ -282,6 +278,16 @@ async function tryAcquireOrRenew(
     if (!signal.aborted) election.onError(asWatchError(thrown, 'request'))
     return { state, isDecided: false }
   }
+}
+
+/**
+ * A request may take at most `renewDeadlineMs`. The holder's requests time out at its renew deadline, but get at least
+ * a second within that limit. Otherwise a hanging request would hide the loss of leadership.
+ */
+function requestTimeoutMs(state: LeaseState, election: Election): number {
+  const { candidate, clock, renewDeadlineMs } = election
+  if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
+  return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
 }
 
 interface RequestLimits {

@@ -1,5 +1,8 @@
 // Obtains the server URL and credentials from a `KubeConfig` of `@kubernetes/client-node` that the caller passed to
 // `connectCluster`. Only its public methods are used.
+//
+// The caller may go on using its `KubeConfig` and select another context. So this file works on a *view*: an object
+// that inherits from the `KubeConfig`, in which a context can be selected or a method replaced without changing it.
 
 import { WatchError } from '../../api/watch-error.ts'
 import type { Credentials, Login } from '../http/login.ts'

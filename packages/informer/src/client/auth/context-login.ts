@@ -6,7 +6,7 @@ import type { Credentials, Login } from '../http/login.ts'
 import type { TlsMaterial } from '../transport/tls-material.ts'
 import { execCredentials } from './exec-credentials.ts'
 import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
-import type { UserEntry } from './kubeconfig-schema.ts'
+import type { ExecPlugin, UserEntry } from './kubeconfig-schema.ts'
 import { providerToken } from './provider-token.ts'
 import { type FileReader, fileReader } from './read-file.ts'
 
@@ -20,19 +20,8 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
   // Never send credentials over plain HTTP.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonationHeaders(user), tls: {} }), refresh: () => {} }
-  const readerOf = (path: string | undefined, base: string): FileReader | undefined =>
-    path ? fileReader(resolve(base, path)) : undefined
-  const files = {
-    ca: readerOf(cluster['certificate-authority'], directory),
-    cert: readerOf(user['client-certificate'], userDirectory),
-    key: readerOf(user['client-key'], userDirectory),
-    // If both `tokenFile` and `token` are set, `token` is used only until the file can be read.
-    token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
-  }
-  // A command with a slash is relative to the kubeconfig; a bare name is looked up in $PATH.
-  const exec = user.exec?.command?.includes('/')
-    ? { ...user.exec, command: resolve(userDirectory, user.exec.command) }
-    : user.exec
+  const files = credentialFiles({ cluster, user }, directory, userDirectory)
+  const exec = user.exec && withResolvedCommand(user.exec, userDirectory)
   const plugin =
     exec && !hasStaticCredentials(user)
       ? execCredentials(exec, async () => clusterInfo(cluster, await files.ca?.read()))
@@ -62,6 +51,28 @@ export function loginOf({ cluster, user, directory, userDirectory = directory }:
       for (const reader of Object.values(files)) reader?.forget()
     },
   }
+}
+
+/** Returns a caching reader for each file that the context names. */
+function credentialFiles(
+  { cluster, user }: Pick<KubeconfigContext, 'cluster' | 'user'>,
+  clusterDirectory: string,
+  userDirectory: string,
+): Record<'ca' | 'cert' | 'key' | 'token', FileReader | undefined> {
+  const readerOf = (path: string | undefined, base: string): FileReader | undefined =>
+    path ? fileReader(resolve(base, path)) : undefined
+  return {
+    ca: readerOf(cluster['certificate-authority'], clusterDirectory),
+    cert: readerOf(user['client-certificate'], userDirectory),
+    key: readerOf(user['client-key'], userDirectory),
+    // If both `tokenFile` and `token` are set, `token` is used only until the file can be read.
+    token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
+  }
+}
+
+/** A command with a slash is relative to the kubeconfig's directory. A bare name is looked up in $PATH. */
+function withResolvedCommand(exec: ExecPlugin, directory: string): ExecPlugin {
+  return exec.command?.includes('/') ? { ...exec, command: resolve(directory, exec.command) } : exec
 }
 
 /**

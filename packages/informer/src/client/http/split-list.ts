@@ -16,6 +16,9 @@ const closeBracket = 0x5d
 const empty = Buffer.alloc(0)
 /** An item is parsed alone, so it is the outermost JSON object. */
 const itemDepth = 1
+/** A separator starts with `},`. So an item ends after its first byte, and the next item starts after its second. */
+const itemEndInSeparator = 1
+const nextItemInSeparator = 2
 /**
  * After this many bytes without a separator, the items are assumed to start with different keys, and brackets are
  * counted instead.
@@ -38,9 +41,10 @@ export interface ListSplitter {
 /** Creates a splitter. It splits only the top-level `items` field, which may be at any position in the object. */
 export function createListSplitter(options: { readonly keepsManagedFields?: boolean } = {}): ListSplitter {
   const parser = createObjectParser(options)
-  // `head` is the text up to and including `"items":[`. When the response ends, `unparsed` holds the text after the
-  // last item, which for custom resources includes the list's `metadata`.
+  // The text up to and including `"items":[`, once it has arrived.
   let head: Buffer | undefined
+  // The bytes after `head` and the items parsed so far. When the response ends, this is the text after the last item,
+  // which for custom resources includes the list's `metadata`.
   let unparsed: Buffer = empty
   // The chunks that have arrived but are not yet appended to `unparsed`.
   let pendingChunks: Buffer[] = []
@@ -48,35 +52,44 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   // The bytes expected between two items. They are derived once, from the first key of an item.
   let separator: Buffer | undefined
 
-  // Parses the complete items at the start of `unparsed` and removes them from it. `isLast` is true at the end of the
-  // response.
-  const takeItems = (isLast: boolean): unknown[] => {
-    const items: unknown[] = []
+  // Both `take` functions parse items from the start of `unparsed`, append them to `items`, and remove them from
+  // `unparsed`. This one is the fast path. It stops if there is no further separator, or a match does not end an item.
+  const takeBySeparator = (items: unknown[]): void => {
     let start = 0
     for (;;) {
       separator ??= separatorOf(unparsed, start)
       const separatorAt = separator === undefined ? -1 : unparsed.indexOf(separator, start)
       if (separatorAt < 0) break
-      // The separator starts with `},`, so the item ends after its first byte, and the next item starts after its
-      // second.
-      const item = tryParse(start, separatorAt + 1)
+      const item = tryParse(start, separatorAt + itemEndInSeparator)
       if (item === undefined) break
       items.push(item)
-      start = separatorAt + 2
-    }
-    // The fast path found no more items. If the next separator has simply not arrived yet, wait for it. Count brackets
-    // instead if the list has ended, there is no usable separator, or a match was not the end of an item.
-    const awaitsSeparator =
-      separator !== undefined &&
-      unparsed.length - start < maxBytesWithoutSeparator &&
-      unparsed.indexOf(separator, start) < 0
-    if (isLast || !awaitsSeparator) {
-      const { ranges, next } = splitByBrackets(unparsed, start)
-      for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
-      start = next
+      start = separatorAt + nextItemInSeparator
     }
     unparsed = unparsed.subarray(start)
+  }
+  const takeByBrackets = (items: unknown[]): void => {
+    const { ranges, next } = splitByBrackets(unparsed)
+    for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
+    unparsed = unparsed.subarray(next)
+  }
+  // Returns the items that can be parsed while more chunks are expected.
+  const takeItems = (): unknown[] => {
+    const items: unknown[] = []
+    takeBySeparator(items)
+    // If the next separator has simply not arrived yet, wait for it. Count brackets instead if there is no usable
+    // separator, or a match was not the end of an item.
+    const awaitsSeparator =
+      separator !== undefined && unparsed.length < maxBytesWithoutSeparator && unparsed.indexOf(separator) < 0
+    if (!awaitsSeparator) takeByBrackets(items)
     return items
+  }
+  // Moves the text up to the first item from `unparsed` to `head`, unless it is there already or has not arrived.
+  const splitOffHead = (): void => {
+    if (head !== undefined) return
+    const itemsStart = findItemsStart(unparsed)
+    if (itemsStart === undefined) return
+    head = unparsed.subarray(0, itemsStart)
+    unparsed = unparsed.subarray(itemsStart)
   }
   // Returns `undefined` if the bytes are not one complete JSON value.
   const tryParse = (start: number, end: number): unknown => {
@@ -101,14 +114,14 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     const separatorAt = separator === undefined ? -1 : chunk.indexOf(separator)
     if (separatorAt < 0 || unparsed.length === 0 || pendingChunks.length > 0) return undefined
     const previous = unparsed
-    unparsed = Buffer.concat([unparsed, chunk.subarray(0, separatorAt + 1)])
+    unparsed = Buffer.concat([unparsed, chunk.subarray(0, separatorAt + itemEndInSeparator)])
     const item = tryParse(0, unparsed.length)
     if (item === undefined) {
       unparsed = previous
       return undefined
     }
     unparsed = empty
-    return { item, next: separatorAt + 2 }
+    return { item, next: separatorAt + nextItemInSeparator }
   }
 
   return {
@@ -116,7 +129,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       const spanning = finishSpanningItem(chunk)
       if (spanning !== undefined) {
         unparsed = chunk.subarray(spanning.next)
-        return [spanning.item, ...takeItems(false)]
+        return [spanning.item, ...takeItems()]
       }
       pendingChunks.push(chunk)
       pendingBytes += chunk.length
@@ -124,24 +137,18 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       // linear.
       if (pendingBytes < unparsed.length) return []
       appendPendingChunks()
-      if (head === undefined) {
-        const itemsStart = findItemsStart(unparsed)
-        if (itemsStart === undefined) return []
-        head = unparsed.subarray(0, itemsStart)
-        unparsed = unparsed.subarray(itemsStart)
-      }
-      return takeItems(false)
+      splitOffHead()
+      return head === undefined ? [] : takeItems()
     },
     end: () => {
       appendPendingChunks()
-      if (head === undefined) {
-        const itemsStart = findItemsStart(unparsed)
-        // The document has no `items` array, so all of it is the envelope.
-        if (itemsStart === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
-        head = unparsed.subarray(0, itemsStart)
-        unparsed = unparsed.subarray(itemsStart)
-      }
-      const items = takeItems(true)
+      splitOffHead()
+      // The document has no `items` array, so all of it is the envelope.
+      if (head === undefined) return { items: [], envelope: JSON.parse(unparsed.toString('utf8')) as unknown }
+      const items: unknown[] = []
+      takeBySeparator(items)
+      // No separator follows the last item.
+      takeByBrackets(items)
       return { items, envelope: JSON.parse(head.toString('utf8') + unparsed.toString('utf8')) as unknown }
     },
   }
@@ -175,13 +182,13 @@ function findItemsStart(bytes: Buffer): number | undefined {
   return undefined
 }
 
-// Finds the byte ranges of the complete items from `start` by counting brackets. `next` is the offset of the first
-// incomplete item, or of the array's closing bracket.
-function splitByBrackets(bytes: Buffer, start: number): { readonly ranges: [number, number][]; readonly next: number } {
+// Finds the byte ranges of the complete items at the start of `bytes` by counting brackets. `next` is the offset of the
+// first incomplete item, or of the array's closing bracket.
+function splitByBrackets(bytes: Buffer): { readonly ranges: [from: number, to: number][]; readonly next: number } {
   const ranges: [number, number][] = []
-  let from = start
+  let from = 0
   let depth = 0
-  for (let offset = start; offset < bytes.length; offset++) {
+  for (let offset = 0; offset < bytes.length; offset++) {
     const byte = bytes[offset]
     if (byte === quote) {
       offset = closingQuote(bytes, offset)

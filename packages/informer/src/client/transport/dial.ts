@@ -17,7 +17,7 @@ import { isSocks, openTunnel, proxyHeaders, socketAddress } from './tunnel.ts'
 
 /**
  * The timeout of each step, from client-go's transport/cache.go and Go's net/http. The timeout for the HTTP/2 settings
- * is that of client-go's health check.
+ * is that of client-go's health check. Each key completes the message "timed out waiting for …".
  */
 const timeoutsMs = {
   'the TCP connection': 30_000,
@@ -53,8 +53,8 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
   // How HTTP/1.1 requests are addressed when they go to the server itself, directly or through a tunnel.
   const directTarget = { headers: { host: server.host }, pathPrefix: '' }
 
-  // Runs the steps after the TCP connection. `trust` holds the TLS options for the server.
-  const negotiate = async (tcp: Socket, signal: AbortSignal, trust = serverTls): Promise<HttpConnection> => {
+  // Runs the steps after the TCP connection. `retryTls` replaces `serverTls` in a second attempt; see `dial`.
+  const negotiate = async (tcp: Socket, signal: AbortSignal, retryTls?: ConnectionOptions): Promise<HttpConnection> => {
     const socket = proxyTls ? await runStep('the TLS handshake', signal, () => handshake(tcp, proxyTls)) : tcp
     // Plain HTTP through an HTTP proxy needs no tunnel. Each request goes to the proxy with an absolute URL.
     if (proxy && !isSocks(proxy) && !serverTls)
@@ -64,11 +64,19 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
       })
     if (proxy) await runStep("the proxy's tunnel", signal, () => openTunnel(socket, proxy, server))
     if (!serverTls) return http1Connection(socket, directTarget)
-    const secure = await runStep('the TLS handshake', signal, () => handshake(socket, { ...trust, ALPNProtocols }))
+    const tlsOptions = { ...(retryTls ?? serverTls), ALPNProtocols }
+    const secure = await runStep('the TLS handshake', signal, () => handshake(socket, tlsOptions))
     if (secure.alpnProtocol !== 'h2') return http1Connection(secure, directTarget)
     return runStep('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
-  const dial = async (signal: AbortSignal, trust?: ConnectionOptions): Promise<HttpConnection> => {
+  // OpenSSL rejects a certificate with anyExtendedKeyUsage, which Go accepts. If that made the handshake fail and the
+  // cluster's CA signed the certificate, this returns TLS options that trust it.
+  const retryTlsAfter = (error: unknown): ConnectionOptions | undefined => {
+    const certificate = error instanceof Error ? rejectedForUsage.get(error) : undefined
+    return certificate && anyUsageTrust(socketAddress(server).host, tls, certificate)
+  }
+  // Connects, and tries once more if `retryTlsAfter` offers other options. `retryTls` is set only in that attempt.
+  const dial = async (signal: AbortSignal, retryTls?: ConnectionOptions): Promise<HttpConnection> => {
     const { host, port } = socketAddress(proxy ?? server)
     const tcp = await runStep(
       'the TCP connection',
@@ -77,16 +85,13 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
       ` to ${host} port ${port}`,
     )
     try {
-      return await negotiate(tcp, signal, trust)
+      return await negotiate(tcp, signal, retryTls)
     } catch (error) {
       tcp.destroy()
-      // OpenSSL rejects a certificate with anyExtendedKeyUsage, which Go accepts. If that was the cause and the
-      // cluster's CA signed the certificate, dial once more with options that trust it. `trust` is set only in that
-      // second attempt.
-      const peer = trust === undefined && error instanceof Error ? rejectedForUsage.get(error) : undefined
-      const retryTrust = peer && anyUsageTrust(socketAddress(server).host, tls, peer)
-      if (retryTrust === undefined) throw error
-      return dial(signal, retryTrust)
+      if (retryTls !== undefined) throw error
+      const tlsForRetry = retryTlsAfter(error)
+      if (tlsForRetry === undefined) throw error
+      return dial(signal, tlsForRetry)
     }
   }
   return (signal) => dial(signal)
