@@ -20,7 +20,7 @@ const batchSize = 16
 
 /**
  * Returns the Ingresses that are invalid by themselves, each with its error. It does not find conflicts between two
- * valid Ingresses; `findGuilty` does.
+ * valid Ingresses; the bisection in search.ts does.
  *
  * @param parallel - the maximum number of concurrent tests
  */
@@ -36,8 +36,9 @@ export async function isolateInvalid<R extends Rejection>(
   // Ingresses without snippets rarely fail, so they all go into one batch.
   const batches: (readonly Ingress[])[] = [suspects.filter((ingress) => snippetsOf(ingress).length === 0)]
   for (let at = 0; at < withSnippets.length; at += batchSize) batches.push(withSnippets.slice(at, at + batchSize))
-  const examine = async (next: readonly Ingress[]): Promise<void> => {
-    const batch = next.filter((ingress) => !invalid.has(ingress))
+  // Tests one batch. If it fails, records the Ingresses that the error proves invalid, and queues the rest again.
+  const testBatch = async (queued: readonly Ingress[]): Promise<void> => {
+    const batch = queued.filter((ingress) => !invalid.has(ingress))
     const rejection = batch.length === 0 ? undefined : await test(batch)
     if (rejection === undefined) {
       validIngressCount += batch.length
@@ -48,33 +49,41 @@ export async function isolateInvalid<R extends Rejection>(
     if (batch.length === 1 || identifiesOneIngress(rejection, mentioned)) certainlyInvalid.push(...mentioned)
     for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
     failedBatchCount++
-    batches.push(...nextBatches(batch, mentioned))
-  }
-  // Returns the batches to test after `batch` has failed. `mentioned` has the Ingresses that the error refers to.
-  const nextBatches = (batch: readonly Ingress[], mentioned: readonly Ingress[]): readonly (readonly Ingress[])[] => {
-    // If most Ingresses are invalid, testing each one alone is cheaper than bisecting.
+
     const areMostInvalid = failedBatchCount > validIngressCount + 2
     const isSmallBatch = batch.length > 1 && batch.length <= batchSize
-    if (areMostInvalid && isSmallBatch) return batch.map((ingress) => [ingress])
-    // `examine` will test the batch again without the Ingresses that are now known to be invalid.
-    if (batch.some((ingress) => invalid.has(ingress))) return [batch]
-    if (mentioned.length > 0) {
-      const others = batch.filter((ingress) => !mentioned.includes(ingress))
-      return [others, ...mentioned.map((ingress) => [ingress])]
+    if (areMostInvalid && isSmallBatch) {
+      // Testing each Ingress alone is then cheaper than bisecting.
+      batches.push(...batch.map((ingress) => [ingress]))
+    } else if (batch.some((ingress) => invalid.has(ingress))) {
+      // The next test of this batch skips the Ingresses that are now known to be invalid.
+      batches.push(batch)
+    } else {
+      batches.push(...splitBatch(batch, mentioned))
     }
-    const middle = Math.floor(batch.length / 2)
-    return [batch.slice(0, middle), batch.slice(middle)]
   }
+
+  // Works through the queue, with at most `parallel` tests at a time.
   const running = new Set<Promise<void>>()
   while (batches.length + running.size > 0) {
     const next = running.size < parallel ? batches.pop() : undefined
     if (next === undefined) await Promise.race(running)
     else {
-      const run: Promise<void> = examine(next).finally(() => running.delete(run))
+      const run: Promise<void> = testBatch(next).finally(() => running.delete(run))
       running.add(run)
     }
   }
   return invalid
+}
+
+/** Splits a failed batch so that each Ingress that the error refers to is alone. If there is none, halves it. */
+function splitBatch(batch: readonly Ingress[], mentioned: readonly Ingress[]): readonly (readonly Ingress[])[] {
+  if (mentioned.length > 0) {
+    const others = batch.filter((ingress) => !mentioned.includes(ingress))
+    return [others, ...mentioned.map((ingress) => [ingress])]
+  }
+  const middle = Math.floor(batch.length / 2)
+  return [batch.slice(0, middle), batch.slice(middle)]
 }
 
 /** Reports whether the error refers to exactly one Ingress, and proves that this one is invalid. */

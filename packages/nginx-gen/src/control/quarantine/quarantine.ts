@@ -1,6 +1,10 @@
 // The quarantine: the Ingresses, ConfigMap values and Gateway API resources that nginx has rejected, each with the
 // reason, and the last good versions that are served instead. The synchronizer adds entries, and the pipeline skips
 // what is listed here, so that one invalid object cannot block all others.
+//
+// The *pipeline* translates cluster objects into configuration incrementally. Its `Graph` tracks the dependencies:
+// `read(name)` records that the current computation uses an input, `invalidate(name)` makes all such computations run
+// again, and `isRead(name)` reports whether there still is one.
 
 import { deepEqual, type Ingress, keyOf, type Secret } from '@kubewire/kube-model'
 import { restrictsAccess } from '../../read/config-map/security.ts'
@@ -58,7 +62,9 @@ export class Quarantine {
      * The last version of each TLS Secret that had a usable certificate and key, whether or not nginx has loaded it.
      */
     readonly pairs: Map<string, Secret>
+    /** The data of the main ConfigMap. */
     settings: SettingTexts
+    /** The module that `--extension` names. */
     extension: NamedExtension | undefined
   } = { ingresses: new Map(), pairs: new Map(), settings: {}, extension: undefined }
   /** The entries by `<kind> <key>`. For a content, that string also names the input that the graph tracks. */
@@ -80,7 +86,7 @@ export class Quarantine {
     this.#notify(entry)
   }
 
-  /** Returns the entry with the same kind and key that is in the quarantine now, which may be another one. */
+  /** Looks up the stored entry with this kind and key. A later `add` may have replaced the given one. */
   current({ kind, key }: Quarantined): Quarantined | undefined {
     return this.#entries.get(`${kind} ${key}`)
   }

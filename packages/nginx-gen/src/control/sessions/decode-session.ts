@@ -1,5 +1,8 @@
 // Decodes the description of an open session (a proxied request, or a TCP or UDP connection) that an nginx worker sends
-// to the controller from lua/kubewire/sessions.lua. read/model/session.ts lists its tab-separated fields.
+// to the controller from lua/kubewire/sessions.lua. It is a JSON object whose `text` has tab-separated nginx variables,
+// in the order in which the functions below destructure them (see read/model/session.ts).
+//
+// A session's *owner* is the Ingress or route that accepted it. Its *origin* is the owner together with its Services.
 
 import { parseGatewayBackendName } from '../../read/model/gateway.ts'
 import { parseOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
@@ -26,6 +29,7 @@ export function decodeSession(value: unknown): Session | undefined {
   return session && typeof newOwner === 'string' ? { ...session, owner: parseOrigin(newOwner).owner } : session
 }
 
+/** Decodes a TCP or UDP session, in which `name` is the SNI name. Returns `undefined` for any other fields. */
 function decodeStream([socket = '', protocol, client = '', name = '', origin]: readonly string[]): Session | undefined {
   if ((protocol !== 'TCP' && protocol !== 'UDP') || origin === undefined) return undefined
   return { protocol, port: portOf(socket), client, host: name.toLowerCase().replace(/\.$/, ''), ...parseOrigin(origin) }
@@ -39,17 +43,21 @@ function decodeRequest(
   const [
     appliedField = '',
     initialClient = '',
-    subject,
+    certificateSubject,
     socket = '',
     protocol,
     host = '',
     method = '',
-    ...laterFields
+    sslClientVerify,
+    filterAuthMethod = '',
+    namespace = '',
+    name = '',
+    service = '',
+    ruleBackend = '',
+    ...pathQueryAndUri
   ] = fields
-  const [sslClientVerify, filterAuthMethod = '', namespace = '', name = '', service = '', ruleBackend = '', ...paths] =
-    laterFields
   // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
-  const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(paths.join('\t')) ?? []
+  const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(pathQueryAndUri.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
   // After the `@` come the protections that the worker applied, such as `basic`, `certificate`, or `any` for
   // `satisfy any`. `filterAuthMethod` adds the authentication of an HTTPRoute filter.
@@ -66,8 +74,8 @@ function decodeRequest(
     args,
     rulePath,
     applied,
-    subject,
-    ...originOf(namespace, name, ruleBackend, service),
+    subject: certificateSubject,
+    ...requestOrigin(namespace, name, ruleBackend, service),
     port: portOf(socket),
     // The client's address and the backend can change after the fields were written. The later values take precedence.
     client: typeof client === 'string' ? client : initialClient,
@@ -93,7 +101,7 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
     uri,
     args,
     backend,
-    ...originOf(namespace, name, backend, ''),
+    ...requestOrigin(namespace, name, backend, ''),
     port: portOf(socket),
     rulePath: path.join('\t'),
     applied: undefined,
@@ -108,7 +116,7 @@ function decodeLegacyRequest(fields: readonly string[], { headers }: Fields): Se
  * Returns the object that accepted a request, and its Service. The backend's name shows whether that object is a
  * Gateway API route.
  */
-function originOf(
+function requestOrigin(
   namespace: string,
   name: string,
   backend: string,

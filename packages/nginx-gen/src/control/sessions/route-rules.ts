@@ -1,6 +1,10 @@
 // Finds the HTTPRoute and GRPCRoute rules that match an open request, such as a gRPC stream, and checks whether each
 // would still admit its client. reauthorize-session.ts uses them to re-authorize the request after a configuration
 // change.
+//
+// A *session* is such an open request, as the nginx worker recorded it. Its *owner* is the route that accepted it, and
+// its `rulePath` is the path of the route match that nginx chose then. `SessionRules` looks up the current
+// configuration. A `MatchEntry` is one item of a rule's `matches`, as the Lua routing table stores it.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, type ResolvedRule, type RuleTarget } from '@kubewire/kube-model/gateway'
@@ -54,12 +58,14 @@ export function findRouteRules(
 }
 
 /**
- * Returns the route matches that the request fails here, but that nginx may have used for it. They have the path of
- * the session's rule. This happens if a regex cannot be evaluated outside nginx (`isUncertain`), or if a worker of
- * release 0.3.0 reported too few details. `matches` has those that the request satisfies, and `all()` the rest too.
+ * Returns the route matches that the request fails when it is evaluated here, but that nginx may have used for it. Only
+ * those with the session's `rulePath` count. There are two cases:
+ *
+ * - A worker of release 0.3.0 reported too few details, so that no match of the owner is satisfied.
+ * - A regex cannot be evaluated outside nginx (`isUncertain`).
  */
 function findUncertainMatches(
-  { matches, all, isUncertain }: GatewayMatch,
+  { matches: satisfied, all: allMatches, isUncertain }: GatewayMatch,
   session: RequestSession,
 ): readonly MatchEntry[] {
   // The last variable that a target sets is `$location_path`, which holds the rule's path.
@@ -69,9 +75,9 @@ function findUncertainMatches(
     pattern !== undefined || [...headers, ...query].some((condition) => condition.pattern !== undefined)
   // `applied` lists the access rules that the worker applied. Workers of release 0.3.0 do not report it.
   const isLegacyWorker = session.applied === undefined
-  if (isLegacyWorker && !matches.some(isOwn)) return all().filter((match) => isOwn(match) && hasPath(match))
+  if (isLegacyWorker && !satisfied.some(isOwn)) return allMatches().filter((match) => isOwn(match) && hasPath(match))
   if (!isUncertain) return []
-  const unmatched = all().filter((match) => !matches.includes(match))
+  const unmatched = allMatches().filter((match) => !satisfied.includes(match))
   return unmatched.filter((match) => hasPath(match) && hasRegex(match))
 }
 
@@ -119,13 +125,15 @@ function checkTarget(
   if (port.clientValidation?.isOptional === false && !session.hasVerifiedCertificate)
     return { cause: 'certificate', object: port.gateway }
   const settings = rules.settings()
+  // *Features* are parsed settings, such as source ranges, in the same form as the annotations of an Ingress. `key`
+  // identifies the target's ExtensionRef filters, and the empty key gives the features of a rule without any.
   const key = extensionKey(route.namespace, target.filters.extensions)
-  // The empty key has the parsed settings of a rule without ExtensionRef filters.
   const defaultFeatures = rules.features('')
   const ruleFeatures = rules.features(key)
   if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesRoutes())
     return { cause: 'denied', object: route }
   const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
+  // `served` has the features that apply to this target, and in `failure` the reason if it cannot be served.
   const served = serveTarget(context, route.namespace, rule, target)
   // A target that fails ends the session only if the session's Service still exists. Deleting the Service does not end
   // it, just as losing all endpoints does not.

@@ -4,6 +4,9 @@
 // Sessions are grouped by *site*: a protocol, port and host. A worker submits each session once, and again when a
 // response says that the rules of its site have changed. The controller keeps state only for each site, not for each
 // session.
+//
+// A worker numbers its queries 1, 2, 3, … in `sequence`. Workers of release 0.3.0, which may still be running after an
+// upgrade, send no number. In the JSON, a *refusal* is the reason why the current rules deny a session.
 
 import { printOrigin, type Session } from '../../read/model/session.ts'
 import { graceMs, msOf } from './grace.ts'
@@ -15,7 +18,7 @@ import type { SubmittedSession, WorkerQuery } from './worker-query.ts'
 
 /** The controller's instructions to a worker, apart from the decisions on its sessions. */
 export interface WorkerInstructions {
-  /** Whether an old worker must end all its sessions. */
+  /** Whether an old worker, which is shutting down after a reload, must end all its sessions. */
   readonly stop: boolean
   /** Whether a denied HTTP/2 stream ends its whole connection, even if that carries other requests. */
   readonly endsShared: boolean
@@ -61,7 +64,7 @@ interface Worker {
   readonly sites: Map<string, Site>
   /** The sites whose rules have changed since the last response to this worker. */
   readonly changed: string[]
-  /** The `changed` list of the last response to this worker. */
+  /** The `changed` list of the last response to this worker. `undefined` means all sites. */
   lastChanged?: WorkerAnswer['changed']
 }
 
@@ -88,7 +91,8 @@ export class WorkerAnswers {
     rules: SessionRules,
     hasTime: () => boolean,
   ): AnsweredQuery {
-    const worker = this.#catchUp(query, rules)
+    this.#switchRules(rules)
+    const worker = this.#updateWorker(query)
     // A worker of release 0.3.0 submits all its sessions in every query, and needs all decisions at once.
     const isLegacyWorker = query.sequence === undefined
     const refusals: (string | false)[] = []
@@ -122,13 +126,16 @@ export class WorkerAnswers {
     this.#workers.delete(pid)
   }
 
-  // Updates a worker's state for a new query, and works out which changed sites the response must list.
-  #catchUp({ pid, sequence, closedSites }: WorkerQuery, rules: SessionRules): Worker {
-    // `follow` switches to the current rules, and returns the sites for which a lookup now gives a different result.
+  /** Switches to the current rules, and marks each site for which a lookup now gives a different result. */
+  #switchRules(rules: SessionRules): void {
     for (const { name, worker } of this.#reads.follow(rules)) {
       worker.sites.delete(name)
       worker.changed.push(name)
     }
+  }
+
+  /** Updates a worker's state for a new query. Its `lastChanged` then has the sites that the response must list. */
+  #updateWorker({ pid, sequence, closedSites }: WorkerQuery): Worker {
     // `sequenceStep` is normally 1. It is lower if the worker is unknown, or is a new process with the same pid. Its
     // state then starts empty, and the response has `changed: undefined`, meaning all sites.
     const lastSequence = this.#workers.get(pid)?.sequence
@@ -144,7 +151,7 @@ export class WorkerAnswers {
     // having the worker submit all its sessions again.
     const missedSites = sequenceStep === 1 ? [] : worker.lastChanged
     const newlyChanged = worker.changed.splice(0)
-    worker.lastChanged = missedSites && [...new Set([...missedSites, ...newlyChanged])]
+    worker.lastChanged = missedSites === undefined ? undefined : [...new Set([...missedSites, ...newlyChanged])]
     worker.sequence = sequence
     return worker
   }

@@ -1,5 +1,8 @@
 // Plans the status updates of Gateway API objects from what nginx has accepted: each Gateway's addresses, its
 // `Programmed` condition, and the supported features. ingress-ts writes them to the API server.
+//
+// A Gateway either *shares* the address of the Ingresses, or has its own Service, which the controller creates. A
+// `Fault` is the reason and message of a condition that is false.
 
 import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -56,8 +59,12 @@ export function planGatewayStatuses(
   if (gateway === undefined || options === undefined) return []
   const whyNotServed =
     whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
+  // Gateways need the Lua routing table. A configuration has that table only if it has settings classes (`classes`),
+  // which are the named locations that routes share.
+  const hasRoutingTable = running.classes.length > 0
   // `denied` is set if an access restriction in the main ConfigMap cannot be applied, so that every route answers 503.
   const denialError = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
+
   // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. `undefined` means that this is not known
   // yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
@@ -65,31 +72,26 @@ export function planGatewayStatuses(
     const serviceError = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
     if (serviceError !== undefined)
       return { addresses: [], fault: { reason: 'AddressNotAssigned', message: serviceError } }
+
     const assigned = isShared ? sharedAddresses : addressesOf(serviceOf(resolved, snapshot))
     if (assigned === undefined) return undefined
     const addresses = assigned.flatMap(toGatewayAddress)
-    // Gateways need the Lua routing table. A configuration has that table only if it has settings classes (`classes`),
-    // which are the named locations that routes share.
-    const hasRoutingTable = running.classes.length > 0
     if (!hasRoutingTable && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
-      return {
-        addresses,
-        fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` },
-      }
-    return {
-      addresses,
-      fault:
-        denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options),
-      // `notices` are additional conditions. Sharing deserves one unless `--shared-gateways` has asked for it.
-      notices: isShared && !options.shared?.length ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway),
-    }
+      return { addresses, fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` } }
+
+    const fault =
+      denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options)
+    // `notices` are additional conditions. `options.shared` is the list of `--shared-gateways`.
+    const sharesByDefault = isShared && !options.shared?.length
+    return { addresses, fault, notices: sharesByDefault ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway) }
   }
+
   // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
   // block, it takes every request for an unlisted host. Routes without hostnames then get no requests, so
   // `withShadowedHosts` gives them a `HostnameConflict` condition.
   const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = hasCatchAllBlock
-    ? withShadowedHosts(gateway.resolution, gateway.ports, model, true)
+    ? withShadowedHosts(gateway.resolution, gateway.ports, model, hasCatchAllBlock)
     : gateway.resolution
   return gatewayStatusUpdates(resolution, snapshot, {
     controllerName: options.controllerName,

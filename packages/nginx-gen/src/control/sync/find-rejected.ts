@@ -1,11 +1,19 @@
 // Finds out what to quarantine (leave out of the configuration) after `nginx -t` has rejected it. The synchronizer
 // calls it.
 //
-// It tests configurations rendered from parts of the cluster, and looks for the cause in this order: the *contents* of
-// Gateways (their Secrets, ConfigMaps and regexes), keys of the main ConfigMap, Ingresses that are invalid by
-// themselves, and Ingresses that conflict with others. Each finding is confirmed by control tests, which lack the
-// suspect and must pass (../quarantine/confirm-suspects.ts). So each suspect has two tests: `without` must pass, and
-// `including` must fail. Each entry also gets a `retest`, which releases it from the quarantine once it passes.
+// It tests configurations rendered from parts of the cluster, and looks for the cause in this order:
+//
+// 1. a Gateway *content*: a Secret, ConfigMap or regex that a Gateway or route uses;
+// 2. a key of the main ConfigMap;
+// 3. an Ingress that is invalid by itself;
+// 4. an Ingress that conflicts with others.
+//
+// `nginx -t` also fails for reasons such as a full disk, so a search yields only *suspects*. `confirmSuspects` keeps
+// those for which the test `including` fails while the *control* test `without` passes. Each resulting entry gets a
+// `retest`, which releases it from the quarantine once it passes.
+//
+// An object is *served* if the running nginx has it in this version. Its *last good* version is the last one that nginx
+// accepted. `findGuilty` bisects a list, and returns each `item` that makes a test fail, with its error as `refusal`.
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -36,6 +44,9 @@ export interface ServedConfig {
    */
   isOverdue(): boolean
 }
+
+/** Runs `nginx -t` with this data in the main ConfigMap. */
+type SettingsTest = (settings: SettingTexts) => Promise<Rejection | undefined>
 
 /**
  * If more new Ingresses than this have the same error, such as an unknown directive, only one of them is confirmed by a
@@ -86,9 +97,10 @@ class Search {
   readonly #parallel: number
   readonly #running: ServedConfig | undefined
   readonly #renderer: SubsetRenderer
+  /** Builds the quarantine entry of an Ingress from its key and nginx's error. */
   readonly #entryOf: ReturnType<Pipeline['quarantineEntryBuilder']>
-  readonly #all: readonly Ingress[]
-  /** The Ingresses of `#all` that nginx has already accepted in this version. The others are *new*. */
+  readonly #allIngresses: readonly Ingress[]
+  /** The Ingresses of `#allIngresses` that nginx has already accepted in this version. The others are *new*. */
   readonly #served: ReadonlySet<Ingress>
   /**
    * A minimal valid Ingress to include in tests, because some settings, such as global authentication, appear only in
@@ -112,9 +124,11 @@ class Search {
     this.#running = running
     this.#renderer = new SubsetRenderer(pipeline)
     this.#entryOf = pipeline.quarantineEntryBuilder()
-    this.#all = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
-    this.#served = new Set(this.#all.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)))
-    this.#sample = this.#all.slice(0, 1).map(minimalIngress)
+    this.#allIngresses = pipeline.outputs.translated.values().map(({ parsed }) => parsed.ingress)
+    this.#served = new Set(
+      this.#allIngresses.filter((one) => isSameIngress(lastGood.ingresses.get(keyOf(one)) ?? {}, one)),
+    )
+    this.#sample = this.#allIngresses.slice(0, 1).map(minimalIngress)
     this.#settings = { applied: pipeline.settings.texts, inCluster: configMap?.data ?? {}, lastGood: lastGood.settings }
   }
 
@@ -122,13 +136,13 @@ class Search {
     // If even a minimal Ingress fails, the cause is a Gateway content or a setting.
     const rejection = await this.#test({ ingresses: this.#sample })
     if (rejection !== undefined) {
-      const suspects = this.#renderer.contents()
-      const contents = await this.#findContents(suspects)
+      const allContents = this.#renderer.contents()
+      const invalidContents = await this.#findContents(allContents)
       // Test the settings without any Gateway contents, because an invalid one would fail every test.
-      return contents.length > 0 ? contents : this.#findSetting(suspects, rejection)
+      return invalidContents.length > 0 ? invalidContents : this.#findSetting(allContents, rejection)
     }
-    const newIngresses = this.#all.filter((one) => !this.#served.has(one))
-    const [only] = newIngresses.length === 1 ? newIngresses : []
+    const newIngresses = this.#allIngresses.filter((one) => !this.#served.has(one))
+    const only = newIngresses.length === 1 ? newIngresses[0] : undefined
     const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
     if (invalid.length > 0) return invalid
     // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or
@@ -157,7 +171,7 @@ class Search {
    * Ingress whose snippet defines that variable.
    */
   #test(subset: ClusterSubset): Promise<Rejection | undefined> {
-    const test = withVariablesOf(this.#all, (ingresses) =>
+    const test = withVariablesOf(this.#allIngresses, (ingresses) =>
       this.#testConfig(this.#renderer.render({ ...subset, ingresses })),
     )
     return test(subset.ingresses)
@@ -165,7 +179,7 @@ class Search {
 
   /**
    * Finds the items that nginx rejects in combination with the items before them, by bisection. Returns those that
-   * `confirmSuspects` confirms.
+   * `confirmSuspects` confirms, each with nginx's `message` and with the valid items that precede it (`before`).
    *
    * @param subsetOf - returns the part of the cluster to test for a selection of the items
    * @param isServed - reports whether the running nginx already serves an item
@@ -204,56 +218,65 @@ class Search {
   }
 
   /**
-   * Finds the first key of the main ConfigMap that nginx rejects, by bisection (`findGuilty`, limited to one result).
-   * `excludedContents` are left out of every test. Throws if no key is confirmed.
+   * Finds the first key of the main ConfigMap that nginx rejects, by bisection. `excludedContents` are left out of
+   * every test. Throws if no key is confirmed.
    */
   async #findSetting(excludedContents: readonly string[], rejection: Rejection): Promise<readonly RetestableEntry[]> {
     const { applied, inCluster, lastGood } = this.#settings
-    const { quarantine } = this.#pipeline
     const subsetOf = (settings: SettingTexts): ClusterSubset => ({
       ingresses: this.#sample,
       excludedContents,
       settings,
     })
-    const test = (settings: SettingTexts): Promise<Rejection | undefined> => this.#test(subsetOf(settings))
-    const all = keysByDependency(applied)
-    // First search all keys, starting from the defaults. If the key found is skipped or not confirmed below, search
-    // only the changed keys, starting from the last good settings.
+    const test: SettingsTest = (settings) => this.#test(subsetOf(settings))
+    const allKeys = keysByDependency(applied)
+    // First search all keys, starting from the defaults. If the key found is not confirmed, search only the changed
+    // keys, starting from the last good settings.
     const searches = [
-      { base: {}, keys: all },
-      { base: lastGood, keys: all.filter((key) => applied[key] !== lastGood[key]) },
+      { base: {}, keys: allKeys },
+      { base: lastGood, keys: allKeys.filter((key) => applied[key] !== lastGood[key]) },
     ]
+    const maxResults = 1
     for (const { base, keys } of searches) {
-      const withKeys = (kept: readonly string[]): SettingTexts => ({
+      const withKeys = (selected: readonly string[]): SettingTexts => ({
         ...base,
-        ...Object.fromEntries(kept.map((key) => [key, applied[key] ?? ''])),
+        ...Object.fromEntries(selected.map((key) => [key, applied[key] ?? ''])),
       })
-      const [found] = (await findGuilty(keys, rejection, (kept) => test(withKeys(kept)), 1)).guilty
+      const [found] = (await findGuilty(keys, rejection, (selected) => test(withKeys(selected)), maxResults)).guilty
       if (found === undefined) break
       const key = found.item
+      const { quarantine } = this.#pipeline
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
       // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
       if (isAlreadyQuarantined && !lastGood[key]) continue
       // An unedited key that configures a listener or a protection is not newly quarantined.
       const isUneditedVitalSetting = inCluster[key] === lastGood[key] && isVitalSetting(key)
       if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
-      const before = withKeys(keys.slice(0, keys.indexOf(key)))
-      const withValue = (value = ''): SettingTexts => ({ ...before, [key]: value })
-      // If the value is unchanged, or the last good value fails too, no edit caused the failure. The key is then marked
-      // `isServed`, so `confirmSuspects` requires it to fail twice.
-      const isServed =
-        applied[key] === lastGood[key] || (key in lastGood && (await test(withValue(lastGood[key]))) !== undefined)
-      const suspect = { without: () => test(before), including: () => test(withValue(applied[key])), isServed }
-      // The test of the running configuration is an additional control, which must pass. Once `isOverdue` is true, it
-      // is skipped for a key that is safe to drop.
-      const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
-      if ((await confirmSuspects([suspect], control)).length === 0) continue
+
+      const earlierSettings = withKeys(keys.slice(0, keys.indexOf(key)))
+      if (!(await this.#confirmSetting(key, earlierSettings, test))) continue
       // The key was already quarantined, so nginx has now rejected its last good value. Discard that value.
       if (isAlreadyQuarantined) quarantine.lastGood.settings = { ...lastGood, [key]: '' }
-      const retest = retestOf(this.#testConfig, this.#renderer.render(subsetOf(withValue(applied[key]))))
+      const failingConfig = this.#renderer.render(subsetOf({ ...earlierSettings, [key]: applied[key] ?? '' }))
+      const retest = retestOf(this.#testConfig, failingConfig)
       return [{ kind: 'setting', key, value: inCluster[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
+  }
+
+  /** Reports whether `earlierSettings` pass `test` by themselves, and fail it once `key` is added. */
+  async #confirmSetting(key: string, earlierSettings: SettingTexts, test: SettingsTest): Promise<boolean> {
+    const { applied, lastGood } = this.#settings
+    const testValue = (value = '') => test({ ...earlierSettings, [key]: value })
+    // If the value is unchanged, or the last good value fails too, no edit caused the failure. The key is then marked
+    // `isServed`, so `confirmSuspects` requires it to fail twice.
+    const isServed =
+      applied[key] === lastGood[key] || (key in lastGood && (await testValue(lastGood[key])) !== undefined)
+    const suspect = { without: () => test(earlierSettings), including: () => testValue(applied[key]), isServed }
+    // The test of the running configuration is an additional control, which must pass. Once `isOverdue` is true, it is
+    // skipped for a key that is safe to drop.
+    const control = this.#running?.isOverdue() && isExpendableSetting(key) ? undefined : this.#running?.test
+    return (await confirmSuspects([suspect], control)).length > 0
   }
 
   /**
@@ -262,7 +285,7 @@ class Search {
   async #testAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })
     if (rejection === undefined || (await this.#test({ ingresses: this.#sample })) !== undefined) return []
-    return this.#entriesFor([ingress], rejection.message, ingress, [])
+    return this.#entriesFor([ingress], rejection.message, { ingress, conflicting: [] })
   }
 
   /**
@@ -275,13 +298,14 @@ class Search {
     const failedAlone = new Map<Ingress, Rejection>()
     const test = async (subset: readonly Ingress[]): Promise<Rejection | undefined> => {
       const rejection = await this.#test({ ingresses: [...this.#sample, ...subset] })
-      const [only] = subset.length === 1 ? subset : []
+      const only = subset.length === 1 ? subset[0] : undefined
       if (only === undefined || rejection === undefined) return rejection
       if (!this.#served.has(only) && errorRefersTo(only, rejection)) failedAlone.set(only, rejection)
       return rejection
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)
     const without: ConfigCheck = () => this.#test({ ingresses: this.#sample })
+    // Each suspect is an `ingress` to test. If it is confirmed, its `invalidIngresses` are quarantined.
     const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
       const withSameError = entries.map(([ingress]) => ingress)
       const isServed = withSameError.some((one) => this.#served.has(one))
@@ -295,7 +319,7 @@ class Search {
     })
     const confirmed = await confirmSuspects(suspects, running, this.#parallel)
     return confirmed.flatMap(({ ingress, invalidIngresses, message }) =>
-      this.#entriesFor(invalidIngresses, message, ingress, []),
+      this.#entriesFor(invalidIngresses, message, { ingress, conflicting: [] }),
     )
   }
 
@@ -305,7 +329,9 @@ class Search {
       (ingresses) => ({ ingresses }),
       (one) => this.#served.has(one),
     )
-    return found.flatMap(({ item, message, before }) => this.#entriesFor([item], message, item, before))
+    return found.flatMap(({ item, message, before }) =>
+      this.#entriesFor([item], message, { ingress: item, conflicting: before }),
+    )
   }
 
   // Builds the quarantine entries for `invalidIngresses`. They are released when a test of `ingress` together with
@@ -313,8 +339,7 @@ class Search {
   #entriesFor(
     invalidIngresses: readonly Ingress[],
     message: string,
-    ingress: Ingress,
-    conflicting: readonly Ingress[],
+    { ingress, conflicting }: { readonly ingress: Ingress; readonly conflicting: readonly Ingress[] },
   ): readonly RetestableEntry[] {
     const candidate = this.#renderer.render({ ingresses: [...conflicting, ingress] })
     const retest = retestOfIngress(this.#pipeline, this.#testConfig, { ingress, conflicting, candidate })

@@ -4,7 +4,10 @@
 // It reads two of the pipeline's output tables (see ../graph/graph.ts): `servers` has the hosts of Ingresses, and
 // `attachments` has each Gateway API route on each of its listeners and hostnames. Both remember the last committed
 // value of each key. A host or route is committed whenever it takes effect, so the committed values are what nginx
-// applies, and the current ones are what it should apply.
+// applies, and the current ones are what it should apply. `changes()` lists the entries in which the two differ.
+//
+// A path *gains* a protection (`isGain`) if, for example, its Ingress gets `auth-url`. Only such paths are denied. In
+// this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
 
 import { deepEqual, groupBy, type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import { parseRulesEntry } from '../../generate/routing/gateway-entry.ts'
@@ -51,6 +54,7 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
   const isServedFromRoutingTable = (host: string, current: Server | undefined): boolean => {
     if (hostsWithBlocks(running).has(host)) return false
     const isRemoved = current === undefined
+    // `peek` lists the values that the routing table has for this key.
     return isRemoved || data.routes.peek(host).length > 0
   }
   // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
@@ -64,6 +68,7 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
       .changes()
       .filter(([host, current]) => !unpushed.has(host) && isServedFromRoutingTable(host, current)),
     attachments: attachments.changes().filter(([key, current]) => {
+      // `entryKey` is the attachment's key in the routing table. A removed attachment has only its committed value.
       const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
       return !unpushed.has(entryKey) && (current === undefined || hasSameValidation(current))
     }),

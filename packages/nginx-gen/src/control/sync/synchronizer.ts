@@ -6,6 +6,9 @@
 //
 // A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
 // without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
+//
+// The *access checks* of a path are its source ranges, authentication and the like. `commitAccess` records which of
+// them nginx applies, so that `#guard` knows which are still waiting for a reload.
 
 import { readFrame } from '../../generate/routing/render-routed.ts'
 import type { ReloadCause } from '../../generate/shared-memory/changes.ts'
@@ -58,6 +61,7 @@ export class Synchronizer {
   #running: RenderedConfig | undefined
   /** The configuration that is being loaded. `#test` sets it, and the next `#render` clears it. */
   #next: NextConfig | undefined
+  /** Why `#next` needs a reload, for the report. */
   #reloadCauses: readonly ReloadCause[] = []
   /** Records the last rendered state as accepted. It is called once nginx serves that state. */
   #accept: ReturnType<typeof checkpoint> | undefined
@@ -68,6 +72,7 @@ export class Synchronizer {
   readonly #guard: AccessGuard
   readonly #updater: PipelineUpdater
   readonly #pusher: DataPusher
+  /** When `#test` last started `nginx -t`. */
   #testedAtMs = 0
   /** The time since which the running configuration has failed `nginx -t` and blocked a reload. */
   #outageSinceMs: number | undefined
@@ -247,15 +252,15 @@ export class Synchronizer {
    */
   async #sidePush(loaded: LoadedConfig): Promise<NginxSyncEvent> {
     try {
-      // Repeat the update until no new regex has to be quarantined.
+      // `update` resolves to true if there are new regexes. Repeat it until none of them has to be quarantined.
       while (await this.#updater.update()) {
         const result = await this.#checkRegexes()
         if (result.kind !== 'quarantined') break
       }
-      const classes = this.#next?.classes.flatMap(({ name }) => (loaded.classes.has(name) ? name : []))
+      const classesInBoth = this.#next?.classes.map(({ name }) => name).filter((name) => loaded.classes.has(name))
       // If a file cannot be written, only the routes that refer to it are held back. The next sync reports the error.
       const files = await this.#pusher.writeNewFiles().catch(() => [])
-      await this.#pushEarly(new Set(classes ?? loaded.classes), files)
+      await this.#pushEarly(new Set(classesInBoth ?? loaded.classes), files)
     } catch {
       // nginx's data is now unknown, so the next sync sends everything and reports any error.
       this.dispatch({ kind: 'data-lost' })
@@ -277,20 +282,21 @@ export class Synchronizer {
 
   /**
    * Finds what made `nginx -t` fail with `message`, and leaves it out. It tries a new `--extension` module first, then
-   * the unused settings classes, and then the cluster's objects.
+   * the unused settings classes, and then the cluster's objects. In each case the result is the event `quarantined`,
+   * which makes the state machine render again.
    */
   async #isolate(message: string): Promise<NginxSyncEvent> {
-    const { baseConfig, used, classes, files } = this.#next as NextConfig
+    const { baseConfig, used: usedClasses, classes, files } = this.#next as NextConfig
     const extension = this.#updater.newExtension()
     const failingTest = extension && (await findExtensionFailure(this.#pipeline, this.#port.test))
     if (failingTest !== undefined) {
       if (this.#pipeline.extension === extension) this.#updater.revertExtension(message, failingTest)
       return { kind: 'quarantined' }
     }
-    // `classes` has those that routes use (`used`), and unused ones kept from the running configuration. Try without
-    // the latter, which may read a variable that no snippet defines any more.
-    if (classes.length > used.length) {
-      const rejection = await this.#port.test({ text: baseConfig.textWith(used), files })
+    // `classes` also has unused settings classes, kept from the running configuration. Try without them, because they
+    // may read a variable that no snippet defines any more.
+    if (classes.length > usedClasses.length) {
+      const rejection = await this.#port.test({ text: baseConfig.textWith(usedClasses), files })
       if (rejection === undefined) {
         // The next configuration takes its unused classes from this list, and so will have none.
         this.#running &&= { ...this.#running, classes: [] }
