@@ -2,6 +2,11 @@
 // `translateIngresses`, `generateNginx`, the admission webhook and the offline tools; the running controller uses its
 // incremental pipeline instead. The result is deterministic, and invalid user input is reported as problems, never
 // thrown.
+//
+// The steps are: select this controller's Ingresses, parse them, decide which may use which host names, build the
+// servers and backends, and add the Gateways. The `base` has what depends only on the flags and the main ConfigMap: the
+// `context` (the snapshot, options and settings), and the `reader`, which parses one Ingress. A function that takes
+// `problems` appends to that list.
 
 import {
   type ClusterSnapshot,
@@ -98,6 +103,7 @@ export function translateWith(
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
   const overBudget = overServerBlockLimit(candidates, context.options)
+  // Keeps the part of each Ingress that those two decisions allow.
   const allowed = candidates.flatMap((parsed) => {
     const decisions = {
       rejected: ownership.rejected.get(printRef(parsed.ref)) ?? [],
@@ -116,7 +122,7 @@ export function translateWith(
       stream: streamServices(context, slicesOf, problems),
     },
     problems,
-    // `denialIn` recognizes the denials, which are not real Ingresses.
+    // Omits the stand-ins that `withDenials` has added, which are not real Ingresses.
     accepted: hosts.ingresses.filter((parsed) => !denialIn(parsed.ingress)).map((parsed) => parsed.ref),
     refused: [
       ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
@@ -190,6 +196,7 @@ function ownIngresses({ snapshot, options }: TranslationBase['context']): {
   readonly problems: readonly Problem[]
 } {
   const { value: selected, problems } = selectIngresses(snapshot, options)
+  // `selectIngresses` reports each rejected Ingress as a problem.
   const invalid = problems.flatMap(({ object }) => snapshot.ingresses.get(object.name, object.namespace) ?? [])
   return { selected, invalid, problems }
 }

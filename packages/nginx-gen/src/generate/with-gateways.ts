@@ -1,8 +1,12 @@
 // Adds the Gateway API objects to a translation of Ingresses, as the last step of `translateCluster`. It also adds the
 // route conditions that depend on nginx's routing, such as a host that an Ingress already serves.
+//
+// A *resolution* is the set of Gateways and routes, with each route attached to its listeners and with their
+// conditions. `extensions` caches the parsed ExtensionRef filters. `reader` parses the annotations of an
+// Ingress, and `slicesOf` looks up the EndpointSlices of a Service.
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
-import type { GatewayResolution, ResolvedRoute } from '@kubewire/kube-model/gateway'
+import type { GatewayResolution, ResolvedListener, ResolvedRoute } from '@kubewire/kube-model/gateway'
 import { createResolverWithout } from '@kubewire/kube-model/internal/gateway'
 import type { Ownership } from '../read/claims/ownership.ts'
 import { rejectedListeners, routeWithout, withForeignHosts } from '../read/claims/without-claims.ts'
@@ -55,21 +59,15 @@ export function withGateways<T extends WithProblems<Model>>(
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
   // Adds the route conditions: hosts that an Ingress serves, incompatible access rules, and ties that a GRPCRoute
   // loses.
-  const withConflictConditions = withAllAccessConflicts(
-    withShadowedHosts(resolved, ports, model),
-    ports,
-    features,
-    model.settings,
-  )
-  const resolution = withAllLostTies(withConflictConditions, ports, features)
-  const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, ({ routes }) => routes)
-  const passthrough = gatewayPassthrough(
-    resolved.gateways,
-    { context, reader },
-    slicesOf,
-    ({ routes }) => routes,
-    (name) => hasIngressHost(model, name),
-  )
+  const withHostConflicts = withShadowedHosts(resolved, ports, model)
+  const withAccessConflicts = withAllAccessConflicts(withHostConflicts, ports, features, model.settings)
+  const resolution = withAllLostTies(withAccessConflicts, ports, features)
+
+  const routesOf = ({ routes }: ResolvedListener): readonly ResolvedRoute[] => routes
+  const isIngressHost = (name: string): boolean => hasIngressHost(model, name)
+  const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, routesOf)
+  const passthrough = gatewayPassthrough(resolved.gateways, { context, reader }, slicesOf, routesOf, isIngressHost)
+
   // If an access restriction in the ConfigMap cannot be applied, `denied` is the reason. `reader({})` gets it by
   // reading an empty Ingress, which cannot have an error of its own.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
@@ -98,9 +96,9 @@ function withRestrictedRoutes(
   // Cached, so that a route is the same object in `routes` and in each of its listeners.
   const restrictRoute = oncePerObject((route: ResolvedRoute) => {
     const key = printRef(route.ref)
-    const restricted = withForeignHosts(routeWithout(route, rejected.get(key) ?? []), (namespace) =>
-      foreignHosts.get(namespace),
-    )
+    const withoutRejectedHosts = routeWithout(route, rejected.get(key) ?? [])
+    // A route without hostnames must not serve the hosts that other namespaces own (`foreignHosts`).
+    const restricted = withForeignHosts(withoutRejectedHosts, (namespace) => foreignHosts.get(namespace))
     return withChallenges(restricted, {
       hosts: ingressHosts(model),
       isAttached: (attachment) => attachments.has(attachment),

@@ -3,10 +3,18 @@
 //
 // The realip module replaces the address at most once per request, from one source (a header or the PROXY protocol). It
 // makes two attempts: the "first try" uses the server's directives, just after the request is read, and the "second
-// try" uses the location's, before the access checks. A port with two possible sources uses one attempt for each.
+// try" uses the location's, before the access checks.
 //
 // With SSL passthrough, a stream server (the "hop", see passthrough.ts) accepts all HTTPS connections. It forwards them
 // to the HTTPS server over loopback, with the address of its own peer in a PROXY header.
+//
+// Each port is in one of three cases:
+//
+// 1. One source: the first try reads it, and there is no second try.
+// 2. A forwarding header behind the hop (`isHiddenByHop`): the first try reads the header. If that does not replace the
+//    address, the second try reads the hop's PROXY header.
+// 3. The PROXY protocol and a forwarding header (`usesProtocolAndHeader`): nginx joins both in an *internal header*.
+//    The first try trusts no address, and the second try reads that header.
 
 import { type Ip, ipOf, parseCidrSloppy, parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -31,7 +39,7 @@ export interface ClientSource {
  * The loopback addresses from which the hop connects to the HTTPS server. It uses `trusted` if its own peer is a
  * trusted proxy, whose forwarding header may be used, and `untrusted` otherwise. `both` is the range of the two.
  */
-const hop = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
+const hopAddresses = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
 /** Returns the client source of the address that Ingresses are served on, according to the ConfigMap. */
 export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
@@ -67,9 +75,8 @@ export function gatewaySource(
 }
 
 /**
- * Reports whether the hop can hide the client's address until the second try. On such a port the first try reads the
- * forwarding header. A request without a trusted header keeps the hop's loopback address, until the second try reads
- * the hop's PROXY header.
+ * Reports whether the hop can hide the client's address: a request without a trusted forwarding header keeps the hop's
+ * loopback address until the second try.
  */
 export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: ClientSource): boolean {
   return isBehindHop && header !== undefined && !usesProxyProtocol
@@ -80,7 +87,7 @@ export function isHiddenByHop({ isBehindHop, header, usesProxyProtocol }: Client
  * and to 0 otherwise.
  */
 export function renderPeerTrust(source: ClientSource, variable: string): ConfigNode {
-  return renderMembership('$realip_remote_addr', variable, proxiesOf(source))
+  return renderIsInRanges('$realip_remote_addr', variable, proxiesOf(source))
 }
 
 /**
@@ -97,10 +104,10 @@ export function renderSenderTrust(source: ClientSource, variable: string, peerTr
     return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
   }
   const peer = isHiddenByHop(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
-  return renderMembership(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trusted)
+  return renderIsInRanges(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trusted)
 }
 
-function renderMembership(address: string, variable: string, ranges: readonly string[]): ConfigNode {
+function renderIsInRanges(address: string, variable: string, ranges: readonly string[]): ConfigNode {
   return block('geo', [address, variable], [directive('default', 0), ...ranges.map((range) => directive(range, 1))])
 }
 
@@ -113,7 +120,7 @@ export function hasHidingHop(model: Model): boolean {
 /** Renders the realip directives of the first try, for the `http` block or a server. */
 export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
   const { trusted, header, isBehindHop } = source
-  if (isHiddenByHop(source)) return renderTry(header, [...trusted.flatMap(withoutUntrustedHop), hop.trusted])
+  if (isHiddenByHop(source)) return renderTry(header, [...trusted.flatMap(withoutUntrustedHop), hopAddresses.trusted])
   // Trusts no address yet: until nginx overwrites the internal header, it contains whatever the client sent.
   if (usesProtocolAndHeader(source)) return renderTry(header, [])
   return trusted.length > 0 || isBehindHop ? renderTry(header, proxiesOf(source)) : []
@@ -123,7 +130,7 @@ export function renderFirstTry(source: ClientSource): readonly ConfigNode[] {
  * Renders the realip directives of the second try, which every location needs. Returns none if the first try is enough.
  */
 export function renderSecondTry(source: ClientSource): readonly ConfigNode[] {
-  if (isHiddenByHop(source)) return renderTry(undefined, [hop.both])
+  if (isHiddenByHop(source)) return renderTry(undefined, [hopAddresses.both])
   return usesProtocolAndHeader(source) ? renderTry(source.header, proxiesOf(source)) : []
 }
 
@@ -138,8 +145,8 @@ export function renderRealIp(model: Model): readonly ConfigNode[] {
 }
 
 /**
- * Renders the directives that make the hop connect from `hop.trusted` or `hop.untrusted`, depending on its peer.
- * Returns one list for the `stream` block and one for the hop's server.
+ * Renders the directives that make the hop connect from the `trusted` or `untrusted` one of `hopAddresses`, depending
+ * on its peer. Returns one list for the `stream` block and one for the hop's server.
  *
  * @param port - the hop's port, which makes the variable names unique
  * @param targetVariable - the nginx variable that holds the address to which the hop connects
@@ -154,10 +161,10 @@ export function renderHopSource(
   if (!isHiddenByHop(source)) return { stream: [], server: [] }
   const sourceAddress = `$hop_address_${port}`
   const bindAddress = `$hop_bind_${port}`
-  const entries = source.trusted.map((range) => directive(range, hop.trusted))
+  const entries = source.trusted.map((range) => directive(range, hopAddresses.trusted))
   return {
     stream: [
-      block('geo', [sourceAddress], [directive('default', hop.untrusted), ...entries]),
+      block('geo', [sourceAddress], [directive('default', hopAddresses.untrusted), ...entries]),
       // Binds only when connecting to the HTTPS server, because the other targets are Unix sockets.
       block('map', [targetVariable, bindAddress], [directive(httpsServer, sourceAddress)]),
     ],
@@ -185,12 +192,12 @@ function renderTry(header: string | undefined, trusted: readonly string[]): read
 }
 
 /**
- * Removes `hop.untrusted` (127.0.4.45) from a trusted range. Otherwise a range such as 127.0.0.0/8 would make every
- * peer of the hop trusted. For example, 127.0.4.44/30 gives 127.0.4.44/32 and 127.0.4.46/31.
+ * Removes `hopAddresses.untrusted` (127.0.4.45) from a trusted range. Otherwise a range such as 127.0.0.0/8 would make
+ * every peer of the hop trusted. For example, 127.0.4.44/30 gives 127.0.4.44/32 and 127.0.4.46/31.
  */
 function withoutUntrustedHop(range: string): readonly string[] {
   const cidr = parseCidrSloppy(range.includes('/') ? range : `${range}/32`)
-  const address = (parseIp(hop.untrusted) as Ip).value
+  const address = (parseIp(hopAddresses.untrusted) as Ip).value
   if (cidr?.family !== 4) return [range]
   if (address < cidr.first || address > cidr.last) return [range]
   // Halves the range repeatedly. Each time, the half without the address is kept, and the other is halved again.
@@ -209,8 +216,9 @@ function withoutUntrustedHop(range: string): readonly string[] {
  * `$remote_addr` and `$realip_remote_addr` would have without the hop.
  */
 function renderAddressVariables(): readonly ConfigNode[] {
-  const entries = [directive('default', 0), directive(hop.both, 1)]
-  const unlessHop = (isHop: string, name: string): ConfigNode =>
+  const entries = [directive('default', 0), directive(hopAddresses.both, 1)]
+  // Defines `$kubewire_NAME` as `$NAME`, or as the address in the PROXY header if the variable `isHop` is 1.
+  const withoutHop = (isHop: string, name: string): ConfigNode =>
     block(
       'map',
       [isHop, `$kubewire_${name}`],
@@ -221,8 +229,8 @@ function renderAddressVariables(): readonly ConfigNode[] {
     // early.
     block('geo', ['$kubewire_is_hop'], entries),
     block('geo', ['$realip_remote_addr', '$kubewire_was_hop'], entries),
-    unlessHop('$kubewire_is_hop', 'remote_addr'),
-    unlessHop('$kubewire_was_hop', 'realip_remote_addr'),
+    withoutHop('$kubewire_is_hop', 'remote_addr'),
+    withoutHop('$kubewire_was_hop', 'realip_remote_addr'),
   ]
 }
 

@@ -1,5 +1,9 @@
 // Builds the `RenderModel`: the values that are computed once per rendering and then read by every server and location.
 // It also carries the caches that let the next rendering reuse unchanged servers and locations.
+//
+// The `Model` is the translated Ingresses and settings. A *family* is a group of related annotations, such as those for
+// CORS, and a location's `features` are the parsed values of each family. The *settings part* of a location is the
+// directives that its annotations produce; it excludes the `set` directives that identify its Ingress and Service.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
@@ -31,9 +35,9 @@ export interface RenderModel {
    */
   readonly hoists: boolean
   /**
-   * How much of the configuration is moved into Lua (see read/flags/form.ts). The forms with a routing table (`routed`
-   * and `route-data`) are set only while a settings class is rendered: a named location that all routes with equal
-   * settings share. A host that has its own server block is never rendered in those forms.
+   * How much of the configuration is moved into Lua (see read/flags/form.ts). This file sets the form for hosts with
+   * their own server block. Dynamic routing replaces it with `routed` or `route-data` to render the named locations
+   * that the hosts in the Lua routing table share.
    */
   readonly form: ConfigForm
   /** The location defaults that are written in the `http` block. */
@@ -140,8 +144,8 @@ function unchangedServers(
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
   const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
-  // Thousands of locations share a few `features` objects (parsed annotation values), so each pair of them is compared
-  // only once.
+  // Thousands of locations share a few `features` objects, so `isSameFeatures(a)(b)` memoizes each pair. The two
+  // functions after it then give `deepEqual` the old value of the field that they have already compared.
   const isSameFeatures = oncePerObject((current: FeatureValues) =>
     oncePerObject((old: FeatureValues) => deepEqual(old, current)),
   )
@@ -154,7 +158,7 @@ function unchangedServers(
     current.locations.every((location, index) => isSameLocation(location, old.locations[index])) &&
     deepEqual({ ...current, locations: old.locations }, old)
   const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
-  const kept: RenderModel['servers'] = new WeakMap()
+  const stillValid: RenderModel['servers'] = new WeakMap()
   for (const server of model.servers) {
     const old = byHost.get(server.host)
     if (old === undefined) continue
@@ -164,9 +168,9 @@ function unchangedServers(
       ({ route: { backend } }) =>
         isSameBackend(backend) && (backends.get(backend)?.alternatives ?? []).every(isSameBackend),
     )
-    if (rendered && hasSameBackends) kept.set(server, rendered)
+    if (rendered && hasSameBackends) stillValid.set(server, rendered)
   }
-  return kept
+  return stillValid
 }
 
 function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigPaths): boolean {

@@ -20,17 +20,24 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
   const realIpDirectives = renderSecondTry(source)
   if (realIpDirectives.length === 0) return nodes
   const isAddressHidden = isHiddenByHop(source)
+
   const rewriteNode = (node: ConfigNode): readonly ConfigNode[] => {
     // A snippet is raw text. It is parsed only if it may contain something to change, and kept if it does not parse.
     if (node.kind === 'raw' && /\b(?:location|geo|remote_addr)\b/.test(node.text)) {
       const { value, problems } = parseConfig(node.text)
       return problems.length === 0 ? value.flatMap(rewriteNode) : [node]
     }
-    if (node.kind !== 'block') return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
-    // The blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
-    if (isKubewireVariable(node.args.at(-1))) return [node]
-    const hasOwnHeader = node.children.some((child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'))
-    if (hasOwnHeader && !isAddressHidden) return [withTrustedProxies(node, realIpDirectives)]
+    if (node.kind === 'block') return [rewriteBlock(node)]
+    return [isAddressHidden ? replaceTexts(node, replaceRemoteAddr) : node]
+  }
+
+  const rewriteBlock = (node: Block): Block => {
+    // The `map` and `geo` blocks that define the `$kubewire_*` variables must keep reading the real `$remote_addr`.
+    if (isKubewireVariable(node.args.at(-1))) return node
+    const snippetSetsHeader = node.children.some(
+      (child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'),
+    )
+    if (snippetSetsHeader && !isAddressHidden) return withTrustedProxies(node, realIpDirectives)
     // nginx rejects a location that has these directives twice.
     const needsDirectives =
       node.name === 'location' &&
@@ -39,8 +46,9 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
       isServer(child) ? cachedWithSecondTry(child, source) : rewriteNode(child),
     )
     if (needsDirectives) children.push(...realIpDirectives)
-    return [{ ...node, args: isAddressHidden ? argsWithClientAddress(node) : node.args, children }]
+    return { ...node, args: isAddressHidden ? argsWithClientAddress(node) : node.args, children }
   }
+
   return nodes.flatMap(rewriteNode)
 }
 

@@ -2,6 +2,14 @@
 // access rules that admitted it. The controller uses the records to close sessions that newer rules would reject.
 //
 // read/model/session.ts defines the record format, and lua/kubewire/session_watch.lua reports and closes the sessions.
+// In names, *login* means an authentication method: `basic` or `external`. The variables of an HTTP request are:
+//
+// - `$kubewire_session`: the record, as tab-separated fields. The first lists the access rules, such as `@basic any`.
+// - `$kubewire_request`: the last fields of the record, which are the same expression in every location.
+// - `$kubewire_login`: under `satisfy any`, the method that admitted the client.
+// - `$kubewire_filter_login`: `external` if the route has an ExternalAuth filter.
+//
+// SSL passthrough connections never reach an HTTP server. The last four functions let an njs script record those.
 
 import { type Cidr, compareText } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -120,6 +128,7 @@ function listRuleTokens(requirements: AccessRequirements, context: RenderContext
  */
 function renderUsedAuthMethod(requirements: AccessRequirements): readonly Placed[] {
   const [firstMethod = '', secondMethod] = requirements.logins
+  // The name of a variable that is empty for an allowed address, and `firstMethod` for any other.
   const byAddress = `kubewire_login_${hashText(JSON.stringify(requirements)).slice(0, 16)}`
   const hasAllowList = requirements.allowed.length > 0
   const placed = [at('variables', directive('set', '$kubewire_login', hasAllowList ? byAddress : firstMethod))]

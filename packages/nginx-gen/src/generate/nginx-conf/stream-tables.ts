@@ -2,14 +2,15 @@
 // controller's pipeline. Changing a table needs no reload, which would end the UDP sessions of every port. All rows of
 // a file have the same length, so the script can seek to any row.
 //
-// The files are:
+// The files, here for TCP port 5432, are:
 // - `tcp-5432`: sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. For each session, the script draws a random
 //   number below 10⁹ and takes the hostname's first row whose LAST-DRAW is at least that number.
-// - BACKEND (a hash): one row with the target of each endpoint.
+//   With weights 1 and 3, the two rows have the LAST-DRAW 249999999 and 999999999.
+// - BACKEND (a hash): one `host:port` row for each endpoint.
 // - ORIGIN (a hash): the route and its Service, which the script records with each session. Ports from the TCP and UDP
 //   ConfigMaps have none.
-// - `tcp-5432.ranges`: source ranges as `allow4-LAST allow4-FIRST`, and likewise `allow6`, `deny4` and `deny6`. They
-//   are sorted, disjoint and hexadecimal.
+// - `tcp-5432.ranges`: sorted, disjoint source ranges, each as its last and first address in hexadecimal. Allowing
+//   10.0.0.0/8 gives `allow4-0affffff allow4-0a000000`. The other prefixes are `allow6`, `deny4` and `deny6`.
 
 import { compareText, groupBy, joinHostPort, type ObjectRef, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -27,7 +28,7 @@ import { tableName } from './stream-script.ts'
 export type StreamTables = ReadonlyMap<string, string>
 
 /** One weighted target of a hostname. `backend` and `origin` are file names; an empty `backend` means no endpoints. */
-interface Share {
+interface WeightedFiles {
   readonly weight: number
   readonly backend: string
   readonly origin?: string
@@ -56,27 +57,30 @@ export function renderStreamTables(
 ): StreamTables {
   const tables = new Map<string, string>()
   // Adds a backend's file and returns its name, or an empty string if the backend has no usable endpoint.
-  const addBackend = (name: string, isUdp: boolean, listed: readonly BackendEndpoint[]): string => {
+  const addBackend = (name: string, protocol: string, listed: readonly BackendEndpoint[]): string => {
     if (tables.has(name)) return name
     const endpoints = usableEndpoints(listed, resolve, model)
     if (endpoints.length === 0) return ''
-    const targets = isUdp
-      ? endpoints.map(({ address, port }) => joinHostPort(address, port))
-      : withFailoverTargets(endpoints)
+    const targets =
+      protocol === 'UDP'
+        ? endpoints.map(({ address, port }) => joinHostPort(address, port))
+        : withFailoverTargets(endpoints)
     tables.set(name, printRows(targets))
     return name
   }
+
   // A port of the TCP and UDP ConfigMaps has one backend, for any hostname.
   for (const { protocol, port, endpoints } of model.stream) {
-    const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol === 'UDP', endpoints)
+    const backend = addBackend(hashText(JSON.stringify([protocol, port])), protocol, endpoints)
     tables.set(`${protocol.toLowerCase()}-${port}`, printRows(rowsOf('*', [{ weight: 1, backend }])))
   }
   // Cached, because all hostnames of a route share its backends.
-  const backendFile = oncePerObject((backend: StreamBackend) =>
-    addBackend(tableName(backend), backend.protocol === 'UDP', backend.endpoints),
+  const addStreamBackend = oncePerObject((backend: StreamBackend) =>
+    addBackend(tableName(backend), backend.protocol, backend.endpoints),
   )
-  const shareOf = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): Share => {
-    const name = backend ? backendFile(backend) : ''
+  // Adds the BACKEND and ORIGIN files of a route's target, and returns their names.
+  const addTarget = (route: ObjectRef | undefined, { weight, backend }: StreamTarget): WeightedFiles => {
+    const name = backend ? addStreamBackend(backend) : ''
     const recordsOrigin = route !== undefined && watchesSessions(model.options)
     if (name === '' || !recordsOrigin) return { weight, backend: name }
     const text = printOrigin(route, backend && [backend.service])
@@ -87,7 +91,7 @@ export function renderStreamTables(
     const rows = servedHosts(stream, model).flatMap(({ hostname, route, targets }) =>
       rowsOf(
         hostname,
-        targets.map((target) => shareOf(route, target)),
+        targets.map((target) => addTarget(route, target)),
       ),
     )
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
@@ -96,7 +100,10 @@ export function renderStreamTables(
     tables.set(portFile, printRows(rows.sort()))
   }
   // nginx.conf refers to these files directly, so a backend without endpoints needs an empty file.
-  for (const backend of headless) if (backendFile(backend) === '') tables.set(tableName(backend), '')
+  for (const backend of headless) {
+    const hasFile = addStreamBackend(backend) !== ''
+    if (!hasFile) tables.set(tableName(backend), '')
+  }
   return tables
 }
 
@@ -148,13 +155,13 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
  * Returns the rows that split a hostname's sessions by weight. A row without a backend makes the script close the
  * connection.
  */
-function rowsOf(hostname: string, shares: readonly Share[]): string[] {
+function rowsOf(hostname: string, targetFiles: readonly WeightedFiles[]): string[] {
   const key = hashText(hostname)
-  const total = shares.reduce((sum, { weight }) => sum + weight, 0)
+  const total = targetFiles.reduce((sum, { weight }) => sum + weight, 0)
   if (total === 0) return [`${key} ${drawLimit - 1}`]
   const rows: string[] = []
   let cumulativeWeight = 0
-  for (const { weight, backend, origin } of shares) {
+  for (const { weight, backend, origin } of targetFiles) {
     if (weight === 0) continue
     cumulativeWeight += weight
     const lastDraw = Math.ceil((cumulativeWeight / total) * drawLimit) - 1

@@ -2,7 +2,12 @@
 // named locations that routes with equal settings share. Any change of the base configuration needs a reload. Called by
 // the controller's pipeline and by render-routed.ts.
 //
-// Most hosts are "routed": they have no server block, and a Lua router looks them up in the routing table.
+// Most hosts are *routed*: they have no server block, and a Lua *router* looks them up in the routing table. The router
+// normally runs in nginx's default server. But a block with a name such as `*.example.org` would take the requests for
+// the routed host `shop.example.org` first. So a second server with the router, the *listing server*, has such hosts in
+// its `server_name`.
+//
+// `render` is the model (the translated cluster objects) together with the paths and caches that rendering needs.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import {
@@ -19,9 +24,10 @@ import { luaRoute } from '../../read/annotations/lua-directives.ts'
 import { aliasPatterns, createOverlapTest, ingressHostPattern, patternRegex } from '../../read/claims/name-pattern.ts'
 import type { Model } from '../../read/model/model.ts'
 import { catchAllHost, type NamePattern, type Server } from '../../read/model/server.ts'
+import type { Router } from '../nginx-conf/http.ts'
 import { ingressAddressSource } from '../nginx-conf/real-ip.ts'
 import { renderTree } from '../nginx-conf/render.ts'
-import type { RenderedServer } from '../nginx-conf/render-model.ts'
+import type { RenderedServer, RenderModel } from '../nginx-conf/render-model.ts'
 import { withSecondTry } from '../nginx-conf/second-try.ts'
 import { renderSharedRouter, withDefaultsRestored } from './gateway-headers.ts'
 import { hasCatchAllIngress, renderGatewayHttp, renderListingServer, renderSharedServers } from './gateway-servers.ts'
@@ -57,7 +63,7 @@ export interface BaseConfig {
 export function renderBaseConfig(routing: Routing): BaseConfig {
   const hosts = planModel(routing)
   const { treeWith, table, used } =
-    withRouter(routing, hosts) ?? withOnlyGateways(routing, hosts) ?? withoutRouter(routing)
+    renderFullRouting(routing, hosts) ?? renderGatewayRouting(routing, hosts) ?? renderWithoutRouter(routing)
   return { hash: hashText(printConfig(treeWith([]))), treeWith, table, used, hosts }
 }
 
@@ -74,7 +80,7 @@ type RenderedParts = Pick<BaseConfig, 'treeWith' | 'table' | 'used'>
 /**
  * Renders the variant in which the router serves Ingress hosts. Returns `undefined` if it is impossible or unneeded.
  */
-function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
+function renderFullRouting(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { model } = render
   if (whyNoRouter(model) !== undefined) return undefined
@@ -84,9 +90,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   const redirectsNeedBlocks = wwwRedirectsNeedBlocks(model)
   const redirectServers = redirectsNeedBlocks ? model.wwwRedirects : []
   const redirectRoutes = redirectsNeedBlocks ? [] : model.wwwRedirects
-  // A server block with a wildcard or regex name could capture routed hosts. An additional server (`listing`) lists
-  // such hosts in its `server_name`, and passes their requests to the router.
-  const names = listedNames(
+  const namesToList = listedNames(
     [...namesOfHosts(routed, redirectRoutes), ...namesWithoutServer(model)],
     withBlocks,
     redirectServers,
@@ -94,7 +98,7 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   // The router is nginx's default server, unless the catch-all host needs a server block.
   const isDefaultServer = routed.some(({ host }) => host === catchAllHost)
   const hasGatewayPorts = Boolean(model.gateway?.ports.length)
-  const needsRouter = isDefaultServer || names.length > 0 || hasGatewayPorts
+  const needsRouter = isDefaultServer || namesToList.length > 0 || hasGatewayPorts
   if (!needsRouter) return undefined
   const blocksRender = { ...render, model: { ...model, servers: withBlocks, wwwRedirects: redirectServers } }
   // A client must not reach a host that requires client certificates over a TLS connection to another host. nginx
@@ -105,36 +109,52 @@ function withRouter(routing: Routing, hosts: readonly HostPlan[]): RenderedParts
   )
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const { gateway } = model
-    // With Gateway API, one server handles both Ingresses and routes, and needs other header directives and another Lua
-    // router call.
-    const routerNodes = gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
-    const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
-      const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
-      // `~.` matches every name. nginx takes the first regex that matches, and the default server comes last.
-      if (matchesEverySni && name === catchAllHost) head.push(directive('server_name', regex('~.')))
-      return routerServer(head, classes, [routerNodes.router])
-    }
-    // If the router is not the default server, `listing` is its only server, and is needed even without names.
-    const listing =
-      names.length > 0 || !isDefaultServer ? serverOf(placeholderServerName, renderNames(names)) : undefined
-    const defaultServer = isDefaultServer
-      ? serverOf(catchAllHost, [])
-      : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
-    const tree = renderTree(
-      render,
-      { ...defaultServer, listing: listing && { server: listing.server, names } },
-      blocksRender,
-    )
+    const router = renderRouter(render, classes, { namesToList, isDefaultServer, matchesEverySni })
+    const tree = renderTree(render, router, blocksRender)
     const gatewayHttp =
       gateway === undefined ? [] : renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render)
     return withRouterHttp(withSharedAddress(tree, model, classes), gatewayHttp)
   }
   const { table, used } = routesOf(routed, redirectRoutes, routing)
-  // Adds the built-in classes, so `used` is never empty when there is a router.
+  // Adds the classes of nginx's own paths, such as the health check, so `used` is never empty when there is a router.
   const builtIn = routerParts(render).builtInPaths.map(
     ({ settingsClass }) => [settingsClass.name, settingsClass] as const,
   )
   return { table, used: new Map([...used, ...builtIn]), treeWith }
+}
+
+/** Which servers run the router, and for which names. */
+interface RouterLayout {
+  /** The names of the listing server. */
+  readonly namesToList: readonly NamePattern[]
+  readonly isDefaultServer: boolean
+  /** Whether the default server also gets a `server_name` that matches every name. */
+  readonly matchesEverySni: boolean
+}
+
+/** Renders the servers that run the router: the default server, the listing server, or both. */
+function renderRouter(
+  render: RenderModel,
+  classes: readonly SettingsClass[],
+  { namesToList, isDefaultServer, matchesEverySni }: RouterLayout,
+): Router {
+  const { model } = render
+  // With Gateway API, one server handles both Ingresses and routes, and needs other header directives and another Lua
+  // router call.
+  const routerNodes = model.gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
+  const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
+    const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
+    // `~.` matches every name. nginx takes the first regex that matches, and the default server comes last.
+    if (matchesEverySni && name === catchAllHost) head.push(directive('server_name', regex('~.')))
+    return routerServer(head, classes, [routerNodes.router])
+  }
+  // If the router is not the default server, the listing server is its only one, and is needed even without names.
+  const needsListing = namesToList.length > 0 || !isDefaultServer
+  const listing = needsListing ? serverOf(placeholderServerName, renderNames(namesToList)) : undefined
+  const defaultServer = isDefaultServer
+    ? serverOf(catchAllHost, [])
+    : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
+  return { ...defaultServer, listing: listing && { server: listing.server, names: namesToList } }
 }
 
 /** Adds the directives that the server blocks of Ingresses need when Gateways share their address. */
@@ -158,13 +178,13 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
  * Renders the variant in which Ingress hosts keep their server blocks. The router serves only Gateways, and ACME solver
  * Ingresses (those with only challenge paths) on the hosts of Gateway API routes.
  */
-function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
+function renderGatewayRouting(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
   const { gateway, servers } = render.model
   if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
   // Requests that match no rule get the default server's responses, unless an Ingress without a host uses that server.
-  const unmatched = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
-  // A route's hostname must be listed only if a wildcard or regex `server-alias` would otherwise capture it.
+  const fallbackServers = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
+  // The listing server needs a route's hostname only if a wildcard or regex `server-alias` would otherwise capture it.
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
   // In this variant, `planModel` routes no hosts other than those of solvers.
@@ -182,17 +202,18 @@ function withOnlyGateways(routing: Routing, hosts: readonly HostPlan[]): Rendere
       names.length > 0 ? { server: renderListingServer(renderNames(names), classes, render), names } : undefined
     // A comment takes the place of the Ingresses' router.
     const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
-    return withRouterHttp(withSharedAddress(renderTree(render, router, blocksRender), render.model, classes), [
+    const tree = withSharedAddress(renderTree(render, router, blocksRender), render.model, classes)
+    return withRouterHttp(tree, [
       // `withSecondTry` adds realip directives to the locations, for the realip module's second attempt to replace the
       // client address, just before the access checks.
       ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(render.model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
   }
-  return { ...routesOf([...unmatched, ...solvers], [], routing), treeWith }
+  return { ...routesOf([...fallbackServers, ...solvers], [], routing), treeWith }
 }
 
-function withoutRouter({ render }: Routing): RenderedParts {
+function renderWithoutRouter({ render }: Routing): RenderedParts {
   const tree = renderTree(render)
   return { treeWith: () => tree, table: {}, used: new Map() }
 }

@@ -1,6 +1,9 @@
 // Converts the filters, timeouts and retries of a Gateway API rule into an "action": JSON in the routing table that Lua
 // applies to each request. Called by gateway-rules.ts. The values never appear in nginx.conf, so they need no nginx
-// escaping.
+// escaping. gateway-entry.ts describes each field of the result (`ActionEntry`).
+//
+// A *managed header* is a request header that nginx sets itself, such as `Host` or `X-Forwarded-For`. Lua cannot change
+// it in the request, and changes the nginx variable that supplies its value instead.
 
 import type { CorsFilter, HeaderChange, ResolvedAuth, ResolvedRule, UrlRewrite } from '@kubewire/kube-model/gateway'
 import { escapePath } from '../../language/encoding/escape-path.ts'
@@ -16,8 +19,8 @@ import { redirectsAfterAccessCheck } from './target-features.ts'
 
 /**
  * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
- * `managedHeaders` are the request headers that nginx sets itself. A filter changes such a header through a
- * variable.
+ * Of the target, `features` are its parsed annotations, and `isExempt` says that it skips an access rule because it
+ * only answers ACME challenges.
  */
 export function actionOf(
   rule: ResolvedRule,
@@ -27,24 +30,18 @@ export function actionOf(
 ): ActionEntry | undefined {
   // A target with a `failure`, such as a missing Service, answers an error. gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
-  const { redirect, rewrite, cors } = filters
+  const { redirect, rewrite, cors, externalAuth } = filters
   // Both filters can replace the path, and the action stores that apart from the rest of a redirect.
-  const { path, ...redirectTarget } = redirect ?? rewrite ?? {}
-  const hostChange: readonly HeaderChange[] =
-    rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
-  const variableOf = (name: string): string | undefined =>
-    managedHeaders.some((header) => header.name.toLowerCase() === name.toLowerCase())
-      ? managedVariable(name)
-      : undefined
+  const { path, ...redirectWithoutPath } = redirect ?? rewrite ?? {}
+  // If a redirect filter precedes the ExternalAuth filter, the request is redirected without authentication.
+  const authenticates = externalAuth !== undefined && externalAuth.before?.redirect === undefined
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
-    redirect: redirect && redirectTarget,
+    redirect: redirect && redirectWithoutPath,
     // False becomes `undefined` here and below, so that the field is omitted from the JSON.
     redirectsLate: redirectsAfterAccessCheck(filters, features) || undefined,
     path: path && pathOf(path),
-    request: unlessEmpty(
-      [...filters.requestHeaders, ...hostChange].map((change) => ({ ...change, variable: variableOf(change.name) })),
-    ),
+    request: requestChangesOf(filters, managedHeaders),
     response: unlessEmpty(filters.responseHeaders),
     cors: cors && corsOf(cors),
     mirrors: unlessEmpty(
@@ -55,20 +52,29 @@ export function actionOf(
     // A rule with a timeout but no `retry` still fails over to two more endpoints, but not after a timeout.
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
-    // If a redirect filter precedes the ExternalAuth filter, the request is redirected without authentication.
-    auth:
-      filters.externalAuth && filters.externalAuth.before?.redirect === undefined
-        ? authOf(filters.externalAuth, managedHeaders, settings)
-        : undefined,
-    // The rule solves ACME challenges and is exempt from an access rule. Lua then accepts only the requests that an
-    // ACME server sends.
+    auth: authenticates ? authOf(externalAuth, managedHeaders, settings) : undefined,
+    // Lua then accepts only the requests that an ACME server sends.
     isChallenge: isExempt || undefined,
   }
   const isEmpty = Object.values(action).every((value) => value === undefined)
   return isEmpty ? undefined : { ...action, isHttp2: backend?.isHttp2 }
 }
 
-/** Converts an ExternalAuth filter. gateway-entry.ts describes the fields of the result. */
+/** Returns the changes of the RequestHeaderModifier filter, followed by the `Host` that a URLRewrite filter sets. */
+function requestChangesOf(
+  { requestHeaders, rewrite }: ServedTarget['target']['filters'],
+  managedHeaders: readonly RequestHeader[],
+): ActionEntry['request'] {
+  const hostChange: readonly HeaderChange[] =
+    rewrite?.hostname === undefined ? [] : [{ action: 'set', name: 'Host', value: rewrite.hostname }]
+  const changes = [...requestHeaders, ...hostChange].map((change) => {
+    const isManaged = managedHeaders.some(({ name }) => name.toLowerCase() === change.name.toLowerCase())
+    return { ...change, variable: isManaged ? managedVariable(change.name) : undefined }
+  })
+  return unlessEmpty(changes)
+}
+
+/** Converts an ExternalAuth filter. */
 function authOf(
   { backend, pathPrefix, requestHeaders, responseHeaders, before }: ResolvedAuth,
   managedHeaders: readonly RequestHeader[],
@@ -89,6 +95,7 @@ function authOf(
     sent: requestHeaders
       .filter(isUsualAuthHeader)
       .map((name) => [authHeaderVariable(name), valueVariable(name, managedHeaders)]),
+    // The number of header changes that Lua applies before the auth subrequest.
     changesBefore: firstAddressChange === -1 ? changes.length : firstAddressChange,
     path: rewrite?.path && pathOf(rewrite.path),
     host: rewrite?.hostname,
@@ -118,7 +125,10 @@ function secondsOf(ms: number | undefined): number | undefined {
   return limitedMs / 1000
 }
 
-/** Percent-encodes a replacement path and gives it a leading slash. Escapes that it already has are kept. */
+/**
+ * Percent-encodes a replacement path and gives it a leading slash. Escapes that it already has are kept. A prefix loses
+ * its trailing slash.
+ */
 function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
   const escaped = escapePath(replaceFullPath ?? replacePrefixMatch)
     .replaceAll(/%25(?=[0-9a-f]{2})/gi, '%')

@@ -4,7 +4,15 @@
 //
 // A "socket" in a key is `http` or `https` on the address shared with Ingresses, or else the local port of a Gateway.
 // Keys start with a capital letter. Host headers and SNI names are lower-cased before a lookup, so a client cannot
-// request one of these keys.
+// request one of these keys. An HTTPRoute for shop.example.org on a listener for `*.example.org` gives:
+//
+// - `Lhttp *.example.org`: the listener.
+// - `Rhttp *.example.org shop.example.org`: a `RulesEntry`. Its `routes` lists the *matches* of all rules, and its
+//   `exact`, `prefix` and `patterns` map a path to an index in that list.
+// - `S` and a hash: a value that entries refer to by its key, such as the *targets* (backendRefs) of a rule.
+//
+// `MatchEntry` and `TargetEntry` describe the data after those keys are resolved. `PrintedEntry` and the `Stored…`
+// types describe it as it is stored.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { HeaderChange, RequestRedirect } from '@kubewire/kube-model/gateway'
@@ -228,15 +236,12 @@ export function printRulesEntry(
     return match.exact ?? `prefix ${match.prefix}`
   })
   for (const chain of chains.values()) {
-    const route = routes.length
-    const { exact, prefix, pattern } = chain[0] as StoredMatch
-    // `start` is text that a URI must begin with for the regex to be tried. Empty means that it is always tried.
-    if (pattern !== undefined) paths.push({ start: '', pattern, route })
-    else if (exact !== undefined) paths.push({ match: 'exact', path: exact, route })
-    else paths.push({ match: 'prefix', path: `${prefix}/`, route })
-    for (const match of chain) {
-      const isLast = routes.length === route + chain.length - 1
-      routes.push(isLast ? match.text : withJsonField(match.text, 'next', String(routes.length + 1)))
+    const firstIndex = routes.length
+    const lastIndex = firstIndex + chain.length - 1
+    paths.push(indexedPathOf(chain[0] as StoredMatch, firstIndex))
+    for (const { text } of chain) {
+      const isLast = routes.length === lastIndex
+      routes.push(isLast ? text : withJsonField(text, 'next', String(routes.length + 1)))
     }
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
@@ -245,6 +250,14 @@ export function printRulesEntry(
   // The matches are already JSON, so `routes` is left out here and appended as text.
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
   return withJsonField(head, 'routes', `[${routes.join()}]`)
+}
+
+/** Returns the path of a match for the path index. `route` is the position of the first match with that path. */
+function indexedPathOf({ exact, prefix, pattern }: StoredMatch, route: number): IndexedPath {
+  // `start` is text that a URI must begin with for the regex to be tried. Empty means that it is always tried.
+  if (pattern !== undefined) return { start: '', pattern, route }
+  if (exact !== undefined) return { match: 'exact', path: exact, route }
+  return { match: 'prefix', path: `${prefix}/`, route }
 }
 
 /** Appends a field to the JSON text of a non-empty object, without parsing it. */

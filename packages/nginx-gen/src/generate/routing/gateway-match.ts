@@ -3,7 +3,8 @@
 // it re-authorizes open sessions.
 //
 // A *socket* is where the request arrived: `http` or `https` on the address shared with Ingresses, or a Gateway's own
-// local port.
+// local port. The functions named `…Key` build the table's keys. The `routes` of a `RulesEntry` are the matches of all
+// rules for one route hostname.
 
 import { anyHostname, coveringHostnames } from '@kubewire/kube-model/gateway'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
@@ -28,6 +29,11 @@ export interface GatewayRequest extends Pick<RoutedRequest, 'host' | 'uri' | 'ar
   readonly method: string
   /** Keyed by lower-case header name. */
   readonly headers: ReadonlyMap<string, string>
+}
+
+/** A request of which some header values, or all, were not recorded. */
+type PartlyKnownRequest = Omit<GatewayRequest, 'headers'> & {
+  readonly headers: ReadonlyMap<string, string | undefined> | undefined
 }
 
 /** The listener and the matches that one socket has for a request. */
@@ -80,7 +86,7 @@ export function matchGateway(table: RouteTable, socket: string, request: Gateway
 export function matchEntries(
   { hasEntry, rulesEntry }: GatewayEntries,
   socket: string,
-  request: Omit<GatewayRequest, 'headers'> & { readonly headers: ReadonlyMap<string, string | undefined> | undefined },
+  request: PartlyKnownRequest,
   isUnknown: (header: string) => boolean,
 ): GatewayMatch | undefined {
   // The host itself, and then ever broader wildcards, down to `anyHostname`.
@@ -96,26 +102,7 @@ export function matchEntries(
   const hasOnlyCatchAllRules = entries.every(({ name }) => name === anyHostname && listener === anyHostname)
   const isRejectedHost = hasOnlyCatchAllRules && names.some((name) => hasEntry(closedKey(socket, name)))
   if (isRejectedHost) return undefined
-  const { uri } = request
-  // A path regex can make the result uncertain, and so can each header or query regex that `isSatisfied` tests.
-  let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
-  const isSatisfied = ({ value, pattern }: ValueEntry, actual: string | undefined): boolean => {
-    if (actual === undefined) return false
-    if (pattern === undefined) return actual === value
-    isUncertain ||= cannotEvaluate(pattern, actual)
-    return compilePattern(pattern, false)?.test(actual) ?? false
-  }
-  const parameters = new URLSearchParams(request.args)
-  const satisfiesHeader = (condition: ValueEntry): boolean =>
-    isUnknown(condition.name) || isSatisfied(condition, request.headers?.get(condition.name))
-  const satisfiesParameter = (condition: ValueEntry): boolean =>
-    isSatisfied(condition, parameters.get(condition.name) ?? undefined)
-  const matches = entries
-    .flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
-    .filter(({ suffix = '', method = request.method, headers = [], query = [] }) => {
-      if (!uri.endsWith(suffix) || method !== request.method) return false
-      return headers.every(satisfiesHeader) && query.every(satisfiesParameter)
-    })
+  const { matches, isUncertain } = findMatches(entries, request, isUnknown)
   const [first] = matches
   // On the shared address, a route without hostnames must not serve a host that another namespace owns.
   const isSharedAddress = socket.startsWith('http')
@@ -129,6 +116,35 @@ export function matchEntries(
     all: () => entries.flatMap(({ routes }) => routes),
     isUncertain,
   }
+}
+
+/** Returns the matches of these entries whose path, method, header and query conditions the request satisfies. */
+function findMatches(
+  entries: readonly RulesEntry[],
+  request: PartlyKnownRequest,
+  isUnknown: (header: string) => boolean,
+): Pick<GatewayMatch, 'matches' | 'isUncertain'> {
+  const { uri } = request
+  // A path regex can make the result uncertain, and so can each header or query regex that `isSatisfied` tests.
+  let isUncertain = entries.some(({ patterns }) => patterns.some(({ pattern }) => cannotEvaluate(pattern, uri)))
+  const isSatisfied = ({ value, pattern }: ValueEntry, actual: string | undefined): boolean => {
+    if (actual === undefined) return false
+    if (pattern === undefined) return actual === value
+    isUncertain ||= cannotEvaluate(pattern, actual)
+    return compilePattern(pattern, /* ignoresCase */ false)?.test(actual) ?? false
+  }
+  const parameters = new URLSearchParams(request.args)
+  const satisfiesHeader = (condition: ValueEntry): boolean =>
+    isUnknown(condition.name) || isSatisfied(condition, request.headers?.get(condition.name))
+  const satisfiesParameter = (condition: ValueEntry): boolean =>
+    isSatisfied(condition, parameters.get(condition.name) ?? undefined)
+  const withMatchingPath = entries.flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
+  // `suffix` is `/Method`, for a match on a gRPC method of any service.
+  const matches = withMatchingPath.filter(({ suffix = '', method = request.method, headers = [], query = [] }) => {
+    if (!uri.endsWith(suffix) || method !== request.method) return false
+    return headers.every(satisfiesHeader) && query.every(satisfiesParameter)
+  })
+  return { matches, isUncertain }
 }
 
 function namespaceOf({ source: [_kind, namespace] }: MatchEntry): string {

@@ -4,6 +4,10 @@
 //
 // An `ObjectFault` is a failed condition together with its object. A `Problem` is a warning or error for the user, and
 // its `fallback` says what happens as a result. A *resolution* is the set of Gateways and routes with their conditions.
+// A route's hostname is *shadowed* if an Ingress serves it on the same address, because the Ingress takes precedence.
+//
+// The pipeline calls `withShadowedHost` and `withAccessConflicts` for one route at a time. `withShadowedHosts` and
+// `withAllAccessConflicts` do the same for a whole resolution.
 
 import { groupBy, type Problem, printRef } from '@kubewire/kube-model'
 import {
@@ -113,16 +117,17 @@ export interface IngressHost {
 export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
   let routing: Routing | undefined
-  // Reports whether a server's host is unavailable to routes.
-  const keepsHost = (server: Server): boolean => {
-    if (solverPaths(server) === undefined || whyNoGateways(model) !== undefined) return true
+  const isUnavailableToRoutes = (server: Server): boolean => {
+    const hasOnlyChallengePaths = solverPaths(server) !== undefined
+    if (!hasOnlyChallengePaths || whyNoGateways(model) !== undefined) return true
+    // Routes may have the other paths of a host that only answers ACME challenges. The exception is a host that needs
+    // its own server block, because that block takes all paths of the host. `routing` is created on first use.
     routing ??= routingOf(model, defaultConfigPaths, undefined)
-    // This host has only ACME challenge paths, so Gateway API routes may have it. The exception is a host that needs
-    // its own server block (`reason` says why), because that block takes all paths of the host.
-    return routing.inspectServer(server).reason !== undefined
+    const whyServerBlock = routing.inspectServer(server).reason
+    return whyServerBlock !== undefined
   }
   const byName = new Map<string, IngressHost>()
-  for (const { host, aliases, locations } of servers.filter(keepsHost)) {
+  for (const { host, aliases, locations } of servers.filter(isUnavailableToRoutes)) {
     const refs = locations.flatMap(({ route }) => route.ingress ?? [])
     const ingress = refs[0] ? printRef(refs[0]) : 'an Ingress'
     const solverNamespaces = [...new Set(refs.map(({ namespace = 'default' }) => namespace))]

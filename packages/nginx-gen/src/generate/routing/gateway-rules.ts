@@ -4,6 +4,10 @@
 //
 // A *target* is one backendRef of a rule. Its *features* are the parsed annotations that apply to it, from ExtensionRef
 // filters and the Gateway's policy. Its *transport* is what else needs directives in nginx.conf, such as backend TLS.
+//
+// The result is a chain of references: match → list of targets → action. Each target also names its settings class. The
+// lists and actions are *shared entries*: JSON that the table stores once, under a hash of its text. "Route" means the
+// HTTPRoute or GRPCRoute, except in the types `Route` and `RouteEntry`, which describe one path with one backend.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendTls, ResolvedMatch, ResolvedRule, ServiceBackend, ValueMatch } from '@kubewire/kube-model/gateway'
@@ -74,11 +78,19 @@ export function commonClasses(
   settings: Settings,
 ): readonly SettingsClass[] {
   // The key `''` has the settings of a rule without ExtensionRef filters.
-  const plain = gateway.features[''] as FeatureValues
-  const anyRoute = routeOf({ kind: 'HTTPRoute', name: '' }, { pathType: 'PathPrefix', path: '' }, undefined, plain)
+  const defaultFeatures = gateway.features[''] as FeatureValues
+  const placeholderPath = asIngressPath(
+    { kind: 'HTTPRoute', name: '' },
+    { pathType: 'PathPrefix', path: '' },
+    undefined,
+    defaultFeatures,
+  )
   return commonTransports
     .filter(({ auth }) => auth === undefined || !snippetExcludesAuth(settings))
-    .map((transport) => split(anyRoute, transport.auth ? withoutGlobalAuth(plain) : plain, transport).settingsClass)
+    .map((transport) => {
+      const features = transport.auth ? withoutGlobalAuth(defaultFeatures) : defaultFeatures
+      return split(placeholderPath, features, transport).settingsClass
+    })
 }
 
 /** Renders every match of a route, and collects the shared entries and settings classes that the matches need. */
@@ -91,6 +103,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
   const targetContext = { ...context, features: context.gateway.features }
   const routeHasAccessRules = hasAccessRules(route, context.gateway.features)
   const matches = rules.flatMap((rule) => {
+    // `serveTarget` adds each target's features.
     const served = rule.targets.map((target) => serveTarget(targetContext, ref.namespace, rule, target))
     const actions = actionsOf(ref, rule, served, context)
     for (const { key, text } of actions) if (key !== undefined) output.shared.set(key, text)
@@ -159,9 +172,10 @@ function renderTarget(
   const { action, key: actionKey } = storedAction
   const { backend, weight } = served.target
   // Returns the target's table entry, and adds the settings class and shared values that it needs to `output`.
-  const entryFor = (change: Partial<TargetTransport>): RouteEntry & { readonly reserved: string } => {
-    const { route: entry, settingsClass, data } = splitTarget(source, served, action, context, change)
+  const addEntry = (overrides: Partial<TargetTransport> = {}): RouteEntry & { readonly reserved: string } => {
+    const { route: entry, settingsClass, data } = splitTarget(source, served, action, context, overrides)
     output.classes.add(settingsClass)
+    // `data` has the settings that Lua applies, such as source ranges.
     if (data !== undefined) output.shared.set(data.key, data.text)
     return {
       ...entry,
@@ -170,17 +184,18 @@ function renderTarget(
     }
   }
   return {
-    ...entryFor({}),
+    ...addEntry(),
     weight,
     backend: backend && targetBackendName(backend, served.features),
     action: actionKey,
+    // `identity` says which `ssl-client-*` request headers Lua sets or removes.
     ...(hasClientValidation && { identity: identityHeaders(context.validatesClients, served.features) }),
     ...(featureOf(served.features, affinity).isOn && { isSticky: true }),
     // For an h2c (cleartext HTTP/2) backend, WebSocket requests need a second settings class that uses HTTP/1.1,
     // because nginx can upgrade only HTTP/1.1 connections.
-    ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: entryFor({ isHttp2: false }) }),
+    ...(backend?.isHttp2 && ref.kind === 'HTTPRoute' && { websocket: addEntry({ isHttp2: false }) }),
     // gRPC calls are not mirrored, because a mirror would wait for the end of the stream.
-    ...(backend?.isHttp2 && action?.mirrors && { grpc: entryFor({ mirrorSlots: 0 }) }),
+    ...(backend?.isHttp2 && action?.mirrors && { grpc: addEntry({ mirrorSlots: 0 }) }),
   }
 }
 
@@ -280,13 +295,13 @@ function pathCondition(
   return { pattern: wholeMatch(path) }
 }
 
-/** Splits a target into its settings class and its table entry. `change` overrides parts of its transport settings. */
+/** Splits a target into its settings class and its table entry. `overrides` replaces parts of its transport. */
 function splitTarget(
   { route: { ref }, rule, match }: MatchSource,
   { target: { backend, filters }, features }: ServedTarget,
   action: ActionEntry | undefined,
   { clientPairFile, policy, split }: RulesContext,
-  change: Partial<TargetTransport>,
+  overrides: Partial<TargetTransport>,
 ): ReturnType<SplitTarget> {
   const tlsOf = (tls: BackendTls | undefined): TargetTransport['tls'] => {
     if (tls === undefined) return undefined
@@ -294,8 +309,9 @@ function splitTarget(
     const caFile = tls.caBundles.length === 0 ? undefined : caBundleFile(tls.caBundles).name
     return { hostname: tls.hostname, caFile, pairFile: clientPairFile }
   }
+  // The action has no `auth` if the target answers without running the ExternalAuth filter, as after a redirect filter.
   const auth = action?.auth && filters.externalAuth
-  return split(routeOf(ref, match, backend, features), features, {
+  return split(asIngressPath(ref, match, backend, features), features, {
     isHttp2: backend?.isHttp2 ?? false,
     hasAction: action !== undefined,
     mirrorSlots: mirrorSlots(action?.mirrors?.length ?? 0),
@@ -306,14 +322,15 @@ function splitTarget(
       tls: tlsOf(auth.backend.tls),
     },
     compression: policy?.compression,
-    ...change,
+    ...overrides,
   })
 }
 
 /**
- * Converts a match into the `Route` that the annotation code expects. With `rewrite-target`, the path becomes a regex.
+ * Describes a match as the path of an Ingress, which is the form that the annotation code expects. With
+ * `rewrite-target`, the path becomes a regex.
  */
-function routeOf(
+function asIngressPath(
   source: ObjectRef,
   { pathType, path }: Pick<ResolvedMatch, 'pathType' | 'path'>,
   backend: ServiceBackend | undefined,

@@ -4,6 +4,9 @@
 // Gateways with their own Service listen on their own local ports. Ports with the same client validation and proxy
 // settings share one server. Gateways on the address shared with Ingresses normally use the Ingresses' router, and need
 // their own servers only if every Ingress host has a server block.
+//
+// A server's `head` is the directives before its locations, and its `router` is those that call the Lua router.
+// `routerParts(render).head` is the head of the Ingresses' default server, from which all servers here are derived.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { anyHostname, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -91,20 +94,21 @@ function renderOwnServer(
 }
 
 function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
-  // Lua keeps per-request state in these variables, and each map declares one of them.
+  // Lua keeps per-request state in `$gateway_NAME` variables, and each map declares one of them.
   const stateNames = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
-  const variables = [...stateNames, 'target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port'].map(
-    (name) => block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
+  const otherNames = ['target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port']
+  const declarations = [...stateNames, ...otherNames].map((name) =>
+    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
-  // Lua can set only variables that some directive reads, so this unused map reads them.
-  const written = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
-  const reader = block('map', [interpolated(written.join('')), '$gateway_state'], [])
+  // Lua can set only variables that some directive uses. This map, whose result is never read, uses the following ones.
+  const setByLua = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
+  const dummyReader = block('map', [interpolated(setByLua.join('')), '$gateway_state'], [])
   // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
   // before the realip module has replaced it.
   const addresses = render.headers
     .filter(hasClientAddress)
     .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
-  return [...variables, ...addresses, reader]
+  return [...declarations, ...addresses, dummyReader]
 }
 
 /** Reports whether an Ingress without a host uses the default server. */
@@ -129,19 +133,23 @@ export function renderSharedServers(
   return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
     const names = serverNames(group, render.model)
     if (names.length === 0) return []
-    // Keeps the `listen` directives of this scheme only, and drops the empty `server_name`.
-    const isKept = (node: ConfigNode): boolean => {
-      if (node.kind !== 'directive') return true
-      const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
-      return node.name === 'listen' ? isTls === (scheme === 'https') : node.name !== 'server_name'
-    }
     const { head: headerDirectives, router } = renderSharedRouter(render.model)
     return gatewayServer(
-      [directive('server_name', ...names.map(regex)), ...head.filter(isKept), ...headerDirectives],
+      [directive('server_name', ...names.map(regex)), ...headForScheme(head, scheme), ...headerDirectives],
       classes,
       [router],
       render,
     )
+  })
+}
+
+/** Removes the `server_name` from a server's head, and the `listen` directives of the other scheme. */
+function headForScheme(head: readonly ConfigNode[], scheme: GatewayPort['scheme']): readonly ConfigNode[] {
+  return head.filter((node) => {
+    if (node.kind !== 'directive') return true
+    if (node.name !== 'listen') return node.name !== 'server_name'
+    const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
+    return isTls === (scheme === 'https')
   })
 }
 
@@ -197,6 +205,7 @@ function gatewayServer(
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
 function inheritsRealIp(source: ClientSource, model: Model): boolean {
+  // `isBehindHop` says that connections arrive through the stream server of SSL passthrough.
   return deepEqual(source, { ...ingressAddressSource(model), isBehindHop: false })
 }
 
@@ -216,6 +225,7 @@ function renderListen(
   ]
   return [
     ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...parameters)),
+    // If TLSRoutes share the port, a stream server accepts the connections first, and forwards the HTTPS ones here.
     ...(isBehindPassthrough
       ? [directive('listen', `${behindPassthroughAddress}:${localPort}`, 'proxy_protocol', ...tls)]
       : []),

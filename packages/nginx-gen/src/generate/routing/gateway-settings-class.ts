@@ -5,6 +5,7 @@
 // A class contains the directives that annotations would produce, plus those needed for filters, mirrors, retries and
 // backend TLS. Everything that Lua can read from the routing table is kept out of it, because a new class needs a
 // reload. `features` are the parsed annotations of a target, from its ExtensionRef filters and its Gateway's policy.
+// `RenderedSettings` has the directives for the location (`body`), and those that it needs in `server` and `http`.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
 import { upstreaming } from '../../read/annotations/backend-protocol.ts'
@@ -74,12 +75,28 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
   // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
   // Each variant needs its own cache of rendered locations (`rendered`).
-  const plain: RenderModel = { ...base, model, rendered: new WeakMap() }
+  const renderWithoutAction: RenderModel = { ...base, model, rendered: new WeakMap() }
   // A target with an action takes the standard request headers from variables, so that a filter can change them.
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
-  const withVariables: RenderModel = { ...plain, headers, rendered: new WeakMap() }
-  const transportCacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  const renderWithAction: RenderModel = { ...renderWithoutAction, headers, rendered: new WeakMap() }
   const cachedWithHeaderBuffer = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
+
+  // For the directives of one set of annotations, caches the result of `withTransport` by the transport's JSON.
+  const transportCacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  const cachedWithTransport = (
+    fromAnnotations: RenderedSettings,
+    transport: TargetTransport,
+    features: FeatureValues,
+  ) => {
+    const key = JSON.stringify(transport)
+    const cache = transportCacheOf(fromAnnotations)
+    const settings = cache.get(key) ?? withTransport(fromAnnotations, transport, features, base)
+    // Bounds the cache, which can outlive many versions of the routes.
+    if (cache.size >= maxCachedTransports) cache.clear()
+    cache.set(key, settings)
+    return settings
+  }
+
   return (route, routeFeatures, transport) => {
     const features = cachedWithHeaderBuffer(routeFeatures)
     const location: Location = {
@@ -89,15 +106,14 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
       denied: undefined,
       features: transport.isHttp2 ? overHttp2(features) : features,
     }
-    // `common` has the directives from annotations. The transport's directives are added to them, with a cache.
-    const common = locationSettings(location, defaultServer, transport.hasAction ? withVariables : plain)
-    const key = JSON.stringify(transport)
-    const byTransport = transportCacheOf(common)
-    const settings = byTransport.get(key) ?? withTransport(common, transport, routeFeatures, base)
-    // Bounds the cache, which can outlive many versions of the routes.
-    if (byTransport.size >= maxCachedTransports) byTransport.clear()
-    byTransport.set(key, settings)
-    return splitLocation(location, settings, defaultServer, plain, splitOnce)
+    // The target is rendered as an Ingress location would be, and then gets the directives of its transport.
+    const fromAnnotations = locationSettings(
+      location,
+      defaultServer,
+      transport.hasAction ? renderWithAction : renderWithoutAction,
+    )
+    const settings = cachedWithTransport(fromAnnotations, transport, routeFeatures)
+    return splitLocation(location, settings, defaultServer, renderWithoutAction, splitOnce)
   }
 }
 
@@ -124,39 +140,40 @@ const overHttp2 = oncePerObject(
 const noDirectives: Omit<RenderedSettings, 'redirects'> = { body: [], server: [], http: [] }
 
 /**
- * Adds the directives that a transport needs to the `common` settings from annotations. An added directive replaces a
- * common one of the same name.
+ * Adds the directives that a transport needs to those from annotations. The directives for authentication, compression,
+ * Lua hooks and proxying (`overriding`) replace those of the same name.
  */
 function withTransport(
-  common: RenderedSettings,
+  fromAnnotations: RenderedSettings,
   transport: TargetTransport,
   features: FeatureValues,
   render: RenderModel,
 ): RenderedSettings {
   const { hasAction, compression } = transport
   const { settings, options } = render.model
-  const mirrors = transport.mirrorSlots === 0 ? noDirectives : renderMirrors(transport.mirrorSlots, common.body, render)
+  const mirrors =
+    transport.mirrorSlots === 0 ? noDirectives : renderMirrors(transport.mirrorSlots, fromAnnotations.body, render)
   const { bufferSize } = featureOf(withHeaderBuffer(features, render), proxy)
   const auth = transport.auth === undefined ? noDirectives : renderAuth(transport.auth, bufferSize, render)
   const pass = renderPass(transport, features, render)
 
-  const added: ConfigNode[] = [...auth.body]
-  if (compression !== undefined) added.push(...renderOwnCompression(compression, options.modules))
-  if (hasAction) added.push(...renderHooks(features, settings))
-  added.push(...pass.body)
-  const addedNames = added.flatMap((node) => ('name' in node ? node.name : []))
+  const overriding: ConfigNode[] = [...auth.body]
+  if (compression !== undefined) overriding.push(...renderOwnCompression(compression, options.modules))
+  if (hasAction) overriding.push(...renderHooks(features, settings))
+  overriding.push(...pass.body)
+  const overriddenNames = overriding.flatMap((node) => ('name' in node ? node.name : []))
 
   const body: ConfigNode[] = []
   if (hasAction) body.push(...renderHeaderVariables(render))
   if (transport.auth !== undefined) body.push(...renderFilterAuthMethod(render.model))
-  body.push(...mirrors.body, ...withoutDirectives(common.body, addedNames), ...added)
+  body.push(...mirrors.body, ...withoutDirectives(fromAnnotations.body, overriddenNames), ...overriding)
   return {
     redirects: [],
-    data: common.data,
+    data: fromAnnotations.data,
     // Omits directives that the ConfigMap's `location-snippet` sets too, because nginx rejects duplicates.
     body: withoutDirectives(body, directivesSetBySnippet(settings)),
-    server: [...common.server, ...mirrors.server, ...auth.server],
-    http: [...common.http, ...mirrors.http, ...auth.http, ...pass.http],
+    server: [...fromAnnotations.server, ...mirrors.server, ...auth.server],
+    http: [...fromAnnotations.http, ...mirrors.http, ...auth.http, ...pass.http],
   }
 }
 

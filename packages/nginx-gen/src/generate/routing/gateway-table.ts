@@ -1,6 +1,13 @@
 // Builds the routing table's entries for Gateway listeners and their routes, and collects the settings classes (shared
 // named locations) that the routes use. routing.ts renders the whole table at once, and the controller's pipeline uses
 // the helpers to update single entries. gateway-entry.ts defines the format.
+//
+// A *socket* identifies a port in the table's keys: `http` or `https` if the port is shared with Ingresses, or else its
+// local number. Two kinds of listener serve no rules, but still have entries:
+//
+// - An *idle* listener is invalid or a TLS listener. It keeps its hostname, so that no wider listener gets the
+//   requests.
+// - A *closed* listener is an invalid one on the address shared with Ingresses. The hosts of its routes answer 503.
 
 import {
   anyHostname,
@@ -49,19 +56,18 @@ export function renderGatewayTable(
   for (const port of gateway.ports) {
     const { clientPairFile, policy } = port
     const validatesClients = port.clientValidation !== undefined
-    const renderOnce = oncePerObject((route: ResolvedRoute) => {
+    // Renders a route once for each port, and records the shared entries and settings classes that it needs.
+    const addRoute = oncePerObject((route: ResolvedRoute) => {
       const result = renderRoute(route, { gateway, clientPairFile, validatesClients, policy, settings, headers, split })
       for (const [key, text] of result.shared) entries.set(key, text)
       for (const settingsClass of result.classes) classes.set(settingsClass.name, settingsClass)
       return result
     })
-    // `socket` identifies the port in table keys: `http` or `https` if it is shared with Ingresses, or else its local
-    // number.
     const socket = socketName(port)
     for (const listener of port.listeners) {
       entries.set(listenerKey(socket, listener.hostname), printListener(listener))
       for (const [key, routes] of routesByKey(listener, socket))
-        for (const source of splitEntry(key, routes.map(renderOnce))) entries.set(source.key, entryOf(source))
+        for (const source of splitEntry(key, routes.map(addRoute))) entries.set(source.key, entryOf(source))
     }
   }
   addListenersWithoutRules(entries, gateway)
@@ -86,7 +92,6 @@ function addListenersWithoutRules(entries: Map<string, string>, gateway: Gateway
     const key = listenerKey(socket, listener.hostname)
     if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, printListener(listener))
   }
-  // "Closed" listeners are the invalid ones on the address shared with Ingresses. The hosts of their routes answer 503.
   for (const listener of closedListeners(gateway))
     for (const route of listener.routes)
       for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
@@ -184,7 +189,10 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
   const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
   // Adds each route once to every part in which it has a match.
   for (const route of routes)
-    for (const { part } of route.matches) if (parts[part]?.at(-1) !== route) parts[part]?.push(route)
+    for (const { part } of route.matches) {
+      const isAlreadyAdded = parts[part]?.at(-1) === route
+      if (!isAlreadyAdded) parts[part]?.push(route)
+    }
   return parts.map((routesOfPart, part) => ({ key: partKey(key, part), routes: routesOfPart, classes, part }))
 }
 
@@ -194,7 +202,9 @@ export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches
   matches.sort((a, b) => compareMatches(a.match, b.match))
   // The last word of the key is the route hostname (see `rulesKey`).
   const hostname = key.slice(key.lastIndexOf(' ') + 1)
-  return printRulesEntry(hostname, withGrpcCallsFirst(matches), classes, part === 0 ? partCount : undefined)
+  // Part 0 is the main entry, which tells Lua how many further parts to read.
+  const furtherParts = part === 0 ? partCount : undefined
+  return printRulesEntry(hostname, withGrpcCallsFirst(matches), classes, furtherParts)
 }
 
 // Groups a listener's routes by entry key. Precedence depends on the hostname as written in the route, not on its

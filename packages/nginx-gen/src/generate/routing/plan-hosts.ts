@@ -83,7 +83,8 @@ const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettin
   return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
 })
 
-// A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf.
+// A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf. If it has
+// a `pattern`, the router matches that regex itself, and so can fill in the groups.
 function argumentReadsCaptures(arg: Argument): boolean {
   if (arg.kind === 'list') return arg.items[0]?.carrier !== undefined && arg.items.some(argumentReadsCaptures)
   const hasOwnPattern = arg.carrier?.kind === 'variable' && Boolean(arg.carrier.pattern)

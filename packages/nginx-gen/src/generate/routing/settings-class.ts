@@ -1,13 +1,14 @@
 // Turns the rendered settings of a location into a settings class: a named location that all routes with equal settings
 // share, and to which the Lua router passes their requests. Called through split.ts.
 //
-// Values that belong to a single route, such as a rewrite target, are replaced by variables and stored ("carried") with
-// the route in the routing table. Routes that differ only in such values share a class, so changing the values needs no
-// reload.
+// Values that belong to a single route are replaced by variables, and are *carried*: stored with the route in the
+// routing table. Routes that differ only in such values share a class, so changing the values needs no reload.
 //
-// The code that renders an annotation marks such an argument with a `carrier`. The kind `variable` names the variable
-// that replaces the argument, and has a `pattern` if the argument uses that regex's capture groups. The kind `matched`
-// marks the regex of a `rewrite` itself.
+// The code that renders an annotation marks such an argument with a `carrier`. In `rewrite ^/app/(.*) /$1`:
+//
+// - The regex has a carrier of the kind `matched`. The router matches it, so the class gets `^` instead.
+// - The target `/$1` has a carrier of the kind `variable`, with the variable's `name`, and with the regex as `pattern`
+//   because it uses that regex's groups. The router computes the value, and the class gets the variable.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import type { Carrier, ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -70,6 +71,7 @@ export function splitSettings(settings: RenderedSettings, enclosingDirectives: r
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || mustKeepPattern(settings)
+  // Returns the argument as the class has it, and adds it to `carried` if it moves to the routing table.
   const replaceCarried = (text: TextArgument): TextArgument => {
     const { carrier } = text
     if (carrier === undefined || staysInClass(text, carrier, keepsPatterns)) return withoutCarrier(text)
@@ -90,9 +92,9 @@ export function splitSettings(settings: RenderedSettings, enclosingDirectives: r
   const http = [...declared, ...settings.http]
   const name = `@class-${hashText(JSON.stringify([body, server, http]))}`
   const location = block('location', [name], [...renderEarlyResponses(), ...body])
-  const text = settings.data && JSON.stringify(settings.data)
+  const dataJson = settings.data && JSON.stringify(settings.data)
   return {
-    data: text === undefined ? undefined : { key: sharedKey(text), text },
+    data: dataJson === undefined ? undefined : { key: sharedKey(dataJson), text: dataJson },
     settingsClass: {
       name,
       location,
@@ -131,6 +133,7 @@ function isFinalVariable(name: string): boolean {
 // with all other texts that use its groups.
 function mustKeepPattern({ body, server }: RenderedSettings): boolean {
   let mustKeep = false
+  // `replaceTexts` only serves to visit each argument here.
   for (const node of [...body, ...server]) {
     replaceTexts(node, (text) => {
       const { carrier } = text
@@ -145,9 +148,10 @@ function mustKeepPattern({ body, server }: RenderedSettings): boolean {
   return mustKeep
 }
 
+/** Reports whether an argument cannot move to the routing table, although it has a `carrier`. */
 function staysInClass(text: TextArgument, carrier: Carrier, keepsPatterns: boolean): boolean {
-  if (carrier.kind === 'matched') return keepsPatterns
-  return carrier.pattern === undefined ? !hasOnlyFinalVariables(text) : keepsPatterns
+  const isRegexOrUsesGroups = carrier.kind === 'matched' || carrier.pattern !== undefined
+  return isRegexOrUsesGroups ? keepsPatterns : !hasOnlyFinalVariables(text)
 }
 
 /** Returns the argument without its `carrier` mark. */

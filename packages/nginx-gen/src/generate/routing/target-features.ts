@@ -7,7 +7,11 @@
 // `forChallenges`.
 //
 // Features are the parsed values of Ingress annotations, by *family* (a group of related annotations). They include
-// what the controller's ConfigMap sets, so `isSetExplicitly` tests whether a filter or policy names a key itself.
+// what the controller's ConfigMap sets, so `isSetExplicitly` tests whether a filter or policy names a key itself. A
+// Gateway's *policy* is the annotations that its `parametersRef` applies to all its routes.
+//
+// `oncePerObject` caches a function of one object. Functions of two objects are therefore curried, as in
+// `underPolicy(policy)(features)`.
 
 import { type Cidr, deepEqual } from '@kubewire/kube-model'
 import type { ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -58,13 +62,15 @@ export function serveTarget(
   }
   const routeFeatures = ownFeatures(context, namespace, target)
   const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
-  // A solver is a rule that only forwards ACME challenges.
-  if (redirectsAfterAccessCheck(target.filters, combinedFeatures) && !isSolver(rule, target))
+  const solvesChallenges = isSolver(rule, target)
+  if (redirectsAfterAccessCheck(target.filters, combinedFeatures) && !solvesChallenges)
     return { target, features: forRedirects(combinedFeatures), isExempt: false }
   // An ExternalAuth filter replaces the ConfigMap's `global-auth-url`.
   const features = target.filters.externalAuth === undefined ? combinedFeatures : withoutGlobalAuth(combinedFeatures)
-  const servedFeatures = isSolver(rule, target) ? forChallenges(context.settings)(features) : features
-  return { target, features: servedFeatures, isExempt: servedFeatures !== features }
+  if (!solvesChallenges) return { target, features, isExempt: false }
+  // `forChallenges` returns the same object if there is no access rule to remove.
+  const solverFeatures = forChallenges(context.settings)(features)
+  return { target, features: solverFeatures, isExempt: solverFeatures !== features }
 }
 
 /**
@@ -101,26 +107,28 @@ export function conflictOf(
 ): string | undefined {
   const { policy, settings } = context
   const routeFeatures = ownFeatures(context, namespace, target)
-  const hasFilter = target.filters.externalAuth !== undefined
+  const hasAuthFilter = target.filters.externalAuth !== undefined
   const routeExcludesFilter = isSetExplicitly(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
-  if (hasFilter && routeExcludesFilter) return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
-  if (hasFilter && snippetExcludesAuth(settings))
+  if (hasAuthFilter && routeExcludesFilter)
+    return 'an ExternalAuth filter cannot be combined with auth-url or satisfy: any'
+  if (hasAuthFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isSetExplicitly(policy.features, ...accessKeys)) return undefined
-  const { source, features } = policy
+  // The Gateway has access rules of its own, which the route must not replace or weaken.
+  const { source, features: gatewayFeatures } = policy
   const differs = (key: string, family: Family<unknown>): boolean =>
-    isSetExplicitly(features, key) &&
+    isSetExplicitly(gatewayFeatures, key) &&
     isSetExplicitly(routeFeatures, key) &&
-    !deepEqual(featureOf(features, family), featureOf(routeFeatures, family))
-  const filterConflicts = hasFilter && isSetExplicitly(features, 'auth-url')
+    !deepEqual(featureOf(gatewayFeatures, family), featureOf(routeFeatures, family))
+  const filterConflicts = hasAuthFilter && isSetExplicitly(gatewayFeatures, 'auth-url')
   if (differs('auth-url', externalAuth) || filterConflicts)
     return `the Gateway has auth-url in ${source}, so a rule cannot have another external authentication`
   if (differs('auth-type', basicAuth))
     return `the Gateway has auth-type in ${source}, so a rule cannot have another basic authentication`
-  const routeHasAccessRules = hasFilter || isSetExplicitly(routeFeatures, ...accessKeys)
-  if (satisfiesAny(features) && routeHasAccessRules)
+  const routeHasAccessRules = hasAuthFilter || isSetExplicitly(routeFeatures, ...accessKeys)
+  if (satisfiesAny(gatewayFeatures) && routeHasAccessRules)
     return `the Gateway has satisfy: any in ${source}, which would let requests pass the access rules of the route`
-  if (satisfiesAny(routeFeatures) && !satisfiesAny(features))
+  if (satisfiesAny(routeFeatures) && !satisfiesAny(gatewayFeatures))
     return `satisfy: any would let requests pass the Gateway's access rules in ${source}`
   return undefined
 }
@@ -139,21 +147,23 @@ function satisfiesAny(features: FeatureValues): boolean {
 }
 
 /** Returns a cached function that combines a route's settings with a Gateway's policy. */
-const underPolicy = oncePerObject(({ features }: GatewayPolicy) =>
+const underPolicy = oncePerObject(({ features: gatewayFeatures }: GatewayPolicy) =>
   oncePerObject((routeFeatures: FeatureValues): FeatureValues => {
     // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
     // route's author chooses and can rewrite.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
-      isSetExplicitly(features, key) ? { [family.name]: { ...featureOf(features, family), isMandatory: true } } : {}
+      isSetExplicitly(gatewayFeatures, key)
+        ? { [family.name]: { ...featureOf(gatewayFeatures, family), isMandatory: true } }
+        : {}
     // If the Gateway has opted out of `global-auth-url`, its routes do too, unless they configure it themselves.
     const dropsGlobalAuth =
-      featureOf(features, externalAuth) === undefined &&
+      featureOf(gatewayFeatures, externalAuth) === undefined &&
       !isSetExplicitly(routeFeatures, 'auth-url', 'enable-global-auth')
     return {
       ...(dropsGlobalAuth ? withoutGlobalAuth(routeFeatures) : routeFeatures),
       ...mandatory('auth-url', externalAuth),
       ...mandatory('auth-type', basicAuth),
-      [sourceRanges.name]: combinedRanges(features, routeFeatures),
+      [sourceRanges.name]: combinedRanges(gatewayFeatures, routeFeatures),
     }
   }),
 )
