@@ -1,6 +1,13 @@
 -- Applies the filters and timeouts of a Gateway API rule (its *action*) in each nginx phase.
 -- generate/routing/gateway-entry.ts describes the data, and simulate/gateway-action.ts is the simulator's copy of this
 -- logic.
+--
+-- A request passes through `hand_over`, `begin`, `change_request`, `change_response` and `watch_body`, in that order.
+-- Between phases, its state is in these fields of ngx.ctx, each with the prefix `kubewire_`:
+--
+-- - `action`, `origin`: the action, and the request's Origin header if there is a CORS filter
+-- - `backend`, `last_peer`, `retries`: for balancer.lua, which sets `deadline` and `timed_out` in return
+-- - `cookies`: the Set-Cookie headers of the authentication service, from gateway_auth.lua
 
 local auth = require("kubewire.gateway_auth")
 local backends = require("kubewire.backends")
@@ -112,6 +119,7 @@ end
 
 -- rewrite phase: answers requests that reach no backend, and applies the filters that precede authentication.
 function _M.begin()
+  -- Answers 508 if the request is in a proxy loop.
   hops.count()
   local var = ngx.var
   local action = actions[var.gateway_action]
@@ -144,6 +152,7 @@ function _M.begin()
   route_data.apply(ngx.ctx)
   connection_limit.apply()
   if backend then
+    -- Track the request, so that it can be ended if it loses its access while it is open.
     requests.begin(backend)
   end
   if action.auth then
@@ -165,7 +174,7 @@ function _M.change_request()
   elseif action.path then
     local path, query = rewritten_target(action.path)
     ngx.var.gateway_target = path .. query
-    -- grpc_pass takes no URI, so change the request's own.
+    -- grpc_pass takes no URI, so change the request's own: without a jump (false), and allowing any bytes (true).
     if action.isHttp2 then
       ngx.req.set_uri(decode(path), false, true)
     end
@@ -186,6 +195,7 @@ _M.note_answer = auth.note_answer
 -- rewrite phase of a mirror subrequest, whose path ends with the mirror's index.
 function _M.mirror()
   local var = ngx.var
+  -- The location may have more `mirror` directives than the rule has mirrors. `mirror` is nil for the spare ones.
   local mirror = actions[var.gateway_action].mirrors[tonumber(var.uri:match("%d+$"))]
   local is_sampled = mirror and hops.may_mirror() and math.random() < mirror.fraction
   local backend = is_sampled and backends.get(mirror.backend)

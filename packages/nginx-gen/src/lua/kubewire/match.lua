@@ -3,7 +3,9 @@
 -- generate/routing/path-index.ts is the simulator's copy of this logic.
 --
 -- An entry lists its `routes`. Its tables `exact` and `prefix` map a path to the zero-based index of the first route
--- for that path, and each route has the index of the `next` one. `patterns` lists the regex paths in order.
+-- for that path, and each route has the index of the `next` one. `patterns` lists the regex paths in order. For
+-- example, `prefix = { ["/api/"] = 0 }` leads to `routes[1]`, and its `next = 1` to `routes[2]`. Only Gateway API has
+-- `next` and conditions.
 
 local requests = require("kubewire.requests")
 
@@ -73,7 +75,8 @@ end
 local function index_chain(routes, at)
   local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
-    local route, list = routes[at + 1], chain.others
+    -- `positions` is the list that gets this route: `others`, unless the second loop finds an exact header condition.
+    local route, positions = routes[at + 1], chain.others
     for _, header in ipairs(route.headers or {}) do
       chain.tested[header.name] = true
     end
@@ -82,12 +85,12 @@ local function index_chain(routes, at)
         if not chain.by_header[header.name] then
           chain.names[#chain.names + 1] = header.name
         end
-        list = subtable(subtable(chain.by_header, header.name), header.value)
+        positions = subtable(subtable(chain.by_header, header.name), header.value)
         break
       end
     end
     chain[#chain + 1] = route
-    list[#list + 1] = #chain
+    positions[#positions + 1] = #chain
     chain.headers, chain.query = chain.headers or route.headers, chain.query or route.query
     at = route.next
   end
@@ -97,19 +100,21 @@ end
 -- Returns the first matching route from several lists of positions. The lists are merged in order, so that a regex
 -- error in a later route cannot fail a request that an earlier route matches.
 local function first_of(chain, lists, uri, headers, query)
+  -- `cursors[i]` is the index of the first untried position in `lists[i]`; nil means 1.
   local cursors = {}
   while true do
-    local best, best_list
+    local lowest, lowest_list
     for i = 1, #lists do
       local position = lists[i][cursors[i] or 1]
-      if position and (not best or position < best) then
-        best, best_list = position, i
+      if position and (not lowest or position < lowest) then
+        lowest, lowest_list = position, i
       end
     end
-    if not best or matches_conditions(chain[best], uri, headers, query) then
-      return chain[best]
+    -- When all lists are used up, `lowest` is nil, and so is the result.
+    if not lowest or matches_conditions(chain[lowest], uri, headers, query) then
+      return chain[lowest]
     end
-    cursors[best_list] = (cursors[best_list] or 1) + 1
+    cursors[lowest_list] = (cursors[lowest_list] or 1) + 1
   end
 end
 
@@ -130,6 +135,7 @@ local function first_match(entry, at, uri)
     -- Keep the headers, so that a long-running request can be matched again when the rules change.
     requests.note_headers(headers, chain.tested)
   end
+  -- Only the routes that want this request's value of a header can match. Appending nil adds nothing.
   for _, name in ipairs(chain.names) do
     lists[#lists + 1] = chain.by_header[name][value_of(headers, name, true)]
   end

@@ -1,6 +1,13 @@
 -- Tracks the requests that this worker is proxying. One that stays open for over a second becomes a *session*, which
 -- session_watch.lua re-authorizes when the rules change. A tracked request is a table. Its `text` is the value of
--- $kubewire_session: tab-separated fields, such as client address, host and path (read/model/session.ts).
+-- $kubewire_session: tab-separated fields, such as client address, host and path (read/model/session.ts). Its other
+-- fields are:
+--
+-- - `backend`: the name of the backend
+-- - `headers`: maps each header name to its value, or to true if only the name is recorded
+-- - `redirected`: the same kind of table for the request after an internal redirect
+-- - `client`, `login`: the client's address and its authentication method, if `text` cannot have them
+-- - `is_seen`: set once `follow` has found the request open
 
 local ffi = require("ffi")
 local get_request = require("resty.core.base").get_request
@@ -52,6 +59,7 @@ function _M.begin(backend)
     return
   end
   local id = _M.id()
+  -- `tracked` is an earlier record with the same ID, if there is one.
   local request, tracked = { text = text, backend = backend.name }, new_requests[id] or session_requests[id]
   if headers[id] then
     request.headers, headers[id] = headers[id], nil

@@ -7,6 +7,9 @@
 -- and the request's host (see gateway_match.lua). A *solver* is an HTTPRoute that answers ACME HTTP-01 challenges for a
 -- host of an Ingress.
 --
+-- `version` is the version of the routing table, which every push from the controller raises. It is nil before the
+-- first push. `var` is always `ngx.var`.
+--
 -- generate/routing/match.ts is the simulator's copy of this logic.
 
 local backends = require("kubewire.backends")
@@ -162,14 +165,16 @@ local function apply_shared_origin(var, site)
 end
 
 -- Routes a request to a Gateway API rule. It calls `unmatched(...)` if no rule matches, and `restart(...)` if the
--- routing table changed during the lookup.
+-- routing table changed during the lookup. `...` is the two arguments of `route_ingress`, which are only passed on.
 local function route_site(var, socket, site, version, restart, unmatched, ...)
+  -- Every socket other than "http" may have TLS.
   if socket ~= "http" and site.listener and is_misdirected(var, socket, site, version) then
     return ngx.exit(421)
   end
   local uri = var.uri
   local match, hostname = gateway_match.find(site, uri)
   if denied_paths.denies_route(var, socket, site, uri, version) then
+    -- As in `_M.route`, the path has gained an access check that nginx does not apply yet.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not match then
     return unmatched(...)
@@ -177,8 +182,8 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
     -- An ACME solver route bypasses the Ingress's access rules, so it may get only plain GET and HEAD requests.
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   end
-  -- `match.targets`, `target.action` and `target.reserved` are keys of other routing table entries. A *target* is one
-  -- backendRef of the rule, and its *action* has the filters, timeouts and retries.
+  -- Follow the keys `match.targets` and `target.action` to other entries of the table. `draw` picks one *target* (a
+  -- backendRef) by weight. Its *action* has the filters, timeouts and retries. A missing entry makes the rest nil.
   local rule = routes.get(match.targets, version)
   local target = rule and gateway_match.draw(rule)
   local action = target and target.action and routes.get(target.action, version)
@@ -205,6 +210,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   var.location_path = match.path or match.prefix
   -- The auth cache key includes this variable, so a wildcard must be replaced by the actual host.
   var.route_host = byte(hostname) == asterisk_byte and var.host or hostname
+  -- The port for redirects. On a Gateway's own address, `route_gateway` has already put it into $pass_port.
   local port = site.is_shared and apply_shared_origin(var, site)
   if action then
     gateway_action.hand_over(action, match.prefix, port or var.pass_port)

@@ -5,6 +5,9 @@
 --
 -- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash. New TCP
 -- and UDP sessions are also reported through that file (streams.lua). Field names say "refused" for denied.
+--
+-- `open_sessions` (sessions.lua) keeps the state and does no I/O. Its `question` builds a query, `take` stores the
+-- response, `doubted` lists the sessions without a valid decision, and `has_news` says whether a query is due.
 
 local cjson = require("cjson.safe")
 local requests = require("kubewire.requests")
@@ -32,6 +35,7 @@ local sequence = 0
 -- number of sessions that were ended for it.
 local stuck, ended = {}, {}
 local reported_refused_count = 0
+-- `close_all` has run; `check` is running, and may be waiting for the controller; the last query got no response.
 local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
@@ -146,6 +150,7 @@ end
 -- One round: collects the new sessions, gets the missing decisions, and ends the sessions whose grace period is over.
 local function check()
   local now = ngx.now()
+  -- Add the new HTTP sessions, and the new TCP and UDP sessions.
   requests.follow()
   streams.follow(own_file, open_sessions)
   -- With a short grace period, poll more often.
@@ -158,6 +163,8 @@ local function check()
   if must_close_all(now) then
     close_all()
   elseif open_sessions.refused_count > 0 then
+    -- `endsShared` allows closing an HTTP/2 connection that carries other requests, such as those of `young_sockets`,
+    -- which are too new to be sessions.
     local ending, stuck_sessions = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
     for i = 1, math.min(#stuck_sessions, max_reported_stuck) do
       stuck[i] = stuck_sessions[i].reason
