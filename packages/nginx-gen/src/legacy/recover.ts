@@ -2,6 +2,10 @@
 // or replaced by its last valid version. The search checks the ConfigMap first, then Ingresses that are invalid on
 // their own, then Ingresses that conflict with others, and confirms each result with nginx. Deprecated, and kept for
 // library users.
+//
+// A *state* is a complete rendering: nginx.conf, its files and the data for shared memory. A *settings class* is a
+// named location that routes share. `state.classes` lists those in use, and `state.rendered` also the unused ones that
+// were kept from earlier states.
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
@@ -112,20 +116,19 @@ async function rejectSetting<R extends Rejection>(
   // Tests with one plain Ingress, because some settings, such as global authentication, appear only in an Ingress's
   // location.
   const sample = served.slice(0, 1).map(minimalIngress)
-  const test = (kept: readonly string[]): Promise<R | undefined> =>
-    createIngressTest(
-      parts,
-      withoutSettings(snapshot, parts.configMap, (key) => !kept.includes(key)),
-      served,
-    )(sample)
+  const test = (selectedKeys: readonly string[]): Promise<R | undefined> => {
+    const withSelectedKeys = withoutSettings(snapshot, parts.configMap, (key) => !selectedKeys.includes(key))
+    return createIngressTest(parts, withSelectedKeys, served)(sample)
+  }
   const rejection = await test(keys)
   if (rejection === undefined) return false
   // Bisects for the first key that nginx rejects. `item` is that key, and `refusal` is nginx's error.
-  const [found] = (await findGuilty(keys, rejection, test, 1)).guilty
+  const [found] = (await findGuilty(keys, rejection, test, /* limit */ 1)).guilty
   const value = found && mainConfigMap(parts.snapshot, parts.configMap)?.data?.[found.item]
   const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
   if (found === undefined || value === undefined) throw error
   const isAlreadyRejected = parts.leftOut.get(found.item) === value
+  // Without a last valid value, there is nothing left to discard.
   if (isAlreadyRejected && !parts.renderer.goodSettings[found.item]) throw error
   // The value was already replaced by its last valid one, so nginx has now rejected that too.
   if (isAlreadyRejected) parts.renderer.forgetSetting(found.item)
@@ -150,9 +153,7 @@ async function rejectInvalid<R extends Rejection>(
 }
 
 /**
- * Reports whether the state has unused settings classes, and nginx accepts it without them. A settings class is a named
- * location that routes share. `state.classes` lists those in use, and `state.rendered` also those kept from earlier
- * states.
+ * Reports whether the state has unused settings classes, and nginx accepts it without them. `renderOnly` keeps none.
  */
 async function isValidWithoutUnusedClasses<R extends Rejection>(
   parts: RecoveryParts<R>,

@@ -108,6 +108,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   let goodExtension: NamedExtension | undefined
   let lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress> = new Map()
   let goodSettings: SettingTexts = {}
+  // `render` and `renderOnly` each have their own caches.
   const fullRenderer = createCachedRenderer(parts)
   const subsetRenderer = createCachedRenderer(parts)
   const configure = (changed: Partial<ControllerOptions>): void => {
@@ -118,21 +119,24 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   const extend = (next: NamedExtension | undefined): void => {
     if (next === extension) return
     extension = next
+    // Creates new translators, which know the extension's annotations.
     configure({})
   }
   const render = (cachedRenderer: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
     const configMapKey = options.configMap as ObjectKey | undefined
-    // `kept` is the snapshot with last valid settings in place of unparsable access restrictions, and `used` also has
-    // last valid Ingresses in place of rejected ones.
-    const { value: kept, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
-    const translation = cachedRenderer.translator.translate(kept)
-    const rejectedKeys = translation.refused
+    // An access restriction in the ConfigMap that does not parse keeps its last valid value.
+    const { value: withGoodSettings, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
+    const translation = cachedRenderer.translator.translate(withGoodSettings)
+    // A rejected update keeps the previous version active, as in ingress-nginx. That needs a second translation.
+    const revertedKeys = translation.refused
       .map((ref) => objectKey(ref.namespace, ref.name))
       .filter((key) => lastGoodIngresses.has(key))
-    // A rejected update keeps the previous version active, as in ingress-nginx.
-    const used = rejectedKeys.length === 0 ? kept : withLastGoodVersions(kept, new Set(rejectedKeys), lastGoodIngresses)
+    const hasReverted = revertedKeys.length > 0
+    const used = hasReverted
+      ? withLastGoodVersions(withGoodSettings, new Set(revertedKeys), lastGoodIngresses)
+      : withGoodSettings
     // `accepted` lists the Ingresses that passed the translation. nginx may still reject them.
-    const { value: model, accepted } = used === kept ? translation : cachedRenderer.translator.translate(used)
+    const { value: model, accepted } = hasReverted ? cachedRenderer.translator.translate(used) : translation
     return {
       ...cachedRenderer.render(model, extension, classes),
       problems: [...problems, ...translation.problems],
@@ -207,9 +211,9 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
       : staticForm(printTransformed(renderer.render(model, paths), extension, model))
     const data = dynamicData(model, parts.resolve, table)
-    const bytes = (kind: keyof typeof data): number =>
+    const bytesOfKind = (kind: keyof typeof data): number =>
       Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
-    sharedDicts = grownDictionaries(bytes, model.settings, sharedDicts)
+    sharedDicts = grownDictionaries(bytesOfKind, model.settings, sharedDicts)
     // If the data has outgrown the shared dictionaries, render again with their new sizes.
     if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
     return { ...form, model, data, files: [...model.files, certificate] }

@@ -3,6 +3,10 @@
 //
 // A choice between alternatives or repetitions is free if the next character decides it, as in `([a-z]+\.)*`. Every
 // other choice multiplies the work.
+//
+// The pattern is parsed into `Part`s, which `sequence`, `choice` and `repeat` combine. A part is evaluated in two
+// stages: `part.matchCount(follow)` runs once for the pattern, and the function that it returns runs for each subject
+// length. For `a*` followed by `a`, that function gives `length + 1`. Followed by `b`, it gives 1.
 
 /**
  * A set of characters as a bit mask. Bits 0 to 127 are the ASCII characters. Three more bits stand for any non-ASCII
@@ -45,31 +49,33 @@ const tokenPattern =
  */
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(tokenPattern) ?? []
-  // The recursive calls of `alternatives` share this iterator, so each continues where the last one stopped.
-  const remaining = tokens.values()
-  // Consumes the tokens up to the next `)`, and returns one part for each alternative.
-  const alternatives = (): Part[] => {
-    const options: Part[][] = [[]]
-    for (const text of remaining) {
-      if (text === ')') break
-      const items = options.at(-1) as Part[]
-      const counts = parseQuantifier(text)
-      if (text === '|') options.push([])
-      else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
-      else if (text.startsWith('(')) {
-        const group = choice(alternatives())
-        const isLookAround = /[=!]$/.test(text)
-        items.push(isLookAround ? lookAround(group) : group)
-      } else items.push(atom(text))
-    }
-    return options.map(sequence)
-  }
-  const options = alternatives()
+  const options = parseAlternatives(tokens.values())
   const matchCount = choice(options).matchCount(endOfPattern)
   const isAnchored = tokens[0] === '^' && options.length === 1
   // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
   // position, which costs a second. The last factor accounts for the size of the pattern.
   return (length) => matchCount(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
+}
+
+/**
+ * Consumes the tokens up to the next `)`, and returns one part for each alternative. A recursive call advances the same
+ * iterator, so its caller continues after the group.
+ */
+function parseAlternatives(tokens: IterableIterator<string>): Part[] {
+  const alternatives: Part[][] = [[]]
+  for (const text of tokens) {
+    if (text === ')') break
+    const items = alternatives.at(-1) as Part[]
+    const counts = parseQuantifier(text)
+    if (text === '|') alternatives.push([])
+    else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
+    else if (text.startsWith('(')) {
+      const group = choice(parseAlternatives(tokens))
+      const isLookAround = /[=!]$/.test(text)
+      items.push(isLookAround ? lookAround(group) : group)
+    } else items.push(atom(text))
+  }
+  return alternatives.map(sequence)
 }
 
 /** Parses a quantifier, such as `*` or `{2,5}`. Returns `undefined` for any other token. */
@@ -176,14 +182,15 @@ function repeat(body: Part, [min, max]: readonly [number, number]): Part {
     first: body.first,
     mayBeEmpty: min === 0 || body.mayBeEmpty,
     matchCount: (follow) => {
-      const inner = body.matchCount(max > 1 ? body.first | follow : follow)
+      // If the body can repeat, it may be followed by itself.
+      const bodyCount = body.matchCount(max > 1 ? body.first | follow : follow)
       // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
       const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
       return (length) => {
         const rounds = Math.min(max, Math.max(min, length))
         // A repeated body that may be empty, as in `(a?)*`, counts as at least two ways: it consumes text, or it does
         // not.
-        const countPerRound = Math.max(inner(length), body.mayBeEmpty && max > 1 ? 2 : 1)
+        const countPerRound = Math.max(bodyCount(length), body.mayBeEmpty && max > 1 ? 2 : 1)
         // If the body matches in only one way, the engine tries at most each number of repetitions. Otherwise, the
         // body's ways multiply with every repetition. With `hasChoice`, the engine also tries fewer repetitions, which
         // at most doubles the total: 1 + 2 + 4 + 8 is less than 2 * 8.
