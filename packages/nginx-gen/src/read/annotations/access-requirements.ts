@@ -43,6 +43,7 @@ export function readAccessRequirements(
   const isNoAuthLocation = settings['no-auth-locations'].some((prefix) => path.startsWith(prefix))
   // Only the presence of basic authentication matters here, so the password file is not read.
   const rule: ProtectedRule = { settings, isExempt: isNoAuthLocation, readFile: () => '' }
+  // A family's `protections` lists the access checks that its annotations impose on this rule.
   const authKinds: AuthKind[] = []
   if (basicAuth.protections(featureOf(features, basicAuth), rule).basicAuth !== undefined) authKinds.push('basic')
   if (externalAuth.protections(featureOf(features, externalAuth), rule).authUrl !== undefined)
@@ -93,9 +94,9 @@ export function checkAddress(
   // nginx treats an IPv4-mapped address as IPv4 only if it has an IPv4 rule, such as the `deny all` after an allow
   // list.
   const hasIpv4Rule = allowed.length > 0 || hasIpv4(blocked) || hasIpv4(denied)
-  const staysIpv6 = address.includes(':') && !hasIpv4Rule
   const parsed = parseIp(unmapped(address))
-  const ip = parsed?.family === 4 && staysIpv6 ? ipOf(6, ipv4MappedPrefix | parsed.value) : parsed
+  const isIpv4Mapped = parsed?.family === 4 && address.includes(':')
+  const ip = isIpv4Mapped && !hasIpv4Rule ? ipOf(6, ipv4MappedPrefix | parsed.value) : parsed
   if (isListed(blocked, ip) || isListed(denied, ip)) return 'denied'
   if (allowed.length === 0) return 'unlisted'
   return isListed(allowed, ip) ? 'allowed' : 'denied'
@@ -115,6 +116,7 @@ function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
   if (ip === undefined || ranges.length === 0) return false
   const bySize = indexRanges(ranges)
   for (const [size, firstAddresses] of bySize) {
+    // The first address of the range of this size that would contain `ip`.
     const first = ip.value - (ip.value % size)
     if (firstAddresses.has(`${ip.family} ${first}`)) return true
   }

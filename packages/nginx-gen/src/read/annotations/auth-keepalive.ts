@@ -98,24 +98,28 @@ export function readAuthKeepalive(
   url: string,
   context: ResolveContext,
 ): AuthKeepalive | undefined {
-  const value = {
+  const pool = {
     connections: read(connections) ?? 0,
     requests: read(requests) ?? 1000,
     timeoutSeconds: read(timeout) ?? 60,
     sharesVariables: read(sharesVariables) ?? false,
   }
-  if (value.connections <= 0) return undefined
+  if (pool.connections <= 0) return undefined
   const endpoint = endpointOf(url)
-  const reason = endpoint && whyNoKeepalive(value, context)
-  if (endpoint === undefined || reason !== undefined) {
-    const message = reason ?? 'the host of auth-url has a variable'
-    context.warn(connections, message, 'each auth subrequest opens a new connection')
+  const fallback = 'each auth subrequest opens a new connection'
+  if (endpoint === undefined) {
+    context.warn(connections, 'the host of auth-url has a variable', fallback)
+    return undefined
+  }
+  const reason = whyNoKeepalive(pool, context)
+  if (reason !== undefined) {
+    context.warn(connections, reason, fallback)
     return undefined
   }
   const [scheme] = url.split(':')
-  const identity = [context.key, scheme, endpoint, value]
+  const identity = [context.key, scheme, endpoint, pool]
   return {
-    ...value,
+    ...pool,
     endpoint,
     upstream: `auth_${hashText(JSON.stringify(identity))}`,
     backend: `external-auth:${endpoint.address}:${endpoint.port}`,

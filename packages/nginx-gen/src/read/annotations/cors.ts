@@ -15,9 +15,11 @@ import {
   interpolated,
   list,
   literal,
+  type TextArgument,
 } from '../../language/syntax/node.ts'
 import { anyLine, flag, integer, listOf, splitList, validatedText } from '../../language/values/values.ts'
 import {
+  type AnnotationReader,
   at,
   defineAnnotation,
   featureOf,
@@ -25,6 +27,7 @@ import {
   type Placed,
   perRoute,
   type RenderContext,
+  type ResolveContext,
 } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { corsHeaders, originsRegex } from '../model/cors-policy.ts'
@@ -167,16 +170,8 @@ export const cors: BuiltInFamily<Cors | undefined> = {
   protections: () => ({}),
   resolve: (read, context) => {
     if (!read(enableCors)) return undefined
-    const items = read(corsAllowOrigin)
-    const invalidItems = (items ?? []).filter((item) => !validOrigin.test(item))
-    for (const item of invalidItems)
-      context.warn(
-        corsAllowOrigin,
-        `${quoteFound(item)} is not an origin such as https://example.org`,
-        'this item is ignored',
-      )
     return {
-      origins: originsOf(items, context.has(corsAllowOrigin)),
+      origins: readOrigins(read, context),
       methods: read(corsAllowMethods) ?? defaultMethods,
       headers: read(corsAllowHeaders) ?? defaultHeaders,
       credentials: read(corsAllowCredentials) ?? true,
@@ -212,6 +207,7 @@ export function renderCors(
   if (value.origins.length === 0) return { location: [], http: [] }
   const allowedVariable = originVariable(value.origins, context)
   // nginx's `if` cannot combine conditions, so a second variable is 1 for an OPTIONS request from an allowed origin.
+  // Its `map` joins the method and the first variable, which gives `OPTIONS1` for such a request.
   const preflightVariable = allowedVariable.replace('cors', 'cors_preflight')
   const headers = renderHeaders(value, context)
   // With `hasRouteData`, the `map` only declares the variable, which Lua sets.
@@ -262,26 +258,34 @@ const routeVariables: Readonly<Record<string, `route_${string}`>> = {
  * Renders the CORS response headers. COMPAT: as in ingress-nginx, ordinary responses get the same CORS headers as
  * preflight responses.
  */
-function renderHeaders(policy: Cors, { hasRouteData }: RenderContext): readonly ConfigNode[] {
+function renderHeaders(policy: Cors, context: RenderContext): readonly ConfigNode[] {
   const headers = corsHeaders({ ...policy, origin: policy.origins === '*' ? '*' : { echoes: 'origin' } })
   return headers.flatMap(({ name, value }) => {
     if (value === '') return []
     // `{ echoes: 'origin' }` stands for the value of that request header.
     if (typeof value !== 'string') return directive('more_set_headers', interpolated(`${name}: $http_${value.echoes}`))
-    // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
-    const fixed = unknownVariable(value) === undefined ? interpolated(value) : literal(value)
-    const variableName = hasRouteData && !value.includes('$') ? routeVariables[name] : undefined
-    return directive(
-      'more_set_headers',
-      list('', literal(`${name}: `), variableName ? perRoute(variableName, literal(value)) : fixed),
-    )
+    return directive('more_set_headers', list('', literal(`${name}: `), headerArgument(name, value, context)))
   })
 }
 
-/** Returns the valid origins, or `*` for all. `items` is `undefined` if the annotation is absent or malformed. */
-function originsOf(items: readonly string[] | undefined, isSetExplicitly: boolean): readonly string[] | '*' {
-  if (!isSetExplicitly) return '*'
-  const valid = (items ?? []).filter((item) => validOrigin.test(item))
+/** Returns a header's value as an argument. With dynamic routing, a value without variables is in the routing table. */
+function headerArgument(name: string, value: string, { hasRouteData }: RenderContext): TextArgument {
+  const routeVariable = routeVariables[name]
+  if (hasRouteData && routeVariable && !value.includes('$')) return perRoute(routeVariable, literal(value))
+  // An unknown variable would make nginx reject the configuration, so such a value is written as literal text.
+  return unknownVariable(value) === undefined ? interpolated(value) : literal(value)
+}
+
+/** Returns the valid origins of `cors-allow-origin`, or `*` for all, and warns about invalid ones. */
+function readOrigins(read: AnnotationReader, context: ResolveContext): Cors['origins'] {
+  if (!context.has(corsAllowOrigin)) return '*'
+  // A value that is malformed as a whole allows no origin.
+  const items = read(corsAllowOrigin) ?? []
+  for (const item of items.filter((item) => !validOrigin.test(item))) {
+    const message = `${quoteFound(item)} is not an origin such as https://example.org`
+    context.warn(corsAllowOrigin, message, 'this item is ignored')
+  }
+  const valid = items.filter((item) => validOrigin.test(item))
   return valid.includes('*') ? '*' : valid
 }
 

@@ -5,6 +5,9 @@
 // In the "destination check", the controller resolves the host of the auth URL at request time and rejects local
 // addresses. With dynamic routing (`hasRouteData`), many routes share one location, and the values that differ between
 // them are stored in a routing table that Lua reads.
+//
+// `at`, `inServer` and `inHttp` place directives in a section of the protected location, in its server, or in `http`.
+// `featureOf` returns the location's parsed annotations of another group, such as those for CORS.
 // Source: ingress-nginx 1.15 template (auth location).
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -38,14 +41,22 @@ import { proxy, renderBody, renderBuffers } from './proxy.ts'
 /** The settings of an auth subrequest, from the `auth-*` annotations or the ConfigMap's `global-auth-*` keys. */
 export interface ExternalAuth {
   readonly url: string
+  /** The host in `url`, which is sent as the Host header. */
   readonly host: string
   readonly method: string | undefined
+  /** The URL of the sign-in page, to which a client is redirected on 401. */
   readonly signin: string | undefined
+  /** The query parameter that tells the sign-in page which URL the client requested. */
   readonly signinRedirectParam: string
+  /** The headers to copy from the auth response to the backend request. */
   readonly responseHeaders: readonly string[]
+  /** The value of the subrequest's `X-Auth-Request-Redirect` header. */
   readonly requestRedirect: string | undefined
+  /** Further headers of the subrequest. */
   readonly setHeaders: readonly (readonly [name: string, value: string])[]
+  /** Auth responses are cached only if this is set. */
   readonly cacheKey: string | undefined
+  /** The arguments of each `proxy_cache_valid` directive, such as `200 202 5m`. */
   readonly cacheDurations: readonly string[]
   readonly alwaysSetCookie: boolean
   readonly snippet: string | undefined
@@ -63,7 +74,12 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
   if (value === undefined || (isExempt && !value.isMandatory)) return []
   const subrequest = renderSubrequest(subrequestOf(value, context), context)
-  const body = [...renderAuthLocation(value, context, subrequest.isDirect), ...subrequest.location]
+  // A URL that skips the destination check (`isDirect`) is kept in a different variable from one that needs it. A
+  // backend can enter any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a
+  // location that skips the check.
+  const urlVariable = subrequest.isDirect ? 'route_auth_direct_url' : 'route_auth_url'
+  const target = routeArgument(urlVariable, withPath(value.url), value, context)
+  const body = [...renderAuthLocation(value, target, context), ...subrequest.location]
   // The path is a hash of the directives, so locations with equal settings share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
   const placed: Placed[] = [
@@ -93,10 +109,10 @@ function isUrlInRoutingTable(
 
 /**
  * Returns `text` as the argument of a directive. If the auth URL is in the routing table, the part of `text` before its
- * first variable is stored there too, under the name `route_auth_<name>`.
+ * first variable is stored there too, and the directive reads that part from the nginx variable `name`.
  */
-function argumentOf(name: string, text: string, value: ExternalAuth, context: RenderContext): Argument {
-  return isUrlInRoutingTable(value, context) ? perRoutePrefix(`route_auth_${name}`, text) : interpolated(text)
+function routeArgument(name: `route_${string}`, text: string, value: ExternalAuth, context: RenderContext): Argument {
+  return isUrlInRoutingTable(value, context) ? perRoutePrefix(name, text) : interpolated(text)
 }
 
 function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
@@ -106,7 +122,7 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
   return {
     use: 'auth',
     url,
-    host: argumentOf('host', host, value, context),
+    host: routeArgument('route_auth_host', host, value, context),
     headers: [host, requestRedirect, ...setHeaders.map(([, text]) => text)],
     // A trusted URL skips the destination check. The global URL comes from the administrator. The endpoints of a
     // keepalive upstream are already checked. A snippet may set its own `resolver` or `proxy_ssl_name`, because its
@@ -143,22 +159,12 @@ function cachePath(tempDir: string): ConfigNode {
   )
 }
 
-/**
- * Renders the body of the internal auth location, except for the `proxy_pass`. `isDirect` means that the URL skips the
- * destination check.
- */
-function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirect: boolean): readonly ConfigNode[] {
-  const { settings, location, server } = context
+/** Renders the body of the internal auth location, except for the `proxy_pass`. `target` is the auth URL. */
+function renderAuthLocation(value: ExternalAuth, target: Argument, context: RenderContext): readonly ConfigNode[] {
+  const { settings, location } = context
   const proxySettings = featureOf(location.features, proxy)
   // nginx caches only buffered responses.
   const buffers = value.cacheKey === undefined ? proxySettings : { ...proxySettings, buffering: 'on' as const }
-  const certificate = server.clientAuth?.kind === 'verify' ? server.clientAuth : undefined
-  // URLs that skip the destination check are kept in a different variable from those that need it. A backend can enter
-  // any location with X-Accel-Redirect, so a shared variable would let it fetch a URL through a location that skips the
-  // check.
-  const target = argumentOf(isDirect ? 'direct_url' : 'url', withPath(value.url), value, context)
-  const header = (name: string, text: string): ConfigNode =>
-    directive('proxy_set_header', name, text === '' ? literal('') : word(text))
   return [
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
@@ -169,6 +175,27 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     ...renderCache(value, context),
     directive('proxy_pass_request_body', 'off'),
     directive('proxy_pass_request_headers', 'on'),
+    ...renderMethodAndHeaders(value, context),
+    ...renderBody(proxySettings),
+    ...renderBuffers(buffers),
+    directive('proxy_request_buffering', proxySettings.requestBuffering),
+    ...(value.keepalive === undefined ? [directive('proxy_http_version', proxySettings.httpVersion)] : []),
+    directive('proxy_ssl_server_name', 'on'),
+    ...(readsEscapedRequestUri(value) ? [escapedRequestUri(context)] : []),
+    ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
+    ...(value.keepalive === undefined
+      ? [directive('set', '$auth_target', target)]
+      : renderKeepaliveTarget(value.keepalive, value.url)),
+  ]
+}
+
+/** Renders the method of the subrequest, and the headers that describe the client's request to the auth service. */
+function renderMethodAndHeaders(value: ExternalAuth, context: RenderContext): readonly ConfigNode[] {
+  const { clientAuth } = context.server
+  const certificate = clientAuth?.kind === 'verify' ? clientAuth : undefined
+  const header = (name: string, text: string): ConfigNode =>
+    directive('proxy_set_header', name, text === '' ? literal('') : word(text))
+  return [
     header('Content-Length', ''),
     header('X-Forwarded-Proto', ''),
     header('X-Request-ID', '$req_id'),
@@ -179,7 +206,7 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
           header('X-Original-URI', '$request_uri'),
           header('X-Scheme', '$pass_access_scheme'),
         ]),
-    directive('proxy_set_header', 'Host', argumentOf('host', value.host, value, context)),
+    directive('proxy_set_header', 'Host', routeArgument('route_auth_host', value.host, value, context)),
     directive('proxy_set_header', 'X-Original-URL', interpolated('$scheme://$http_host$request_uri')),
     header('X-Original-Method', '$request_method'),
     directive('proxy_set_header', 'X-Sent-From', literal('nginx-ingress-controller')),
@@ -193,16 +220,6 @@ function renderAuthLocation(value: ExternalAuth, context: RenderContext, isDirec
     ...(certificate?.passCertificate ? [header('ssl-client-cert', '$ssl_client_escaped_cert')] : []),
     ...(certificate === undefined ? [] : certificateHeaders.map(([name, text]) => header(name, text))),
     ...value.setHeaders.map(([name, text]) => directive('proxy_set_header', literal(name), interpolated(text))),
-    ...renderBody(proxySettings),
-    ...renderBuffers(buffers),
-    directive('proxy_request_buffering', proxySettings.requestBuffering),
-    ...(value.keepalive === undefined ? [directive('proxy_http_version', proxySettings.httpVersion)] : []),
-    directive('proxy_ssl_server_name', 'on'),
-    ...(readsEscapedRequestUri(value) ? [escapedRequestUri(context)] : []),
-    ...(value.snippet === undefined ? [] : [snippetNode(value.snippet)]),
-    ...(value.keepalive === undefined
-      ? [directive('set', '$auth_target', target)]
-      : renderKeepaliveTarget(value.keepalive, value.url)),
   ]
 }
 
@@ -231,19 +248,17 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
   // the routing table is not part of that hash, so it is hashed separately. Otherwise two auth services would share
   // cached responses.
   const urlHash = isUrlInRoutingTable(value, context) ? hashText(value.url) : ''
+  const key = `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`
   return [
     directive('proxy_cache', cacheZone),
-    directive(
-      'proxy_cache_key',
-      argumentOf('cache', `${urlHash}$server_name$uri\${location_path}${value.cacheKey}`, value, context),
-    ),
+    directive('proxy_cache_key', routeArgument('route_auth_cache', key, value, context)),
     ...value.cacheDurations.map((item) => directive('proxy_cache_valid', ...item.split(' ').map(literal))),
   ]
 }
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
 function renderSignin(value: ExternalAuth, context: RenderContext): readonly Placed[] {
-  // `featureOf` returns the location's parsed annotations of another family.
+  const url = signinUrl(value.signin ?? '', value.signinRedirectParam)
   const corsSettings = featureOf(context.location.features, cors)
   const children = [
     directive('internal'),
@@ -251,11 +266,7 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
     directive('add_header', 'Set-Cookie', '$auth_cookie'),
     ...(corsSettings === undefined ? [] : renderCors(corsSettings, context).location),
     escapedRequestUri(context),
-    directive(
-      'return',
-      302,
-      argumentOf('signin', signinUrl(value.signin ?? '', value.signinRedirectParam), value, context),
-    ),
+    directive('return', 302, routeArgument('route_auth_signin', url, value, context)),
   ]
   // A location with an `error_page` inherits none, so the global ones are repeated unless the Ingress has its own.
   const hasOwnPages = (featureOf(context.location.features, errorHandling).codes ?? []).length > 0

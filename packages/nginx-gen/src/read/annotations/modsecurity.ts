@@ -101,7 +101,8 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const usesCoreRules = read(enableOwaspCoreRules) ?? false
     // The paths of the installed rule files, or `undefined` if the nginx module is not installed.
     const installed = options.modules.modsecurity
-    // Without `SecRuleEngine On` ModSecurity only logs.
+    // Without `SecRuleEngine On` ModSecurity only logs. If it would block requests, missing core rules or a missing
+    // module deny the paths, so that no request passes uninspected. Otherwise they cause only a warning.
     const wouldBlock = (isOn ?? settings['enable-modsecurity']) && enforcesRules(snippetText ?? '')
     if (usesCoreRules && installed !== undefined && installed.coreRules === undefined) {
       if (wouldBlock) context.deny(enableOwaspCoreRules, missingCoreRules)
@@ -113,12 +114,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
       else if (isOn) context.unavailable(enableModsecurity, 'requests are not inspected')
     }
     const rules = snippetText === undefined ? undefined : rulesOfSnippet(snippetText, context)
-    // Warn if the snippet sets variables that the installed major version of the OWASP core rule set does not read.
-    const versionMismatch = whyVariablesIgnored(rules ?? '', installed?.coreRulesVersion)
-    if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, ignoredVariablesFallback)
-    const outdated = whyOutdated(installed?.coreRulesVersion)
-    if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules ?? '')))
-      context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
+    warnAboutCoreRulesVersion({ rules, usesCoreRules }, context)
     return {
       isOn,
       usesCoreRules,
@@ -130,6 +126,22 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
     const nodes = renderLocation(value, settings, options)
     return nodes.length === 0 ? [] : [at('logs', ...nodes)]
   },
+}
+
+/**
+ * Warns if the snippet sets variables that the installed major version of the OWASP core rule set does not read, or if
+ * the Ingress uses that rule set and it is outdated.
+ */
+function warnAboutCoreRulesVersion(
+  { rules = '', usesCoreRules }: Pick<Modsecurity, 'rules' | 'usesCoreRules'>,
+  context: ResolveContext,
+): void {
+  const version = context.options.modules.modsecurity?.coreRulesVersion
+  const versionMismatch = whyVariablesIgnored(rules, version)
+  if (versionMismatch !== undefined) context.warn(modsecuritySnippet, versionMismatch, ignoredVariablesFallback)
+  const outdated = whyOutdated(version)
+  if (outdated !== undefined && (usesCoreRules || includesCoreRules(rules)))
+    context.warn(usesCoreRules ? enableOwaspCoreRules : modsecuritySnippet, outdated, outdatedFallback)
 }
 
 /** Returns the rules in `modsecurity-snippet`, or reports why they cannot be used and returns `undefined`. */

@@ -1,6 +1,9 @@
 // Parses and renders the annotations `proxy-*` and `client-body-buffer-size`: timeouts, buffers, retries and header
 // rewriting between nginx and the backend. Their defaults come from the ConfigMap. generate/nginx-conf/inherit.ts later
 // writes the directives that equal those defaults only once, in the `http` block.
+//
+// With dynamic routing, routes with equal directives share one named location. Settings that Lua applies from its
+// routing table instead ("route data") need no separate location, and change without a reload.
 // Source: ingress-nginx 1.15 annotations/proxy, annotations/clientbodybuffersize.
 
 import { deepEqual } from '@kubewire/kube-model'
@@ -75,7 +78,8 @@ function pairOf(characters: string): ValueParser<string> {
 
 /**
  * Defines a proxy annotation that cannot affect access. An invalid value is ignored, and the ConfigMap's value applies.
- * `tier` ranks the annotation from 1 (common) to 3 (rare), and has no effect on behaviour.
+ * `tier` ranks the annotation from 1 (common) to 3 (rare), and has no effect on behaviour. `risk` is compared with the
+ * ConfigMap's `annotations-risk-level`.
  */
 function proxyAnnotation<T>(
   name: string,
@@ -260,13 +264,14 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
   routeData: timeoutsAsData,
   render: (resolved, context) => {
     const { setHeader, location, options, settings } = context
-    // If Lua applies the timeouts, the directives keep the defaults. Routes with equal directives share one named
-    // location, so different timeouts then need no separate one.
-    const value =
-      timeoutsAsData(resolved, context) === undefined ? resolved : { ...resolved, ...defaultTimeouts(settings) }
+    // If Lua applies the timeouts, the directives keep the defaults, so that the location can be shared.
+    const luaAppliesTimeouts = timeoutsAsData(resolved, context) !== undefined
+    const value = luaAppliesTimeouts ? { ...resolved, ...defaultTimeouts(settings) } : resolved
+    const isGrpc = setHeader === 'grpc_set_header'
+    // `at` places directives in a section of the location. `proxy_redirect` must follow `proxy_pass`.
     return [
       at('body', ...renderBody(value)),
-      at('proxy', ...renderProxy(value), ...(setHeader === 'grpc_set_header' ? renderGrpcTimeouts(value) : [])),
+      at('proxy', ...renderProxy(value), ...(isGrpc ? renderGrpcTimeouts(value) : [])),
       at('after-pass', ...renderRedirect(value, featureOf(location.features, upstreaming), hasLua(options))),
     ]
   },
@@ -289,7 +294,7 @@ function defaultTimeouts(
  * - they equal the defaults;
  * - one is 0, which the balancer does not accept;
  * - the backend uses FastCGI, to which the balancer would wrongly apply them;
- * - `canUseRouteData` does not allow it for this location.
+ * - there is no routing table for them, or a snippet sets a timeout too (`canUseRouteData`).
  */
 function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const

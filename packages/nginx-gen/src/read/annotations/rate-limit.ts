@@ -1,7 +1,11 @@
 // Parses and renders the annotations `limit-*`, which limit requests, connections and bandwidth per client. Each
-// Ingress has its own counters. With a server block per host, it gets its own nginx zone. With the Lua routing table
-// (`hasRouteData`), Ingresses with equal limits share a zone, and each has its own key prefix. registry.ts lists this
-// annotation family.
+// Ingress has its own counters, in one of two ways:
+//
+// - With a server block per host, it gets its own nginx zones.
+// - With dynamic routing (`hasRouteData`), Ingresses with equal limits share a location and its zones. Each prefixes
+//   its keys with its own id, which Lua supplies from the routing table (`perRoute`).
+//
+// `at` places directives in a section of the location, and `inHttp` in the `http` block.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -20,18 +24,19 @@ import {
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { isInSnippets } from './as-data.ts'
 
-/**
- * The limits of an Ingress; 0 means no limit. `rate` is in KiB per second and `rateAfter` in KiB. `id` is a hash of the
- * Ingress's name, and `unlimited` lists the exempt client ranges.
- */
+/** The limits of an Ingress. 0 means no limit. */
 export interface RateLimit {
+  /** Identifies the Ingress: a hash of its `namespace/name`. */
   readonly id: string
   readonly connections: number
   readonly perSecond: number
   readonly perMinute: number
   readonly burstMultiplier: number
+  /** The client ranges of `limit-allowlist`, which are exempt from the limits on connections and requests. */
   readonly unlimited: readonly string[]
+  /** The bandwidth of a response, in KiB per second. */
   readonly rate: number
+  /** The KiB of a response that are sent before `rate` applies. */
   readonly rateAfter: number
 }
 
@@ -137,25 +142,26 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     perMinute: read(limitRpm) ?? 0,
     burstMultiplier: read(limitBurstMultiplier) ?? 5,
     unlimited: read(limitAllowlist) ?? [],
+    // The ConfigMap does not apply to the built-in `/` location of the catch-all server (`isBuiltIn`).
     rate: read(limitRate) ?? (isBuiltIn ? 0 : settings['limit-rate']),
     rateAfter: read(limitRateAfter) ?? (isBuiltIn ? 0 : settings['limit-rate-after']),
   }),
   render: (value, context) => {
-    const { settings, hasRouteData = false } = context
-    const key = settings['limit-conn-zone-variable']
+    const { settings, hasRouteData: isZoneShared = false } = context
+    const keyVariable = settings['limit-conn-zone-variable']
     // `limitsId` names the zones and variables. It is a hash of the limits, so that old and new limits get different
     // names: during a change, nginx.conf can contain both. For a shared zone, the Ingress's id is not part of the hash.
-    const hashInput = hasRouteData ? { ...value, id: '' } : value
-    const limitsId = hashText(JSON.stringify([hashInput, key])).slice(0, 16)
+    const hashInput = isZoneShared ? { ...value, id: '' } : value
+    const limitsId = hashText(JSON.stringify([hashInput, keyVariable])).slice(0, 16)
+
     const isCountedByLua = luaCountsConnections(context)
-    const luaLimitNodes = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
-    // The limits that remain for nginx to enforce, with `limitsId` in place of the Ingress's id.
-    const nginxLimits = { ...value, id: limitsId, connections: isCountedByLua ? 0 : value.connections }
-    const zones = renderZones(nginxLimits, key, hasRouteData)
-    if (zones.length === 0) return [...luaLimitNodes, at('limits', ...renderLimits(nginxLimits))]
-    // In a shared zone, the Ingress's id is the key prefix. `perRoute` stores it in the routing table.
-    const owner = hasRouteData ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
-    return [...luaLimitNodes, at('limits', ...owner, ...renderLimits(nginxLimits)), inHttp(...zones)]
+    const luaLimit = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
+    const nginxLimits = isCountedByLua ? { ...value, connections: 0 } : value
+    const limits = renderLimits(nginxLimits, limitsId)
+    const zones = renderZones(nginxLimits, limitsId, { keyVariable, isZoneShared })
+    if (zones.length === 0) return [...luaLimit, at('limits', ...limits)]
+    const setOwner = isZoneShared ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
+    return [...luaLimit, at('limits', ...setOwner, ...limits), inHttp(...zones)]
   },
 }
 
@@ -205,13 +211,14 @@ function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
 /** The largest value that `limit_conn` accepts. */
 const maxConnections = 65_535
 
-function renderLimits(value: RateLimit): ConfigNode[] {
+/** Renders the directives that enforce the limits in a location, with the zones of `renderZones`. */
+function renderLimits(value: RateLimit, id: string): ConfigNode[] {
   // nginx rejects `burst=0`. Omitting the parameter has the same meaning: no request above the rate passes.
   const burst = (limit: number): string[] => {
     const size = limit * value.burstMultiplier
     return size > 0 ? [`burst=${size}`] : []
   }
-  const { id, connections, perSecond, perMinute, rate, rateAfter } = value
+  const { connections, perSecond, perMinute, rate, rateAfter } = value
   return [
     ...(connections > 0 ? [directive('limit_conn', `conn_${id}`, Math.min(connections, maxConnections))] : []),
     ...(perSecond > 0 ? [directive('limit_req', `zone=rps_${id}`, ...burst(perSecond), 'nodelay')] : []),
@@ -228,15 +235,17 @@ function renderLimits(value: RateLimit): ConfigNode[] {
  * 2. `$limit_ID` is the value of `keyVariable`, or empty for an exempt client. nginx does not count an empty key.
  * 3. In a shared zone, `$owned_limit_ID` puts the Ingress's id (`$limit_owner`) before a key that is not empty.
  */
-function renderZones(value: RateLimit, keyVariable: string, isZoneShared: boolean): ConfigNode[] {
-  const { id, connections, perSecond, perMinute, unlimited } = value
+function renderZones(
+  { connections, perSecond, perMinute, unlimited }: RateLimit,
+  id: string,
+  { keyVariable, isZoneShared }: { readonly keyVariable: string; readonly isZoneShared: boolean },
+): ConfigNode[] {
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
   const key = `$limit_${id}`
   const zoneKey = isZoneShared ? `$owned_limit_${id}` : key
   const size = isZoneShared ? '20m' : '5m'
   const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
-  const zone = (name: string, ...rate: readonly string[]): ConfigNode =>
-    directive(name === 'conn' ? 'limit_conn_zone' : 'limit_req_zone', zoneKey, `zone=${name}_${id}:${size}`, ...rate)
+  const zone = (name: string): string => `zone=${name}_${id}:${size}`
   return [
     renderUnlimited(id, unlimited),
     block(
@@ -245,8 +254,8 @@ function renderZones(value: RateLimit, keyVariable: string, isZoneShared: boolea
       [directive('default', literal('')), directive('0', list('', word(keyVariable)))],
     ),
     ...(isZoneShared ? [block('map', [key, zoneKey], prefixedKeyEntries)] : []),
-    ...(connections > 0 ? [zone('conn')] : []),
-    ...(perSecond > 0 ? [zone('rps', `rate=${perSecond}r/s`)] : []),
-    ...(perMinute > 0 ? [zone('rpm', `rate=${perMinute}r/m`)] : []),
+    ...(connections > 0 ? [directive('limit_conn_zone', zoneKey, zone('conn'))] : []),
+    ...(perSecond > 0 ? [directive('limit_req_zone', zoneKey, zone('rps'), `rate=${perSecond}r/s`)] : []),
+    ...(perMinute > 0 ? [directive('limit_req_zone', zoneKey, zone('rpm'), `rate=${perMinute}r/m`)] : []),
   ]
 }

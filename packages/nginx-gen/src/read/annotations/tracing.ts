@@ -80,19 +80,18 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings, options } = context
-    const isEnabled = read(enable)
-    const trustsIncoming = read(trustIncomingSpan)
+    const enableAnnotation = read(enable)
+    const trustAnnotation = read(trustIncomingSpan)
     const name = read(operationName)
-    if (isEnabled && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
-    if (!hasLua(options) || !(isEnabled ?? settings['enable-opentelemetry'])) return undefined
+    if (enableAnnotation && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
+    if (!hasLua(options) || !(enableAnnotation ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
-    // annotations/opentelemetry).
-    const annotatedName = isEnabled ? name : undefined
-    const isTrusted = (isEnabled && trustsIncoming) || settings['opentelemetry-trust-incoming-span']
+    // annotations/opentelemetry). As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
+    const ownName = enableAnnotation ? name : undefined
+    const ownTrust = enableAnnotation || trustAnnotation === false ? trustAnnotation : undefined
     return {
-      name: annotatedName || settings['opentelemetry-operation-name'] || '$location_path',
-      // As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
-      trustsParent: trustsIncoming === false ? false : isTrusted,
+      name: ownName || settings['opentelemetry-operation-name'] || '$location_path',
+      trustsParent: ownTrust ?? settings['opentelemetry-trust-incoming-span'],
     }
   },
   render: (value, { settings }) => {

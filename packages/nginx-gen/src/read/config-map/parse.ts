@@ -2,6 +2,8 @@
 // reported, and its key keeps the default unless it defines a replacement (`Setting.invalid`). If a key that restricts
 // access (`Setting.protective`) is in use and has no usable value, the Ingresses that it protects answer 503. Unknown
 // keys are ignored as in ingress-nginx, but with a warning.
+//
+// `fallback` has two meanings: a `Setting`'s is its default value, and a `Problem`'s says what happens instead.
 
 import {
   nearestWord,
@@ -28,7 +30,6 @@ import {
   type InstalledModules,
   missingModuleMessages,
   noOptionalModules,
-  type OptionalModule,
 } from '../flags/optional-modules.ts'
 import type { Setting } from './define.ts'
 import { type Settings, settings } from './registry.ts'
@@ -76,7 +77,7 @@ export function parseSettings(
     if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
       // ModSecurity rules that would block requests restrict access, so without the module they fail closed.
       const wouldBlock = key === 'enable-modsecurity' && hasBlockingRules
-      const problem = missingModuleProblem(object, key, setting.module)
+      const problem = unavailableProblem(object, key, missingModuleMessages[setting.module])
       problems.push(wouldBlock ? failClosed(problem) : problem)
     }
   }
@@ -97,22 +98,20 @@ function coreRulesProblems(
 ): readonly Problem[] {
   const enablesCoreRules = parsed['enable-owasp-modsecurity-crs']
   const snippet = parsed['modsecurity-snippet']
-  // The template for each problem below, which replaces its message.
-  const problemAt = (key: string): Problem => missingModuleProblem(object, key, 'modsecurity')
   const problems: Problem[] = []
   const lacksCoreRules = modsecurity !== undefined && modsecurity.coreRules === undefined
   if (enablesCoreRules && lacksCoreRules) {
-    const problem = { ...problemAt('enable-owasp-modsecurity-crs'), message: missingCoreRules }
+    const problem = unavailableProblem(object, 'enable-owasp-modsecurity-crs', missingCoreRules)
     problems.push(parsed['enable-modsecurity'] && hasBlockingRules ? failClosed(problem) : problem)
   }
   const versionMismatch = whyVariablesIgnored(snippet, modsecurity?.coreRulesVersion)
   if (versionMismatch !== undefined)
-    problems.push({ ...problemAt('modsecurity-snippet'), message: versionMismatch, fallback: ignoredVariablesFallback })
+    problems.push(unavailableProblem(object, 'modsecurity-snippet', versionMismatch, ignoredVariablesFallback))
   const outdated = whyOutdated(modsecurity?.coreRulesVersion)
   const usesCoreRules = enablesCoreRules || includesCoreRules(snippet)
   if (outdated !== undefined && usesCoreRules) {
     const key = enablesCoreRules ? 'enable-owasp-modsecurity-crs' : 'modsecurity-snippet'
-    problems.push({ ...problemAt(key), message: outdated, fallback: outdatedFallback })
+    problems.push(unavailableProblem(object, key, outdated, outdatedFallback))
   }
   return problems
 }
@@ -158,6 +157,7 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   // COMPAT: an empty value does not always mean the default (`fallback`). For a boolean it means false, because
   // ingress-nginx decodes it with mapstructure in weakly typed mode.
   if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
+  // `false` turns off the character restrictions of `--enable-annotation-validation`, which are only for annotations.
   return parseValue(setting.value, trimmed, false)
 }
 
@@ -196,13 +196,19 @@ function unknownKeyProblem(object: ObjectRef, key: string): Problem {
   }
 }
 
-function missingModuleProblem(object: ObjectRef, key: string, module: OptionalModule): Problem {
+/** Returns the warning for a key that needs a module or rule set that is not installed in a suitable version. */
+function unavailableProblem(
+  object: ObjectRef,
+  key: string,
+  message: string,
+  fallback = 'the key has no effect',
+): Problem {
   return {
     code: 'NGX_SETTING_UNAVAILABLE' satisfies NginxProblemCode,
     severity: 'warning',
     object,
     path: `data["${key}"]`,
-    message: missingModuleMessages[module],
-    fallback: 'the key has no effect',
+    message,
+    fallback,
   }
 }

@@ -54,25 +54,24 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
 /**
  * Renders the last directives of the subrequest's location, and the `map` for the `http` block that validates its URL.
  *
- * Normally nginx resolves the host through the controller, which applies the destination policy to the answer.
- * `isDirect` in the result is true if that step is skipped.
+ * The `map` turns `$auth_target` into the URL for `proxy_pass`, which is empty if the target is not acceptable. There
+ * are two forms, here for `auth`:
+ *
+ * - `$auth_checked_url`: nginx resolves the host through the controller, which applies the destination policy to the
+ *   answer. The host is replaced for that purpose, so the real one must be set as the SNI name.
+ * - `$auth_url`: the URL is used as it is. `isDirect` in the result is then true.
  */
 export function renderSubrequest(
   { use, url, host, headers, isTrusted }: Subrequest,
   { options, settings }: Pick<RenderContext, 'options' | 'settings'>,
 ): { readonly location: readonly ConfigNode[]; readonly http: ConfigNode; readonly isDirect: boolean } {
-  const fixedHost = fixedAuthority(url)?.host
-  // The host may be the name of an `upstream` in the administrator's `http-snippet`, which is not a DNS name.
-  const isUpstream = snippetDirectives(settings['http-snippet']).some(
-    ({ name, args }) => name === 'upstream' && args[0] === fixedHost,
-  )
-  const needsNoLookup = isUpstream || parseIp(fixedHost ?? '') !== undefined
-  // `hasResolver` is true in a running controller that answers nginx's DNS queries.
-  const isDirect = isTrusted || needsNoLookup || !options.host?.hasResolver
+  // `options.host.hasResolver` is true in a running controller that answers nginx's DNS queries.
+  const isDirect = isTrusted || needsNoLookup(url, settings['http-snippet']) || !options.host?.hasResolver
   const sniName = typeof host === 'string' ? interpolated(host) : host
-  // The `map` sets this variable to the URL for `proxy_pass`, or leaves it empty if the target is not acceptable.
   const variable = `$${use}_${isDirect ? 'url' : 'checked_url'}`
-  const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)] : checkedUrls(use)
+  const entries = isDirect
+    ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)]
+    : resolverUrlEntries(use)
   return {
     isDirect,
     location: [
@@ -89,6 +88,13 @@ export function renderSubrequest(
   }
 }
 
+/** Reports whether the host of a URL is an IP address, or an `upstream` in the administrator's `http-snippet`. */
+function needsNoLookup(url: string, httpSnippet: string): boolean {
+  const host = fixedAuthority(url)?.host
+  const isUpstream = snippetDirectives(httpSnippet).some(({ name, args }) => name === 'upstream' && args[0] === host)
+  return isUpstream || parseIp(host ?? '') !== undefined
+}
+
 /** A regex for any text without spaces and control characters. */
 const urlText = '[^\\x00-\\x20\\x7f]*'
 
@@ -96,7 +102,7 @@ const urlText = '[^\\x00-\\x20\\x7f]*'
  * Returns `map` entries that replace the URL's host with a name under `destination.invalid`. That name encodes the
  * host, port, use and namespace for the controller, which resolves it (see query-name.ts).
  */
-function checkedUrls(use: Subrequest['use']): readonly ConfigNode[] {
+function resolverUrlEntries(use: Subrequest['use']): readonly ConfigNode[] {
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
     directive(
       `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlText}|)\\z`,
