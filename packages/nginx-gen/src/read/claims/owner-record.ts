@@ -2,7 +2,7 @@
 // Creation times are not enough, because an old object may have been edited to add the host. ownership.ts takes the
 // record as input, and the controller writes it back.
 
-import { type ClusterSnapshot, type ConfigMap, groupBy } from '@kubewire/kube-model'
+import type { ClusterSnapshot, ConfigMap } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { NamePattern } from './name-pattern.ts'
@@ -86,18 +86,29 @@ function printOwners(owners: readonly RecordedOwner[]): string {
     .map(({ name, kind, namespace, guests }) => {
       const fields = [name, kind, namespace, guests.filter(hasNoWhitespace).join(',')]
       const text = `${fields.join(' ').trim()}\n`
-      return { namespace, text, bytes: byteLength(text), runningTotal: 0 }
+      return { namespace, text, bytes: byteLength(text) }
     })
-  // Gives each line the running total of its namespace's bytes. Lines with lower totals are kept first, so every
-  // namespace keeps its first lines before any keeps many.
-  for (const linesOfNamespace of groupBy(lines, ({ namespace }) => namespace).values())
-    for (const [index, line] of linesOfNamespace.entries())
-      line.runningTotal = (linesOfNamespace[index - 1]?.runningTotal ?? 0) + line.bytes
-  let remainingBytes = maxBytes
-  for (const line of lines.toSorted((a, b) => a.runningTotal - b.runningTotal)) {
-    remainingBytes -= line.bytes
-    // Blanking the line drops it, and keeps the others in their original order.
-    if (remainingBytes < 0) line.text = ''
+  return withinSizeLimit(lines)
+    .map(({ text }) => text)
+    .join('')
+}
+
+/**
+ * Returns the lines that fit in `maxBytes`, in their original order. The space is shared fairly: the lines that come
+ * after the most bytes of their own namespace are dropped first.
+ */
+function withinSizeLimit<Line extends { namespace: string; bytes: number }>(lines: readonly Line[]): readonly Line[] {
+  const bytesByNamespace = new Map<string, number>()
+  const ranked = lines.map((line) => {
+    const runningTotal = (bytesByNamespace.get(line.namespace) ?? 0) + line.bytes
+    bytesByNamespace.set(line.namespace, runningTotal)
+    return { line, runningTotal }
+  })
+  const dropped = new Set<Line>()
+  let totalBytes = 0
+  for (const { line } of ranked.sort((a, b) => a.runningTotal - b.runningTotal)) {
+    totalBytes += line.bytes
+    if (totalBytes > maxBytes) dropped.add(line)
   }
-  return lines.map(({ text }) => text).join('')
+  return lines.filter((line) => !dropped.has(line))
 }

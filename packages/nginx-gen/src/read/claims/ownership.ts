@@ -1,9 +1,14 @@
-// Decides which objects may use a host name when several namespaces claim it (see claims.ts). Used by the controller,
-// the admission webhook and the offline tools.
+// Decides which objects may use a host name when several namespaces want it. Used by the controller, the admission
+// webhook and the offline tools.
+//
+// A "claimant" is an Ingress, route, Gateway or ListenerSet, and a "claim" is one host name or wildcard in it. A
+// claim's `source` says what the name is used for (such as `rule`, `alias`, `route` or `listener`), and its `match`
+// what kind of pattern it is (such as `exact`, or `unclaimed` for the catch-all).
 //
 // With `--host-ownership`, a name belongs to the namespace that claimed it first, which can share it with other
-// namespaces ("guests"). Without the flag, only aliases are rejected: they lose to older aliases and routes of other
-// namespaces.
+// namespaces ("guests"). If `shop` has an Ingress for `tea.example`, a later one in `blog` loses that host, unless the
+// first has `kubewire/share-hosts-with: blog`. Without the flag, only aliases are rejected: they lose to older aliases
+// and routes of other namespaces.
 //
 // The "record" is a ConfigMap that lists the owners from the previous decision (owner-record.ts). An "ACME solver"
 // (`isChallenge`) is an Ingress or route that only answers HTTP-01 challenges, as those of cert-manager do.
@@ -33,7 +38,7 @@ export interface Ownership {
 }
 
 /** One claim together with the object that makes it. */
-interface Entry {
+interface ClaimEntry {
   readonly claimant: Claimant
   readonly claim: NameClaim
   readonly namespace: string
@@ -52,7 +57,6 @@ const maxUnusedNames = 1000
 /** Decides all claims under `--host-ownership`. Recorded owners take precedence, then older objects. */
 export function decideOwnership(claimants: readonly Claimant[], record: readonly RecordedOwner[] = []): Ownership {
   return decide(sortByPrecedence(entriesByAge(claimants), record), (owner) => {
-    // `unclaimed` is the catch-all pattern, which an Ingress rule or a route without a host has.
     const isCatchAll = owner.claim.match === 'unclaimed'
     const subject = isCatchAll ? 'the requests without a known host belong' : `${owner.claim.name} belongs`
     return `${subject} to namespace ${owner.namespace}, which can share it with the annotation ${shareAnnotation}`
@@ -92,7 +96,7 @@ export function decideAliases(claimants: readonly Claimant[]): Ownership {
 }
 
 /** Lists all claims, oldest object first. Objects of equal age are in descending order of name, as Ingresses are. */
-function entriesByAge(claimants: readonly Claimant[]): Entry[] {
+function entriesByAge(claimants: readonly Claimant[]): ClaimEntry[] {
   return claimants
     .toSorted((a, b) => a.createdMs - b.createdMs || compareText(printRef(b.ref), printRef(a.ref)))
     .flatMap((claimant) => {
@@ -109,21 +113,16 @@ function entriesByAge(claimants: readonly Claimant[]): Entry[] {
  * 2. the entries that cannot own a name;
  * 3. the absent owners whose name no guest uses, so that they stay in the record.
  */
-function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOwner[]): readonly Entry[] {
+function sortByPrecedence(entries: readonly ClaimEntry[], record: readonly RecordedOwner[]): readonly ClaimEntry[] {
   const owning = entries.filter(mayOwn)
-  const existing = new Set(owning.map(precedenceKey))
+  const existingKeys = new Set(owning.map(namespacedNameKey))
   const recorded = record.map(recordedEntry)
   // Recorded owners that have no object with the name any more, but that shared it with guests.
-  const absent = recorded.filter((entry) => !existing.has(precedenceKey(entry)) && entry.claimant.sharesWith.length > 0)
-  const index = new NameIndex<Entry>()
-  for (const entry of absent) index.add(entry)
-  // The absent owners whose name a guest still uses.
-  const usedByGuests = new Set(
-    owning.flatMap(({ claim, namespace }) =>
-      index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
-    ),
+  const absentOwners = recorded.filter(
+    (entry) => !existingKeys.has(namespacedNameKey(entry)) && entry.claimant.sharesWith.length > 0,
   )
-  const isActive = (owner: Entry): boolean => existing.has(precedenceKey(owner)) || usedByGuests.has(owner)
+  const usedByGuests = ownersWithGuests(absentOwners, owning)
+  const isActive = (owner: ClaimEntry): boolean => existingKeys.has(namespacedNameKey(owner)) || usedByGuests.has(owner)
   const rankOf = createRanking(recorded, isActive)
   const ranked = [...owning, ...usedByGuests]
     .map((entry) => ({ entry, rank: rankOf(entry) }))
@@ -131,27 +130,41 @@ function sortByPrecedence(entries: readonly Entry[], record: readonly RecordedOw
   return [
     ...ranked.map(({ entry }) => entry),
     ...entries.filter((entry) => !mayOwn(entry)),
-    ...absent.filter((entry) => !usedByGuests.has(entry)).slice(0, maxUnusedNames),
+    ...absentOwners.filter((entry) => !usedByGuests.has(entry)).slice(0, maxUnusedNames),
   ]
+}
+
+/** Returns the `owners` whose name one of their guests claims in `entries`. */
+function ownersWithGuests(owners: readonly ClaimEntry[], entries: readonly ClaimEntry[]): ReadonlySet<ClaimEntry> {
+  const index = new NameIndex<ClaimEntry>()
+  for (const owner of owners) index.add(owner)
+  return new Set(
+    entries.flatMap(({ claim, namespace }) =>
+      index.overlapping(claim).filter(({ claimant }) => includesNamespace(claimant.sharesWith, namespace)),
+    ),
+  )
 }
 
 /**
  * Returns a function that ranks entries, lowest first. An active recorded owner ranks at its line in the record. Other
  * claims of the same name come directly after it, and names that are not in the record come last.
  */
-function createRanking(recorded: readonly Entry[], isActive: (owner: Entry) => boolean): (entry: Entry) => number {
+function createRanking(
+  recorded: readonly ClaimEntry[],
+  isActive: (owner: ClaimEntry) => boolean,
+): (entry: ClaimEntry) => number {
   const ranks = new Map<string, number>()
   // Backwards, so that the first line for a key wins.
   for (const [line, owner] of [...recorded.entries()].reverse()) {
     if (!isActive(owner)) continue
-    ranks.set(precedenceKey(owner), line)
+    ranks.set(namespacedNameKey(owner), line)
     ranks.set(ownedNameKey(owner), line + 0.5)
   }
-  return (entry) => ranks.get(precedenceKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? recorded.length
+  return (entry) => ranks.get(namespacedNameKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? recorded.length
 }
 
 /** Converts a line of the record to an entry, so that it can be compared with the claims of real objects. */
-function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): Entry {
+function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): ClaimEntry {
   const claim: NameClaim =
     kind === 'listener'
       ? { ...gatewayHostnamePattern(name), source: kind, path: '' }
@@ -164,7 +177,7 @@ function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): Entry 
  * Reports whether a claim can own a name. Canaries, `spec.tls` entries and ACME solvers cannot, since they serve no
  * site themselves.
  */
-function mayOwn({ claim }: Entry): boolean {
+function mayOwn({ claim }: ClaimEntry): boolean {
   return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
 }
 
@@ -172,16 +185,16 @@ function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
   return source === 'listener' ? source : match
 }
 
-/** Returns the key of what is being owned: the kind of pattern and the name. Each such key has one owner. */
-function ownedNameKey({ claim }: Entry): string {
+/** Returns the key of what is being owned, such as `exact:tea.example`. Each such key has one owner. */
+function ownedNameKey({ claim }: ClaimEntry): string {
   return `${kindOf(claim)}:${claim.name}`
 }
 
 /**
- * Returns the key by which precedence is tracked: the namespace and the name. It is the same for Ingresses and routes,
- * so an owner that migrates from one to the other keeps its precedence.
+ * Returns the key of one namespace's use of a name, such as `shop tea.example`. It is the same for Ingresses and
+ * routes, so an owner that migrates from one to the other keeps its precedence. Listeners have separate keys.
  */
-function precedenceKey({ key, claim }: Entry): string {
+function namespacedNameKey({ key, claim }: ClaimEntry): string {
   return claim.source === 'listener' ? `${key} listener` : key
 }
 
@@ -190,15 +203,15 @@ function includesNamespace(namespaces: readonly string[], namespace: string): bo
 }
 
 /**
- * For each namespace and name, merges what all objects of that namespace declare: their guests and their parent
- * Gateways.
+ * Says whom a namespace trusts with a name: its guests, and the namespaces of the Gateways (`parents`) to which it has
+ * attached a route for the name. Both are merged from all objects of the namespace that claim the name.
  */
 class Grants {
   readonly #byKey: ReadonlyMap<string, Record<'guests' | 'parents', readonly string[]>>
 
-  constructor(entries: readonly Entry[]) {
+  constructor(entries: readonly ClaimEntry[]) {
     this.#byKey = new Map(
-      Array.from(groupBy(entries, precedenceKey), ([key, sameName]) => {
+      Array.from(groupBy(entries, namespacedNameKey), ([key, sameName]) => {
         const guests = [...new Set(sameName.flatMap(({ claimant }) => claimant.sharesWith))].sort()
         const parents = [...new Set(sameName.flatMap(({ claimant }) => claimant.parents ?? []))]
         return [key, { guests, parents }]
@@ -207,48 +220,46 @@ class Grants {
   }
 
   /** Returns the namespaces with which the owner shares its name. */
-  guestsOf(owner: Entry): readonly string[] {
-    return this.#byKey.get(precedenceKey(owner))?.guests ?? []
+  guestsOf(owner: ClaimEntry): readonly string[] {
+    return this.#byKey.get(namespacedNameKey(owner))?.guests ?? []
   }
 
   /** Reports whether `namespace` is that of the owner or of one of its guests. */
-  admits(owner: Entry, namespace: string): boolean {
+  admits(owner: ClaimEntry, namespace: string): boolean {
     return owner.namespace === namespace || includesNamespace(this.guestsOf(owner), namespace)
   }
 
   /** Reports whether the entry's name has a route that is attached to a Gateway or ListenerSet in `namespace`. */
-  isAttachedTo(entry: Entry, namespace: string): boolean {
-    return this.#byKey.get(precedenceKey(entry))?.parents.includes(namespace) ?? false
+  isAttachedTo(entry: ClaimEntry, namespace: string): boolean {
+    return this.#byKey.get(namespacedNameKey(entry))?.parents.includes(namespace) ?? false
   }
 }
 
-/**
- * Reports whether `owner` blocks an overlapping claim. A listener never blocks an Ingress, because Ingresses receive
- * their requests before any listener does.
- */
-function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
-  const isFromIngress = ({ claim }: Entry): boolean => claim.source !== 'route' && claim.source !== 'listener'
+/** Reports whether `owner` blocks `entry`, whose name overlaps the owner's. */
+function blocksClaim(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): boolean {
   const { source, match, isChallenge } = entry.claim
   if (grants.admits(owner, entry.namespace)) return false
-  // A listener blocks other listeners. It also blocks a route, unless the route is an ACME solver or is attached to a
-  // Gateway in the listener's namespace.
   if (owner.claim.source === 'listener') {
+    // An Ingress receives its requests before any listener does, so a listener never blocks one.
     if (isFromIngress(entry) || isChallenge) return false
+    // It blocks other listeners, and the routes that are not attached to a Gateway in its namespace.
     return !grants.isAttachedTo(entry, owner.namespace)
   }
-  // An Ingress does not block a wildcard listener, because the Ingress receives the requests for its own hosts first
-  // anyway.
-  const isWildcardListener = source === 'listener' && match !== 'exact'
-  if (isWildcardListener && isFromIngress(owner)) return false
-  // An ACME solver is allowed if the owner of a wildcard also has a route for exactly this host, on a Gateway in the
-  // solver's namespace. `ownerOfHost` looks up the owner's routes under the solver's host instead of the wildcard.
-  const ownerOfHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
-  const isSolverRoute = source === 'route' && isChallenge
-  if (isSolverRoute && grants.isAttachedTo(ownerOfHost, entry.namespace)) return false
-  // A listener or ACME solver is allowed if the owner has attached a route for the name to a Gateway in the namespace
-  // of that listener or solver.
-  if (source === 'listener' || isChallenge) return !grants.isAttachedTo(owner, entry.namespace)
-  return true
+
+  // From here on, the owner is an Ingress or a route. It blocks everything but some listeners and ACME solvers.
+  if (source !== 'listener' && !isChallenge) return true
+  // A wildcard listener takes nothing from an Ingress, which receives the requests for its own hosts first.
+  if (source === 'listener' && match !== 'exact' && isFromIngress(owner)) return false
+  // The owner trusts a namespace if it has attached a route for its name to a Gateway there.
+  if (grants.isAttachedTo(owner, entry.namespace)) return false
+  if (source !== 'route') return true
+  // For a solver route, it is enough that the owner of a wildcard has attached a route for exactly the solver's host.
+  const ownerAtSolverHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
+  return !grants.isAttachedTo(ownerAtSolverHost, entry.namespace)
+}
+
+function isFromIngress({ claim }: ClaimEntry): boolean {
+  return claim.source !== 'route' && claim.source !== 'listener'
 }
 
 /**
@@ -256,14 +267,14 @@ function blocksClaim(owner: Entry, entry: Entry, grants: Grants): boolean {
  * `rejectionMessage` returns a message for it.
  */
 function decide(
-  entries: readonly Entry[],
-  rejectionMessage: (owner: Entry, claim: NameClaim) => string | undefined,
+  entries: readonly ClaimEntry[],
+  rejectionMessage: (owner: ClaimEntry, claim: NameClaim) => string | undefined,
 ): Ownership {
   const grants = new Grants(entries)
-  const index = new NameIndex<Entry>()
-  const owners = new Map<string, Entry>()
+  const index = new NameIndex<ClaimEntry>()
+  const owners = new Map<string, ClaimEntry>()
   const rejected = new Map<string, RejectedClaim[]>()
-  const routeEntries: Entry[] = []
+  const routeEntries: ClaimEntry[] = []
   for (const entry of entries) {
     const blockingOwner = index.overlapping(entry.claim).find((owner) => blocksClaim(owner, entry, grants))
     const message = blockingOwner && rejectionMessage(blockingOwner, entry.claim)
@@ -294,12 +305,12 @@ function decide(
  * there.
  */
 function findForeignHosts(
-  routeEntries: readonly Entry[],
-  owners: ReadonlyMap<string, Entry>,
+  routeEntries: readonly ClaimEntry[],
+  owners: ReadonlyMap<string, ClaimEntry>,
   grants: Grants,
 ): Ownership['foreignHosts'] {
   const hostlessNamespaces = new Set<string>()
-  const hostOwners = new Set<Entry>()
+  const hostOwners = new Set<ClaimEntry>()
   for (const entry of routeEntries) {
     const owner = owners.get(ownedNameKey(entry))
     if (entry.claim.match === 'unclaimed') hostlessNamespaces.add(entry.namespace)
