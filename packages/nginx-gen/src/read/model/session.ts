@@ -86,7 +86,8 @@ export interface StreamSession extends CommonSession {
 export type Session = RequestSession | StreamSession
 
 /**
- * Prints the last field of a stream session: the kind, namespace and name of its route or Ingress, then its Services.
+ * Prints the last field of a stream session: the kind, namespace and name of its route or Ingress, then the namespace
+ * and name of each Service. An example is `TLSRoute shop db shop postgres`.
  */
 export function printOrigin(owner: ObjectRef, services: readonly ObjectRef[] = []): string {
   return [owner.kind, ...[owner, ...services].flatMap(({ namespace, name }) => [namespace, name])].join(' ')

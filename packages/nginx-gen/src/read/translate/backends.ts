@@ -1,6 +1,12 @@
 // Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
-// refresh endpoints. Normally, the oldest Ingress that refers to a backend decides its load balancing. A draft is a
-// backend that is still being built, and an "ordinary" Ingress is one that is not a canary.
+// refresh endpoints. A draft is a backend that is still being built.
+//
+// Several Ingresses can use one backend, but only one of them supplies its settings: the load balancing, and whether it
+// is reachable only as a canary. That Ingress is the first of these that exists:
+//
+// 1. the last Ingress that names the backend in `spec.defaultBackend` (a canary counts only if all users are canaries);
+// 2. if the oldest user of the backend is a canary, a non-canary Ingress that uses it on another host or path;
+// 3. the oldest user.
 //
 // Source: ingress-nginx 1.15 controller.go createUpstreams.
 
@@ -24,20 +30,19 @@ import { endpointsOf, externalTarget, findServicePort, type SlicesOf } from './e
 import { defaultBackendField, portText } from './rule-parts.ts'
 
 /**
- * Returns the backends by name: first `fallback`, the default backend, then all that `ingresses` (sorted by age) refer
- * to.
+ * Returns the backends by name: first `globalDefault`, for requests that match no rule, then all that `ingresses`
+ * (sorted by age) refer to.
  */
 export function collectBackends(
   ingresses: readonly ParsedIngress[],
-  fallback: Backend,
+  globalDefault: Backend,
   context: ReadContext,
   slicesOf: SlicesOf,
   problems: Problem[],
 ): Map<string, BackendDraft> {
   const drafts = new Map<string, BackendDraft>()
-  drafts.set(defaultBackendName, { ...fallback, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
-  // An Ingress "owns" the backend that it names in `spec.defaultBackend`.
-  const owners = defaultBackendOwners(ingresses)
+  drafts.set(defaultBackendName, { ...globalDefault, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
+  const defaultBackendUsers = lastDefaultBackendUsers(ingresses)
   for (const parsed of ingresses) {
     // `path` is the field path of the reference in the Ingress, not a URL path.
     for (const { backend, path, name } of parsed.backendRefs) {
@@ -45,21 +50,17 @@ export function collectBackends(
         problems.push(backendProblem(parsed, path, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
-      const owner = owners.get(name)
-      const field = owner === undefined ? path : defaultBackendField
+      const defaultBackendUser = defaultBackendUsers.get(name)
+      const field = defaultBackendUser === undefined ? path : defaultBackendField
       let draft = drafts.get(name)
       if (draft === undefined) {
-        // The backend's settings come from the first of these that exists:
-        // 1. its owner;
-        // 2. if this Ingress is a canary, an ordinary Ingress that uses the backend on another host or path;
-        // 3. this Ingress.
-        const settingsSource = owner ?? findOrdinaryUser(parsed, name, ingresses) ?? parsed
+        const settingsSource = defaultBackendUser ?? findNonCanaryUser(parsed, name, ingresses) ?? parsed
         draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
         drafts.set(name, draft)
       }
-      // The first canary that uses the backend supplies its canary rules, unless another Ingress owns the backend.
-      const hasOtherOwner = owner !== undefined && owner !== parsed
-      if (parsed.isCanary && !hasOtherOwner) draft.canary ??= featureOf(parsed.features, canary)
+      // The first canary that uses the backend supplies its canary rules, unless it is another Ingress's default.
+      const isDefaultOfOther = defaultBackendUser !== undefined && defaultBackendUser !== parsed
+      if (parsed.isCanary && !isDefaultOfOther) draft.canary ??= featureOf(parsed.features, canary)
     }
   }
   addAuthBackends(ingresses, context, drafts)
@@ -67,10 +68,10 @@ export function collectBackends(
 }
 
 /**
- * If `parsed` is a canary, finds an ordinary Ingress that serves the same backend on another host or path, such as a
+ * If `parsed` is a canary, finds a non-canary Ingress that serves the same backend on another host or path, such as a
  * preview site. That Ingress then defines the backend as if it were the older one.
  */
-function findOrdinaryUser(
+function findNonCanaryUser(
   parsed: ParsedIngress,
   name: string,
   ingresses: readonly ParsedIngress[],
@@ -84,22 +85,22 @@ function findOrdinaryUser(
 /**
  * Maps each backend named in a `spec.defaultBackend` to the Ingress that defines it. COMPAT: that field recreates the
  * backend even if an older Ingress uses it, so the last such Ingress decides its balancing and whether it is a canary
- * (controller.go createUpstreams). A canary does not take over a backend that ordinary Ingresses use.
+ * (controller.go createUpstreams). A canary does not take over a backend that non-canary Ingresses use.
  */
-function defaultBackendOwners(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
-  const owners = new Map<string, ParsedIngress>()
+function lastDefaultBackendUsers(ingresses: readonly ParsedIngress[]): ReadonlyMap<string, ParsedIngress> {
+  const defaultBackendUsers = new Map<string, ParsedIngress>()
   for (const parsed of ingresses) {
     // `spec.defaultBackend` is always the first reference of an Ingress.
     const first = parsed.backendRefs[0]
     if (first?.name === undefined || first.path !== defaultBackendField) continue
     const { name } = first
-    if (parsed.isCanary && isUsedByOrdinaryIngress(name, ingresses)) continue
-    owners.set(name, parsed)
+    if (parsed.isCanary && isUsedByNonCanary(name, ingresses)) continue
+    defaultBackendUsers.set(name, parsed)
   }
-  return owners
+  return defaultBackendUsers
 }
 
-function isUsedByOrdinaryIngress(backendName: string, ingresses: readonly ParsedIngress[]): boolean {
+function isUsedByNonCanary(backendName: string, ingresses: readonly ParsedIngress[]): boolean {
   return ingresses.some(
     ({ isCanary, backendRefs }) => !isCanary && backendRefs.some(({ name }) => name === backendName),
   )
@@ -134,21 +135,23 @@ function newDraft(
 ): BackendDraft {
   const service = context.snapshot.services.get(backend.service?.name ?? '', parsed.namespace)
   const balancingSettings = featureOf(parsed.features, balancing)
+  const port = portText(backend)
+  let endpoints: readonly BackendEndpoint[] = []
   if (service === undefined) {
     const missing = { kind: 'Service', namespace: parsed.namespace, name: backend.service?.name ?? '' }
     problems.push({
       ...backendProblem(parsed, field, 'the Service does not exist', 'its requests are answered 503'),
       missing,
     })
+  } else {
+    const clusterIp = balancingSettings.usesClusterIp ? clusterEndpoint(service, port) : undefined
+    endpoints = clusterIp ?? serviceEndpoints(service, port, slicesOf, context.options)
   }
-  const port = portText(backend)
-  const clusterIp =
-    service !== undefined && balancingSettings.usesClusterIp ? clusterEndpoint(service, port) : undefined
   return {
     name,
     service: service === undefined ? undefined : refOfService(service),
     port,
-    endpoints: clusterIp ?? (service === undefined ? [] : serviceEndpoints(service, port, slicesOf, context.options)),
+    endpoints,
     balancing: balancingSettings.balancing,
     affinity: undefined,
     affinityMode: undefined,

@@ -12,7 +12,8 @@ import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
 
 /**
- * Attaches every canary Ingress, oldest first, and removes the canary backends that attach to nothing.
+ * Attaches every canary Ingress, oldest first, and removes the canary backends that attach to nothing. A backend is
+ * `isCanaryOnly` if a canary Ingress created it, and its `alternatives` are the canary backends attached to it.
  *
  * COMPAT: if the host of a canary's path exists but has no such path, the canary's backend is removed. Its other paths
  * then have no effect either, even if they match (mergeAlternativeBackends).
@@ -27,62 +28,69 @@ export function attachCanaries(
   const attached = new Set<string>()
   for (const parsed of ingresses) {
     if (!parsed.isCanary) continue
-    const { spec } = parsed.ingress
-    const defaultBackend = backendName(parsed, spec?.defaultBackend)
-    if (defaultBackend !== undefined)
-      attach(parsed, defaultBackend, servers.get(catchAllHost)?.locations ?? [], 'spec.defaultBackend')
-    for (const [i, rule] of (spec?.rules ?? []).entries()) {
-      const server = servers.get(hostOf(rule))
-      for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
-        const { path, pathType } = normalPath(rulePath)
-        const matchingLocations = server?.locations.filter(
-          (location) => location.path === path && location.pathType === pathType,
-        )
-        const name = backendName(parsed, rulePath.backend)
-        if (name !== undefined) attach(parsed, name, matchingLocations, `spec.rules[${i}].http.paths[${j}]`)
+    for (const { name, field, mainLocations } of canaryPaths(parsed, servers)) {
+      const canaryBackend = backends.get(name)
+      if (canaryBackend === undefined) {
+        problems.push(unattachedProblem(parsed, field, 'another path of this canary has no main Ingress'))
+        continue
       }
+      let isAttached = false
+      for (const location of mainLocations ?? []) {
+        const main = backends.get(location.backend)
+        if (main === undefined || main === canaryBackend) continue
+        if (main.isCanaryOnly || main.name === defaultBackendName) continue
+        addAlternative(main, canaryBackend, parsed)
+        isAttached = true
+      }
+      if (isAttached) {
+        attached.add(name)
+        continue
+      }
+      problems.push(unattachedProblem(parsed, field))
+      const hostExists = mainLocations !== undefined
+      if (hostExists && canaryBackend.isCanaryOnly) backends.delete(name)
     }
   }
-  for (const [name, backend] of backends) {
-    // A backend is "ordinary" if an Ingress other than a canary created it.
-    if (backend.isCanaryOnly && !attached.has(name)) backends.delete(name)
-  }
+  for (const [name, backend] of backends) if (backend.isCanaryOnly && !attached.has(name)) backends.delete(name)
+}
 
-  /**
-   * Attaches the canary backend `name` to the backends of `locations`, which is `undefined` if the host has no server.
-   * `path` is the Ingress field to name in a warning, not a URL path.
-   */
-  function attach(
-    parsed: ParsedIngress,
-    name: string,
-    locations: readonly LocationDraft[] | undefined,
-    path: string,
-  ): void {
-    const canaryBackend = backends.get(name)
-    if (canaryBackend === undefined) {
-      problems.push(unattachedProblem(parsed, path, 'another path of this canary has no main Ingress'))
-      return
-    }
-    const mainBackends = new Set(locations?.map((location) => backends.get(location.backend)))
-    let isAttached = false
-    for (const main of mainBackends) {
-      if (main === undefined || main === canaryBackend) continue
-      if (main.isCanaryOnly || main.name === defaultBackendName) continue
-      isAttached = true
-      attached.add(name)
-      if (main.alternatives.includes(name)) continue
-      main.alternatives.push(name)
-      // The canary inherits the main backend's affinity, so that its clients stay on the canary.
-      // `affinity-canary-behavior: legacy` turns this off.
-      if (featureOf(parsed.features, affinity).canaryBehavior !== 'legacy') {
-        canaryBackend.affinity = main.affinity
-        canaryBackend.affinityMode = main.affinityMode
-      }
-    }
-    if (isAttached) return
-    problems.push(unattachedProblem(parsed, path))
-    if (locations !== undefined && canaryBackend.isCanaryOnly) backends.delete(name)
+/** One path of a canary Ingress, or its default backend. */
+interface CanaryPath {
+  /** The name of the canary's backend. */
+  readonly name: string
+  /** The Ingress field to name in a warning. */
+  readonly field: string
+  /** The locations with the same host, path and path type. `undefined` if no other Ingress has the host. */
+  readonly mainLocations: readonly LocationDraft[] | undefined
+}
+
+function* canaryPaths(parsed: ParsedIngress, servers: ReadonlyMap<string, ServerDraft>): Iterable<CanaryPath> {
+  const { spec } = parsed.ingress
+  // The default backend of a canary applies to every location of the catch-all server.
+  const defaultBackend = backendName(parsed, spec?.defaultBackend)
+  if (defaultBackend !== undefined) {
+    const mainLocations = servers.get(catchAllHost)?.locations ?? []
+    yield { name: defaultBackend, field: 'spec.defaultBackend', mainLocations }
   }
+  for (const [i, rule] of (spec?.rules ?? []).entries()) {
+    const server = servers.get(hostOf(rule))
+    for (const [j, rulePath] of (rule.http?.paths ?? []).entries()) {
+      const { path, pathType } = normalPath(rulePath)
+      const mainLocations = server?.locations.filter((other) => other.path === path && other.pathType === pathType)
+      const name = backendName(parsed, rulePath.backend)
+      if (name !== undefined) yield { name, field: `spec.rules[${i}].http.paths[${j}]`, mainLocations }
+    }
+  }
+}
+
+function addAlternative(main: BackendDraft, canaryBackend: BackendDraft, canaryIngress: ParsedIngress): void {
+  if (main.alternatives.includes(canaryBackend.name)) return
+  main.alternatives.push(canaryBackend.name)
+  // The canary inherits the main backend's affinity, so that its clients stay on the canary.
+  // `affinity-canary-behavior: legacy` turns this off.
+  if (featureOf(canaryIngress.features, affinity).canaryBehavior === 'legacy') return
+  canaryBackend.affinity = main.affinity
+  canaryBackend.affinityMode = main.affinityMode
 }
 
 const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'

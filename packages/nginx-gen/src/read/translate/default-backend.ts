@@ -54,6 +54,7 @@ function withCustomDefaultBackend(
   if (!isStandby && endpoints.length === 0) return location
   const name = customDefaultBackendName(namespace, handling.service, backends)
   if (!backends.has(name)) {
+    // The new backend keeps the load balancing of the main one, but not its affinity or canaries.
     backends.set(name, {
       ...main,
       name,
@@ -64,10 +65,10 @@ function withCustomDefaultBackend(
       affinityMode: undefined,
       canary: undefined,
       alternatives: [],
-      // A backend is "ordinary" if it does not exist only as a canary.
       isCanaryOnly: false,
     })
   }
+  // `features` has the location's parsed annotations. Rendering reads the name of the new backend from there.
   const features = {
     ...location.features,
     [errorHandling.name]: { ...handling, backend: name, ...(isStandby && { isStandby }) },

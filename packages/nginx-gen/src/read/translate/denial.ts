@@ -56,7 +56,10 @@ export function denialOf(ingress: Ingress, context: Context, mode: DenialMode = 
   return buildDenial(ingress, context, mode, mode === 'routed' ? undefined : hostGuardOf(ingress, context))
 }
 
-/** Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. */
+/**
+ * Returns a denial even if no access rules are found, for an Ingress so malformed that they cannot be ruled out. Only a
+ * canary gets none. `guard` overrides the host-wide protection that the annotations give.
+ */
 export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostGuard): Ingress | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   return isCanary(annotationValues)
@@ -111,6 +114,7 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
     const pattern = withoutCaptureNames(path)
     const isUsable = !usesRegex || (mode === 'whole' && isUsablePattern(pattern))
     if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
+    // Otherwise deny more: everything under the regex's literal prefix, such as `/api/` for `/api/(.*)`.
     return { path: literalStart(pattern) || '/', pathType }
   }
   // Drops the hosts, paths and `tls` entries that are malformed or look malicious, so that the denial is not rejected.
@@ -120,6 +124,7 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
     .filter(({ http: _, ...ruleWithoutPaths }) => isValid({ rules: [ruleWithoutPaths] }))
     .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath).filter(isValidPath) } }))
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
+  // An Ingress may have been rejected for the number of its certificates, so the denial then has none.
   const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValid({ tls: [entry] }))
   // None of the controller's annotations is kept, because any of them may have caused the rejection.
   const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))

@@ -94,10 +94,12 @@ function passthroughTarget(
   const hasClusterIp = address && address !== 'None'
   if (hasClusterIp && port !== undefined) return { passthrough: { address, port } }
   const { service: ref, endpoints } = backend
-  // Offline tools (no `options.host`) use the first endpoint. A running controller balances over all endpoints of a
-  // headless Service: `passthrough` then has only the Service's DNS name, and `passthroughBackend` has the endpoints.
-  const isHeadless = port !== undefined && service?.spec?.type !== 'ExternalName'
-  if (options.host === undefined || !isHeadless) return { passthrough: endpoints[0] }
+  // `options.host` is set only in a running controller, and not in offline tools.
+  const isOffline = options.host === undefined
+  const isExternalName = service?.spec?.type === 'ExternalName'
+  if (isOffline || isExternalName || port === undefined) return { passthrough: endpoints[0] }
+  // A running controller balances over all endpoints of a headless Service. `passthrough` then has only the Service's
+  // DNS name, and `passthroughBackend` has the endpoints.
   return {
     passthrough: { address: `${ref.name}.${ref.namespace}.svc`, port },
     passthroughBackend: { service: ref, protocol: 'TCP', port, isHeadless: true, targetPorts: [], endpoints },

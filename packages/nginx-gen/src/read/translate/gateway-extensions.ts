@@ -1,7 +1,9 @@
 // Reads the ExtensionRef filters of Gateway API routes, for gateway.ts and gateway-policy.ts. Such a filter names a
 // ConfigMap whose keys are annotation names. Its entries are parsed as the annotations of a synthetic Ingress, so they
-// mean the same as on an Ingress. The parsed annotations are called `features`. A `Fault` is an error, with the reason
-// and message for a status condition.
+// mean the same as on an Ingress.
+//
+// A `Family` is a group of related annotations, such as those for rate limits. `features` has the parsed value of each
+// family, by its name. A `Fault` is an error, with the reason and message for a status condition.
 
 import { type ConfigMap, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type GatewayReference, isFault } from '@kubewire/kube-model/gateway'
@@ -53,8 +55,10 @@ export const extensionAnnotations: readonly string[] = [
 /** The combined settings of a list of ExtensionRef filters. */
 export interface RouteExtension {
   readonly features: FeatureValues
+  /** The files that the settings need, such as a password file. */
   readonly files: readonly ConfigFile[]
   readonly configMaps: readonly ConfigMap[]
+  /** Whether the backend is reached over TLS without verifying its certificate. */
   readonly skipsVerification: boolean
 }
 
@@ -142,8 +146,7 @@ export function readAnnotations(
   values: ReadonlyMap<string, string>,
 ): Pick<RouteExtension, 'features' | 'files'> | Fault {
   const label = `ConfigMap ${namespace}/${names}`
-  const [emptyKey] = [...values].find(([, value]) => value.trim() === '') ?? []
-  if (emptyKey !== undefined) return invalid(`${label}: ${emptyKey} is empty`)
+  for (const [key, value] of values) if (value.trim() === '') return invalid(`${label}: ${key} is empty`)
   const prefix = `${options.annotationsPrefix}/`
   const annotations = Object.fromEntries([...values].map(([key, value]) => [prefix + key, value]))
   // The synthetic Ingress's name identifies its rate limit zones. The colon keeps it distinct from any real Ingress.
@@ -160,16 +163,12 @@ export function readAnnotations(
 }
 
 /**
- * Returns a copy of the features that records which keys the user has set. Its `explicitKeys`
- * entry lists those of `accessAnnotations` and `passCertificateKey` that are in `values`. Equal results share one
- * object.
+ * Returns the features with the extra entry `explicitKeys`, which lists the keys of `accessAnnotations` and
+ * `passCertificateKey` that are in `values`. The parsed values alone cannot tell these from the main ConfigMap's.
  */
 function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
-  const variant = `given ${keys}`
-  const marked = variantsOf(features).get(variant) ?? { ...features, [explicitKeys]: keys }
-  variantsOf(features).set(variant, marked)
-  return marked
+  return derivedOnce(features, `explicit ${keys}`, () => ({ ...features, [explicitKeys]: keys }))
 }
 
 /**
@@ -197,30 +196,28 @@ export function withRouteDefaults(
   features: FeatureValues,
   explicit: ReadonlyMap<string, string> = new Map(),
 ): FeatureValues {
-  // Equal settings share one object, so that they are rendered only once.
-  const variant = `${explicit.has('proxy-request-buffering')} ${explicit.has('proxy-body-size')}`
-  const cached = variantsOf(features).get(variant)
-  if (cached !== undefined) return cached
-  const proxySettings = featureOf(features, proxy)
-  const withoutBodyLimit = {
-    bodySize: '0',
-    requestBuffering: explicit.has('proxy-request-buffering') ? proxySettings.requestBuffering : 'off',
-  }
-  const routeFeatures = {
-    ...features,
-    [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
-    [proxy.name]: {
-      ...proxySettings,
-      redirectFrom: 'off',
-      ...(explicit.has('proxy-body-size') ? {} : withoutBodyLimit),
-    },
-  }
-  variantsOf(features).set(variant, routeFeatures)
-  return routeFeatures
+  const setsBuffering = explicit.has('proxy-request-buffering')
+  const setsBodySize = explicit.has('proxy-body-size')
+  return derivedOnce(features, `defaults ${setsBuffering} ${setsBodySize}`, () => {
+    const proxySettings = featureOf(features, proxy)
+    const withoutBodyLimit = { bodySize: '0', requestBuffering: setsBuffering ? proxySettings.requestBuffering : 'off' }
+    return {
+      ...features,
+      [sslRedirect.name]: withoutSslRedirect(featureOf(features, sslRedirect)),
+      [proxy.name]: { ...proxySettings, redirectFrom: 'off', ...(setsBodySize ? {} : withoutBodyLimit) },
+    }
+  })
 }
 
 /**
- * Caches the objects that `withExplicitKeys` and `withRouteDefaults` derive from one set of features. The key, or
- * "variant", encodes their other inputs.
+ * Calls `derive` only once for the same `features` and `cacheKey`, which must cover its other inputs. Equal settings
+ * then share one object, and so are rendered only once.
  */
-const variantsOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())
+function derivedOnce(features: FeatureValues, cacheKey: string, derive: () => FeatureValues): FeatureValues {
+  const cache = derivedCacheOf(features)
+  const derived = cache.get(cacheKey) ?? derive()
+  cache.set(cacheKey, derived)
+  return derived
+}
+
+const derivedCacheOf = oncePerObject((_: FeatureValues) => new Map<string, FeatureValues>())

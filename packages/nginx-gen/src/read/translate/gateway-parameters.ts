@@ -2,8 +2,9 @@
 // Service and its trusted proxies, and the class's `gateway-keys` decides which keys a Gateway may set. Used when
 // Gateways are resolved and their Services are planned. gateway-policy.ts reads the keys that apply to routes.
 //
-// The leader stores each class's last valid ("last good") parameters in the ConfigMap in which it records the nginx
-// ports of Gateways, so that a mistake in a class does not stop the Gateways that are already running.
+// The leading controller replica records each Gateway's nginx ports in the "ports ConfigMap". It also stores each
+// class's last valid ("last good") parameters there, so that a mistake in a class does not stop the Gateways that are
+// already running. A `Fault` is an error, with the reason and message for a status condition.
 
 import { parseCidr, quoteFound } from '@kubewire/kube-model'
 import {
@@ -54,12 +55,12 @@ const keyFormats: Readonly<Record<string, KeyFormat>> = {
 const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
 /** Returns the enabled keys that require `trusted-proxies`, if that is not set. */
-function keysNeedingTrustedProxies(values: Entries['values']): readonly string[] {
+function keysNeedingTrustedProxies(values: ParameterValues): readonly string[] {
   if (values.has('trusted-proxies')) return []
   return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
 }
 
-function missingTrustedProxiesError(values: Entries['values'], path: string): Fault | undefined {
+function missingTrustedProxiesError(values: ParameterValues, path: string): Fault | undefined {
   const [key] = keysNeedingTrustedProxies(values)
   return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
 }
@@ -67,9 +68,12 @@ function missingTrustedProxiesError(values: Entries['values'], path: string): Fa
 const classField = 'spec.parametersRef'
 const gatewayField = 'spec.infrastructure.parametersRef'
 
+/** The items of each key, such as `['IPv4', 'IPv6']` for `ip-families`. */
+type ParameterValues = ReadonlyMap<string, readonly string[]>
+
 /** The valid entries of a ConfigMap, and its first error. */
 interface Entries {
-  readonly values: ReadonlyMap<string, readonly string[]>
+  readonly values: ParameterValues
   readonly error: Fault | undefined
   /** Whether an entry that restricts source ranges is invalid. */
   readonly hasInvalidRanges?: boolean
@@ -84,10 +88,9 @@ export function readParameters(
 ): GatewayParameters | Fault {
   const { values: classValues, error: classError, isUsable } = classEntries(snapshot, options, gatewayClass)
   if (classError !== undefined) {
-    if (!isUsable) return classError
-    // A Gateway that is already running continues with the last good parameters of its class.
-    const isGatewayRunning = gateway !== undefined && isRunning(snapshot, options, gateway)
-    if (!isGatewayRunning) return classError
+    // Only a Gateway that is already running continues with the last good parameters of its class.
+    const keepsRunning = isUsable && gateway !== undefined && isRunning(snapshot, options, gateway)
+    if (!keepsRunning) return classError
   }
   const reference = gateway?.spec?.infrastructure?.parametersRef
   const own = readConfigMap(snapshot, reference, gateway?.metadata?.namespace, gatewayField)
@@ -95,7 +98,7 @@ export function readParameters(
 }
 
 /** Applies a Gateway's entries over those of its class. Returns an error if the class or other entries forbid one. */
-function mergeParameters(classValues: Entries['values'], gatewayValues: Entries['values']): GatewayParameters | Fault {
+function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterValues): GatewayParameters | Fault {
   const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
   // A Gateway may always choose ClusterIP, because that only reduces its exposure.
   const choosesClusterIp = (key: string): boolean =>
@@ -145,6 +148,11 @@ export function lastGoodEntry(
   return isUsable ? [[lastGoodKey(gatewayClass), lines.sort().join('')]] : []
 }
 
+/** Parses the text that `lastGoodEntry` writes. */
+function parseLastGood(text: string): ParameterValues {
+  return new Map(Array.from(text.matchAll(/^(\S+) (.*)/gm), ([, key = '', items = '']) => [key, itemsOf(items)]))
+}
+
 function lastGoodKey({ metadata }: GatewayClass): string {
   // A ConfigMap key has at most 253 characters.
   return `class.${metadata?.name}`.slice(0, 253)
@@ -152,8 +160,10 @@ function lastGoodKey({ metadata }: GatewayClass): string {
 
 /**
  * Reads the parameters of a class. If they have an error, the valid entries are applied over the last good parameters.
- * The result is then unusable in two cases: there are no last good parameters, or the source ranges are invalid and the
- * last good parameters have none.
+ * `isUsable` is then false in two cases:
+ *
+ * - There are no last good parameters.
+ * - The source ranges are invalid and the last good parameters have none, so that every client would be admitted.
  */
 function classEntries(
   snapshot: GatewaySnapshot,
@@ -166,9 +176,8 @@ function classEntries(
   if (error === undefined) return { ...current, isUsable: true }
   const lastGoodText = portsConfigMapOf(snapshot, options)?.data?.[lastGoodKey(gatewayClass)]
   if (lastGoodText === undefined) return { ...current, error, isUsable: false }
-  const lastGoodLines = [...lastGoodText.matchAll(/^(\S+) (.*)/gm)]
-  const lastGood = lastGoodLines.map(([, key = '', items = '']) => [key, itemsOf(items)] as const)
-  const values = new Map([...lastGood, ...current.values])
+  const values = new Map([...parseLastGood(lastGoodText), ...current.values])
+  // Without `trusted-proxies`, the keys that need it are turned off.
   for (const key of keysNeedingTrustedProxies(values)) values.delete(key)
   const losesRanges = current.hasInvalidRanges && !values.has('load-balancer-source-ranges')
   return { values, error, isUsable: !losesRanges }
@@ -210,12 +219,9 @@ function readConfigMap(
     if (reason === undefined) values.set(key, itemsOf(String(text)))
     else error ??= invalid(path, `${label}: ${key}: ${reason}`)
   }
-  // The regex for `hasInvalidRanges` also matches a misspelling of `load-balancer-source-ranges`.
-  return {
-    values,
-    error,
-    hasInvalidRanges: Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key)),
-  }
+  // The regex also matches a misspelling of `load-balancer-source-ranges`.
+  const hasInvalidRanges = Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key))
+  return { values, error, hasInvalidRanges }
 }
 
 function whyInvalidEntry(key: string, text: string, isForClass: boolean): string | undefined {

@@ -1,9 +1,14 @@
 // Maps the listeners of Gateways to nginx ports, and builds the HTTP and HTTPS ports of the model. Used when Gateways
 // are translated and their Services are planned.
 //
-// A "socket" here is the name of a port that listeners can share. It is `http` or `https` for a Gateway that shares the
-// address of the Ingresses. A Gateway with its own Service has names such as `shop/edge:443`, and a ConfigMap records
-// the nginx port of each. A `Fault` is an error, with the reason and message for a status condition.
+// A "socket" here is the name of a port that listeners can share:
+//
+// - `http` or `https` for a Gateway that shares the address and nginx ports of the Ingresses.
+// - A name such as `shop/edge:443` for a Gateway with its own Service. nginx listens for it on a `localPort` from 20000
+//   up, which the controller records in a ConfigMap.
+//
+// "Offline tools", such as `kubewire explain`, translate manifests without a running controller. A `Fault` is an error,
+// with the reason and message for a status condition.
 
 import { type ClusterSnapshot, type ConfigMap, deepEqual, groupBy, type Secret } from '@kubewire/kube-model'
 import {
@@ -127,6 +132,7 @@ export interface PortResources {
 export interface AssignedSocket {
   readonly gateway: ResolvedGateway
   readonly socket: string
+  /** The accepted listeners on this socket. */
   readonly accepted: readonly [ResolvedListener, ...ResolvedListener[]]
   /** The port on which nginx listens. It is `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
@@ -139,17 +145,26 @@ export function assignedSockets(
   options: GatewayOptions,
 ): readonly AssignedSocket[] {
   const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
-  let assumedPort: number = gatewayPortRange.first
-  return gateways.flatMap((gateway) =>
-    [...listenersBySocket(gateway)].flatMap(([socket, listeners]) => {
+  let nextOfflinePort: number = gatewayPortRange.first
+  const assigned: AssignedSocket[] = []
+  for (const gateway of gateways) {
+    for (const [socket, listeners] of listenersBySocket(gateway)) {
       const accepted = listeners as AssignedSocket['accepted']
-      if (sharesAddress(options, gateway.object))
-        return { gateway, socket, accepted, localPort: undefined } as AssignedSocket
-      // Only offline tools set `assumedClasses`. They have no record of ports, so they number them consecutively.
-      const localPort = options.assumedClasses === undefined ? recorded.get(socket) : assumedPort++
-      return localPort === undefined ? [] : { gateway, socket, accepted, localPort }
-    }),
-  )
+      if (sharesAddress(options, gateway.object)) {
+        assigned.push({ gateway, socket, accepted, localPort: undefined })
+        continue
+      }
+      // Offline tools have no record of ports, so they number them consecutively.
+      const localPort = isOffline(options) ? nextOfflinePort++ : recorded.get(socket)
+      if (localPort !== undefined) assigned.push({ gateway, socket, accepted, localPort })
+    }
+  }
+  return assigned
+}
+
+/** Only offline tools set `assumedClasses`. */
+function isOffline({ assumedClasses }: GatewayOptions): boolean {
+  return assumedClasses !== undefined
 }
 
 /** Builds the model's HTTP and HTTPS ports for all Gateways. */
@@ -194,21 +209,21 @@ export function gatewayPorts(
  * options say nothing about sharing, and nothing in the Gateway needs its own Service.
  */
 function isAssumedShared(
-  { assumedClasses, shared = [], serviceType }: GatewayOptions,
-  { object, listeners }: ResolvedGateway,
+  options: GatewayOptions,
+  { object: gateway, listeners }: ResolvedGateway,
   parameters: GatewayParameters,
 ): boolean {
-  const isOffline = assumedClasses !== undefined
+  const { shared = [], serviceType } = options
   const isDecidedByOptions = serviceType !== undefined || shared.length > 0
-  if (!isOffline || isDecidedByOptions) return false
+  if (!isOffline(options) || isDecidedByOptions) return false
   const canShare = ({ object: listener }: ResolvedListener): boolean =>
-    [80, 443].includes(listener.port) && frontendValidation(object, listener) === undefined
+    [80, 443].includes(listener.port) && frontendValidation(gateway, listener) === undefined
   return listeners.every(canShare) && !Object.values(parameters).some(Boolean)
 }
 
 /**
- * Maps server names to certificates. A listener with several certificates presents the one that lists the SNI name, or
- * else the first.
+ * Maps server names to certificate ids. A listener with several certificates presents the one that lists the SNI name,
+ * or else the first. `moreCertificates` has the alternatives with other key types, such as ECDSA in addition to RSA.
  */
 function certificatesByName(
   listeners: readonly ResolvedListener[],
@@ -220,10 +235,11 @@ function certificatesByName(
   for (const { hostname, certificates } of listeners) {
     const available = certificates.map(resources.certificate)
     // A name belongs to the most specific listener that covers it.
-    const isOwn = (name: string): boolean =>
+    const belongsToListener = (name: string): boolean =>
       coveringHostnames(name).find((covering) => hostnames.has(covering)) === hostname
     // With several certificates, each DNS name that they list (in `facts`, their parsed fields) needs its own entry.
-    const listed = available.length < 2 ? [] : available.flatMap(({ facts }) => facts.dnsNames.filter(isOwn))
+    const listed =
+      available.length < 2 ? [] : available.flatMap(({ facts }) => facts.dnsNames.filter(belongsToListener))
     for (const name of new Set([hostname, ...listed])) {
       const [id, ...others] = certificatesFor(name, available)
       if (id !== undefined) primary.set(name, id)

@@ -4,6 +4,8 @@
 // A "socket" is one port of a Gateway. It has the `accepted` listeners on that port, and the `localPort` on which nginx
 // listens, which is `undefined` if the Gateway shares the address of the Ingresses. TLS listeners on an HTTPS port form
 // a second socket, the "passthrough". It gets the connections first, and hands those for HTTPS on.
+// If the HTTPS socket is named `shop/edge:443`, its passthrough is `shop/edge:443/TLS`. The `socket` field of a
+// listener has the first name in both cases.
 
 import { compareText, parseIp, refOf } from '@kubewire/kube-model'
 import {
@@ -35,6 +37,7 @@ import { streamBackend } from './stream-backend.ts'
 /** Gives the routes of a listener in order of precedence. */
 type RoutesOf = (listener: ResolvedListener) => readonly ResolvedRoute[]
 
+/** The cluster and the options (`context`), and the parser for the access rules in a Gateway's ConfigMap (`reader`). */
 type StreamsBase = Pick<TranslationBase, 'context' | 'reader'>
 
 /** Returns an error for a TLS, TCP or UDP listener whose Gateway requires authentication, which only HTTP supports. */
@@ -83,39 +86,46 @@ export function gatewayPassthrough(
   isTaken: (hostname: string) => boolean,
 ): readonly GatewayPassthrough[] {
   const { snapshot, options } = base.context
-  // The cluster IP is preferred: it does not change with the endpoints, so it can be written to nginx.conf.
-  const backendOf = ({ service, port }: ServiceBackend): StreamBackend => {
-    const { clusterIP = '', type } = service.spec ?? {}
-    const hasClusterIp = parseIp(clusterIP) !== undefined
-    const endpoints = hasClusterIp
-      ? [{ address: clusterIP, port: port.port }]
-      : endpointsOf(service, port, 'TCP', slicesOf, options)
-    const isHeadless = !hasClusterIp && type !== 'ExternalName'
-    return {
-      service: refOf(service, 'Service'),
-      protocol: 'TCP',
-      port: port.port,
-      targetPorts: [],
-      endpoints,
-      ...(isHeadless && { isHeadless }),
-    }
-  }
+  const backendOf = (backend: ServiceBackend): StreamBackend => passthroughBackend(backend, slicesOf, options)
   const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
   return sockets.filter(isPassthrough).flatMap((assigned) => {
     const { accepted, localPort } = assigned
+    // On the address of the Ingresses, only names that have a route and no Ingress are passed through.
     if (localPort === undefined) {
       const servedNames = [...routesByName(assigned, routesOf)].filter(
         ([name, route]) => route !== undefined && !isTaken(name),
       )
       return servedNames.length === 0 ? [] : streamOf(assigned, base, new Map(servedNames), backendOf)
     }
-    // The listeners themselves name the socket of the HTTPS port, not that of the passthrough.
+    // On the Gateway's own Service, the other connections go on to the nginx port of its HTTPS listeners.
     const https = sockets.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: https.localPort, httpsHostnames }
     return { ...streamOf(assigned, base, routesByName(assigned, routesOf, httpsHostnames), backendOf), own }
   })
+}
+
+/** The cluster IP is preferred: it does not change with the endpoints, so it can be written to nginx.conf. */
+function passthroughBackend(
+  { service, port }: ServiceBackend,
+  slicesOf: SlicesOf,
+  options: StreamsBase['context']['options'],
+): StreamBackend {
+  const { clusterIP = '', type } = service.spec ?? {}
+  const hasClusterIp = parseIp(clusterIP) !== undefined
+  const endpoints = hasClusterIp
+    ? [{ address: clusterIP, port: port.port }]
+    : endpointsOf(service, port, 'TCP', slicesOf, options)
+  const isHeadless = !hasClusterIp && type !== 'ExternalName'
+  return {
+    service: refOf(service, 'Service'),
+    protocol: 'TCP',
+    port: port.port,
+    targetPorts: [],
+    endpoints,
+    ...(isHeadless && { isHeadless }),
+  }
 }
 
 function isPassthrough({ socket, accepted }: AssignedSocket): boolean {
@@ -160,21 +170,13 @@ function streamOf(
  * @param httpsHostnames - the hostnames of the HTTPS listeners on the same port, which no route may take
  */
 function routesByName(
-  { gateway, accepted: listeners }: AssignedSocket,
+  assigned: AssignedSocket,
   routesOf: RoutesOf,
   httpsHostnames: readonly string[] = [],
 ): ReadonlyMap<string, ResolvedRoute | undefined> {
+  const listeners = assigned.accepted
   const hostnameOf = ({ object, hostname }: ResolvedListener): string => (object.protocol === 'TLS' ? hostname : '*')
-  // A rejected listener still reserves its hostname on the port (`heldSocket`). The name gets an entry without a route,
-  // so that a less specific listener does not receive its connections.
-  const rejected = gateway.listeners.filter(
-    ({ conditions, heldSocket }) => heldSocket === listeners[0].socket && !isTrue(conditions, 'Accepted'),
-  )
-  const reservedNames = listeners[0].object.protocol === 'TLS' ? rejected.map(({ hostname }) => hostname) : []
-  const listenerNames = new Set([
-    ...listeners.map(hostnameOf),
-    ...reservedNames.filter((name) => name !== '*' && !httpsHostnames.includes(name)),
-  ])
+  const listenerNames = new Set([...listeners.map(hostnameOf), ...reservedNames(assigned, httpsHostnames)])
   const byName = new Map<string, ResolvedRoute | undefined>([...listenerNames].map((name) => [name, undefined]))
   const namesOnPort = new Set([...listenerNames, ...httpsHostnames])
   const mostSpecificListenerName = (name: string): string | undefined =>
@@ -185,11 +187,29 @@ function routesByName(
       (listener.object.protocol === 'TLS' ? route.hostnames : ['*']).map((name) => ({ route, name })),
     )
     candidates.sort((a, b) => specificity(b.name) - specificity(a.name))
-    for (const { route, name } of candidates)
-      for (const served of servedHostnames([name], hostname))
-        if (byName.get(served) === undefined && mostSpecificListenerName(served) === hostname) byName.set(served, route)
+    for (const { route, name } of candidates) {
+      // `servedHostnames` intersects the route's hostname with the listener's.
+      for (const served of servedHostnames([name], hostname)) {
+        const hasRoute = byName.get(served) !== undefined
+        if (!hasRoute && mostSpecificListenerName(served) === hostname) byName.set(served, route)
+      }
+    }
   }
   return byName
+}
+
+/**
+ * Returns the hostnames of the rejected listeners on a TLS port, except `*` and those of HTTPS listeners. They stay
+ * reserved, so that a less specific listener does not receive their connections.
+ */
+function reservedNames({ gateway, accepted }: AssignedSocket, httpsHostnames: readonly string[]): readonly string[] {
+  const [{ object, socket }] = accepted
+  if (object.protocol !== 'TLS') return []
+  // `heldSocket` is the socket on which a listener reserves its hostname, even if it is rejected.
+  return gateway.listeners
+    .filter(({ conditions, heldSocket }) => heldSocket === socket && !isTrue(conditions, 'Accepted'))
+    .map(({ hostname }) => hostname)
+    .filter((name) => name !== '*' && !httpsHostnames.includes(name))
 }
 
 /** Ranks a hostname: an exact name outranks every wildcard, and a longer wildcard outranks a shorter one. */

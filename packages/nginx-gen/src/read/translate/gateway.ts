@@ -77,17 +77,24 @@ export function readGateways(context: ReadContext, reader: IngressReader): Parse
   const extensions: Extensions = new Map()
   const resolution = resolveGateways(snapshot, resolveOptions(context, reader, extensions))
   const gatewaysOnIngressAddress = resolution.gateways.filter(({ object }) => sharesAddress(options, object))
-  const attachments = gatewaysOnIngressAddress.flatMap(({ ref: gateway, object, listeners }) => {
+  const claimants = [
+    ...routeClaimants(gatewaysOnIngressAddress),
+    ...gatewaysOnIngressAddress.flatMap(listenerClaimants),
+  ]
+  return { resolution, extensions, claimants }
+}
+
+/** Returns each route of these Gateways once, with the host names that it uses on all its listeners. */
+function routeClaimants(gateways: GatewayResolution['gateways']): readonly Claimant[] {
+  // One entry for each pair of a route and a listener that it is attached to.
+  const attachments = gateways.flatMap(({ ref: gateway, object, listeners }) => {
     const parent = { gateway, servesOthers: servesOthers(object) }
     return listeners.flatMap(({ ref, hostname, routes }) =>
       routes.map((route) => ({ route, ref, hostname, ...parent })),
     )
   })
-  const claimants = Array.from(
-    groupBy(attachments, ({ route }) => route),
-    ([route, listeners]) => routeClaimant(route, listeners),
-  )
-  return { resolution, extensions, claimants: [...claimants, ...gatewaysOnIngressAddress.flatMap(listenerClaimants)] }
+  const attachmentsByRoute = groupBy(attachments, ({ route }) => route)
+  return Array.from(attachmentsByRoute, ([route, listeners]) => routeClaimant(route, listeners))
 }
 
 /**
@@ -133,13 +140,11 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     mixesTlsAndHttps: true,
     asksExternalAuth: true,
     checkParameters: (gatewayClass, gateway) => parametersError(context, reader, gatewayClass, gateway),
+    // `copies` is the number of listener and hostname pairs to which the route attaches.
     checkSize: ({ namespace }, rules, copies) =>
-      whyRouteTooLarge(rules, copies, (filters) => {
-        const extension = extensions.get(extensionKey(namespace, filters.extensions))
-        if (extension === undefined || isFault(extension)) return 0
-        const isRewritten = featureOf(extension.features, rewrite).target !== undefined
-        return isRewritten ? settingsBytes(extension.features) : 0
-      }),
+      whyRouteTooLarge(rules, copies, (filters) =>
+        rewriteBytes(extensions.get(extensionKey(namespace, filters.extensions))),
+      ),
     checkExtensions: (namespace, references) => {
       const extension = extensionOf(namespace, references)
       return isFault(extension) ? extension : undefined
@@ -149,10 +154,13 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
       return !isFault(extension) && extension.skipsVerification
     },
     watches: watchedNamespace(context.snapshot, context.options),
+    // A "socket" names the port that serves a listener, such as `https` or `shop/edge:443`. The "reached" one is the
+    // port at which the clients of a rejected listener would arrive.
     socketOf: (gateway, listener) =>
       streamListenerError({ context, reader }, gateway, listener) ??
       listenerSocket(context.options, gatewayOptions, gateway, listener),
     reachedSocketOf: (gateway, listener) => reachedSocket(context.options, gatewayOptions, gateway, listener),
+    // If an earlier certificate of a Secret is still served, this gives the error in the Secret's latest version.
     checkRenewal: (secret) => context.renewalErrorOf?.(secret),
     // These three checks return an error message. Input that looks valid still fails if nginx has rejected it in an
     // earlier configuration (`rejectionOf`).
@@ -167,6 +175,12 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
         ? rejectionOf(context, wholeMatch(pattern))
         : `${quoteFound(pattern)} is not a valid regular expression`,
   }
+}
+
+/** Returns the size of an extension's settings if they have a `rewrite-target`, which copies them for each match. */
+function rewriteBytes(extension: RouteExtension | Fault | undefined): number {
+  if (extension === undefined || isFault(extension)) return 0
+  return featureOf(extension.features, rewrite).target === undefined ? 0 : settingsBytes(extension.features)
 }
 
 /** Returns the first error in the `parametersRef` of a GatewayClass, or of `gateway` if it is given. */
@@ -196,7 +210,10 @@ function readSecret(context: ReadContext, { metadata }: Secret): CertificateOrEr
   return createCertificateStore(context).read(metadata?.namespace ?? '', metadata?.name ?? '')
 }
 
-/** Collects the certificates, files, backends and settings that ports and routes use. */
+/**
+ * Collects the certificates, files, backends and settings that ports and routes use. The methods of `PortResources`
+ * (`certificate`, `caFile`, `pairFile` and `policy`) each record a resource, and return it or its file name.
+ */
 export class Resources implements PortResources {
   readonly certificates: Certificate[] = []
   readonly files: ConfigFile[] = []

@@ -6,6 +6,7 @@ import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-
 import { snippets } from '../annotations/snippets.ts'
 import { otherWwwForm } from '../claims/claims.ts'
 import { parseSettings, unappliedKeys } from '../config-map/parse.ts'
+import type { Settings } from '../config-map/registry.ts'
 import { hasLua } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { Backend } from '../model/backend.ts'
@@ -28,6 +29,7 @@ import { createCertificateStore, type HostCertificate, tlsModel } from './tls.ts
 /** The part of a translation that depends only on the flags and the main ConfigMap. */
 export interface TranslationBase {
   readonly context: ReadContext
+  /** Parses the annotations of an Ingress into its `features`. `reader(undefined)` gives the built-in `/` location. */
   readonly reader: IngressReader
   /** A model without hosts and backends. */
   readonly model: Model
@@ -44,24 +46,40 @@ export function translateBase(
 ): TranslationBase {
   const [namespace = '', name = ''] = (options.configMap ?? '').split('/')
   const { value: configured, problems } = parseSettings(data, { kind: 'ConfigMap', namespace, name }, options.modules)
-  // `options.host` is set only in a running controller. There, `worker-shutdown-timeout` defaults to 0 (no timeout),
-  // because the controller limits old workers by their memory use instead. Serial reloads still need the timeout, or
-  // the next reload could wait forever.
-  const needsShutdownTimeout = data?.['worker-shutdown-timeout'] !== undefined || configured['enable-serial-reloads']
-  const disablesShutdownTimeout = options.host !== undefined && !needsShutdownTimeout
-  const settings = disablesShutdownTimeout ? { ...configured, 'worker-shutdown-timeout': '0' } : configured
+  // `options.host` is set only in a running controller.
+  const settings = options.host === undefined ? configured : withControllerDefaults(configured, data)
   // `unapplied` lists the access-restricting keys that could not be applied. The paths that they protect are denied.
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []
   const tls = tlsModel([], [], defaultCertificate(context, referenceProblems))
   const { global, files } = globalFeatures(context, referenceProblems)
-  // `reader` parses the annotations of an Ingress. `defaults` has the settings of the catch-all server's built-in
-  // location, and `plain` those of an Ingress without annotations.
-  const features = { defaults: reader(undefined).features, plain: reader({}).features }
-  const lists = { servers: [], wwwRedirects: [], backends: [], tls, stream: [], streamSnippets: [], files }
-  const model = { options, settings, global, ...features, ...lists }
+  const model: Model = {
+    options,
+    settings,
+    global,
+    // The settings of the catch-all server's built-in location.
+    defaults: reader(undefined).features,
+    // The settings of an Ingress without annotations.
+    plain: reader({}).features,
+    servers: [],
+    wwwRedirects: [],
+    backends: [],
+    tls,
+    stream: [],
+    streamSnippets: [],
+    files,
+  }
   return { context, reader, model, settingProblems: problems, referenceProblems }
+}
+
+/**
+ * In a running controller, `worker-shutdown-timeout` defaults to 0 (no timeout), because the controller limits old
+ * workers by their memory use instead. Serial reloads still need the timeout, or the next reload could wait forever.
+ */
+function withControllerDefaults(settings: Settings, data: { readonly [key: string]: string } | undefined): Settings {
+  const keepsTimeout = data?.['worker-shutdown-timeout'] !== undefined || settings['enable-serial-reloads']
+  return keepsTimeout ? settings : { ...settings, 'worker-shutdown-timeout': '0' }
 }
 
 /** The servers and www redirects that a set of Ingresses produces. */
@@ -84,6 +102,7 @@ export function translateHosts(
   { fallback, slicesOf }: { readonly fallback: Backend; readonly slicesOf: SlicesOf },
   problems: Problem[],
 ): TranslatedHosts & { readonly backends: ReadonlyMap<string, BackendDraft> } {
+  // Renames the backends of different Services that would get the same name.
   const ingresses = withDistinctBackends(accepted)
   const backends = collectBackends(ingresses, fallback, context, slicesOf, problems)
   const drafts = buildServers(ingresses, backends, reader(undefined), problems)

@@ -24,71 +24,81 @@ import { ruleParts } from './rule-parts.ts'
 export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ParsedIngress
 
 /**
- * Changed Ingresses leave stale cache entries behind. A cache is cleared when it exceeds twice the number of Ingresses
- * plus this margin.
- */
-const cacheMargin = 100
-
-/**
- * Creates a reader. Families for which an Ingress has no annotation are resolved only once, and equal values share one
- * object, so that equal settings are rendered once. Pass `undefined` to read the built-in catch-all location.
+ * Creates a reader. Pass it `undefined` to read the built-in `/` location of the catch-all server.
+ *
+ * Two caches serve different purposes. `featuresByAnnotations` saves parsing for an Ingress whose annotations equal
+ * those of an earlier one. `featuresByJson` lets equal results share one object, so that they are rendered once.
  */
 export function createIngressReader(context: ReadContext): IngressReader {
+  const { annotationsPrefix } = context.options
   /** The features of an Ingress without annotations. */
   const defaults = resolveAll(new AnnotationReading({}, context))
   const catchAllReading = new AnnotationReading(undefined, context)
   const catchAllResult = toParsedIngress(undefined, resolveAll(catchAllReading), catchAllReading)
-  /** Caches values by their JSON text, so that Ingresses with equal values share one object. */
-  const featuresByJson = new Map<string, FeatureValues>()
-  /** Caches values by the text of the annotations. It contains only values that depend on nothing but that text. */
   const featuresByAnnotations = new Map<string, FeatureValues>()
+  const featuresByJson = new Map<string, FeatureValues>()
+
+  /** Returns `defaults` overridden by `values`, as the same object for the same `valuesJson`. */
+  const sharedFeatures = (values: readonly (readonly [string, unknown])[], valuesJson: string): FeatureValues => {
+    const features =
+      values.length === 0
+        ? defaults
+        : (featuresByJson.get(valuesJson) ?? { ...defaults, ...Object.fromEntries(values) })
+    clearIfStale(featuresByJson, context)
+    featuresByJson.set(valuesJson, features)
+    return features
+  }
+
   const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
-    const annotationText = annotationCacheKey(ingress.metadata?.annotations, context.options.annotationsPrefix)
+    const annotationText = annotationCacheKey(ingress.metadata?.annotations, annotationsPrefix)
     // Named capture groups in the Ingress's regexes are renamed, and so are the references to them. The values then
     // depend on more than the annotation text.
-    const hasCaptures = captureNames(ingress, context.options.annotationsPrefix).size > 0
+    const hasCaptures = captureNames(ingress, annotationsPrefix).size > 0
     const cached = hasCaptures ? undefined : featuresByAnnotations.get(annotationText)
     if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
       return toParsedIngress(ingress, cached, noFindings)
+
     const reading = new AnnotationReading(ingress, context)
     if (!isLastGood) {
       reading.checkRisks()
       reading.checkBlockedWords()
     }
+    // `unapplied` lists the access restrictions of the main ConfigMap that could not be applied.
     reading.checkUnapplied(context.unapplied ?? [])
-    // Only the families that the Ingress has annotations for are resolved. The others keep their `defaults`.
-    const annotatedValues = reading.families().map((family) => [family.name, reading.resolve(family)] as const)
+    // The families that the Ingress has no annotations for keep their `defaults`.
+    const values = reading.annotatedFamilies().map((family) => [family.name, reading.resolve(family)] as const)
     // JSON would omit `undefined` values, so they are replaced to keep the cache key unambiguous.
-    const valuesJson = JSON.stringify(annotatedValues, (_, value: unknown) => (value === undefined ? '\0' : value))
+    const valuesJson = JSON.stringify(values, (_, value: unknown) => (value === undefined ? '\0' : value))
     // Content from referenced ConfigMaps is copied to each path like the annotations, so it counts towards the size.
     const resolvedBytes = reading.dependsOnlyOnText() ? 0 : byteLength(valuesJson)
     reading.checkSize(Math.max(byteLength(annotationText), resolvedBytes))
-    const features =
-      annotatedValues.length === 0
-        ? defaults
-        : (featuresByJson.get(valuesJson) ?? { ...defaults, ...Object.fromEntries(annotatedValues) })
-    const maxCacheSize = 2 * context.snapshot.ingresses.size + cacheMargin
-    if (featuresByJson.size > maxCacheSize) featuresByJson.clear()
-    if (featuresByAnnotations.size > maxCacheSize) featuresByAnnotations.clear()
-    featuresByJson.set(valuesJson, features)
-    const isReusable = reading.dependsOnlyOnText() && !hasCaptures
-    if (isReusable && !isLastGood) featuresByAnnotations.set(annotationText, features)
+
+    const features = sharedFeatures(values, valuesJson)
+    clearIfStale(featuresByAnnotations, context)
+    // A last good version has skipped two checks, so other Ingresses must not reuse its result.
+    if (reading.dependsOnlyOnText() && !hasCaptures && !isLastGood) featuresByAnnotations.set(annotationText, features)
     return toParsedIngress(ingress, features, reading)
   }
+
   return (ingress, isLastGood = false) => {
     if (ingress === undefined) return catchAllResult
+    // A "denial" is the synthetic Ingress that replaces a rejected one, and answers 503 on its paths (denial.ts).
     const denial = denialIn(ingress)
     if (denial === undefined) return read(ingress, isLastGood)
-    // A denial is read like a last good version, so that it cannot be rejected for its risk level or blocked words.
+    // It is read like a last good version, so that it cannot be rejected for its risk level or blocked words.
     return applyDenial(read(ingress, true), denial.hostGuard)
   }
 }
 
+/** Changed Ingresses leave stale entries behind, so a cache is cleared when it far outgrows the cluster. */
+function clearIfStale(cache: Map<string, FeatureValues>, { snapshot }: ReadContext): void {
+  if (cache.size > 2 * snapshot.ingresses.size + 100) cache.clear()
+}
+
 /**
- * Makes all paths of a denial return 503. A denial is the synthetic Ingress that replaces a rejected one (see
- * denial.ts). Its paths use the default backend, so it affects no backend that other Ingresses use. `hostGuard` names
- * the feature with which the rejected Ingress protected its whole host, if any. That feature is set to reject every
- * request.
+ * Makes all paths of a denial return 503. They use the default backend, so the denial affects no backend that other
+ * Ingresses use. `hostGuard` names the feature with which the rejected Ingress protected its whole host, if any. That
+ * feature is set to reject every request.
  */
 function applyDenial(parsed: ParsedIngress, hostGuard: HostGuard | undefined): ParsedIngress {
   const denied = 'the Ingress is rejected'

@@ -1,6 +1,10 @@
 // The state of reading one Ingress's annotations, for read-ingress.ts. It looks up and parses values for the annotation
 // families (groups of related annotations, such as those for CORS), applies the ConfigMap's restrictions (risk level,
 // word blocklist), and collects the problems.
+//
+// A problem has one of three effects: the value is ignored (`warn`), the paths of the Ingress return 503 (`deny`), or
+// the whole Ingress is rejected (`refuse`). A rejected Ingress keeps being served in its "last good" version, the
+// latest one that was valid, if there is one.
 
 import { type Ingress, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -23,8 +27,8 @@ import { whyIngressTooLarge } from './expanded-size.ts'
 /** All annotation families, with indexes by annotation name that include aliases. */
 interface FamilyIndex {
   readonly all: readonly Family<unknown>[]
-  readonly families: ReadonlyMap<string, Family<unknown>>
-  readonly annotations: ReadonlyMap<string, Annotation<unknown>>
+  readonly familyByName: ReadonlyMap<string, Family<unknown>>
+  readonly annotationByName: ReadonlyMap<string, Annotation<unknown>>
 }
 
 const indexFamilies = oncePerObject((extra: readonly Family<unknown>[]): FamilyIndex => {
@@ -34,8 +38,8 @@ const indexFamilies = oncePerObject((extra: readonly Family<unknown>[]): FamilyI
   )
   return {
     all,
-    families: new Map(named.map(({ name, family }) => [name, family])),
-    annotations: new Map(named.map(({ name, annotation }) => [name, annotation])),
+    familyByName: new Map(named.map(({ name, family }) => [name, family])),
+    annotationByName: new Map(named.map(({ name, annotation }) => [name, annotation])),
   }
 })
 
@@ -66,7 +70,8 @@ export class AnnotationReading {
   #isIngressSpecific = false
 
   /** `ingress` is `undefined` for the built-in `/` location of the catch-all server. */
-  constructor(ingress: Ingress | undefined, { snapshot, settings, options }: ReadContext) {
+  constructor(ingress: Ingress | undefined, readContext: ReadContext) {
+    const { options } = readContext
     this.#ingress = ingress
     this.#values = ingress?.metadata?.annotations ?? {}
     this.#prefix = `${options.annotationsPrefix}/`
@@ -76,13 +81,21 @@ export class AnnotationReading {
       .filter((name) => name.startsWith(this.#prefix))
       .map((name) => name.slice(this.#prefix.length))
       .sort()
+    this.context = this.#createContext(readContext)
+  }
+
+  /**
+   * Creates what a family's `resolve` receives. Its getters notice when a family reads something other than the
+   * annotations, settings and options, because the result is then specific to this Ingress.
+   */
+  #createContext({ snapshot, settings, options }: ReadContext): ResolveContext {
+    const ingress = this.#ingress
     const namespace = namespaceOf(ingress)
     const key = ingress === undefined ? '' : `${namespace}/${ingress.metadata?.name ?? ''}`
-    // The getters below notice when a family reads something other than the annotations.
     const markIngressSpecific = (): void => {
       this.#isIngressSpecific = true
     }
-    this.context = {
+    return {
       get ingress() {
         markIngressSpecific()
         return ingress
@@ -143,8 +156,8 @@ export class AnnotationReading {
   }
 
   /** Returns the families that have an annotation in the Ingress, in registry order. */
-  families(): readonly Family<unknown>[] {
-    const present = new Set(this.#names.map((name) => this.#familyIndex.families.get(name)))
+  annotatedFamilies(): readonly Family<unknown>[] {
+    const present = new Set(this.#names.map((name) => this.#familyIndex.familyByName.get(name)))
     return present.size === 0 ? [] : this.#familyIndex.all.filter((family) => present.has(family))
   }
 
@@ -159,7 +172,7 @@ export class AnnotationReading {
   checkRisks(): void {
     const { settings } = this.context
     for (const name of this.#names) {
-      const annotation = this.#familyIndex.annotations.get(name)
+      const annotation = this.#familyIndex.annotationByName.get(name)
       if (annotation !== undefined && riskRank(annotation.risk) > riskRank(settings['annotations-risk-level'])) {
         const message = `the risk ${annotation.risk} is above the accepted ${settings['annotations-risk-level']} (annotations-risk-level in the ConfigMap)`
         this.#refuse('NGX_ANNOTATION_RISK', annotation, { message, needsSetting: 'annotations-risk-level' })
@@ -185,7 +198,10 @@ export class AnnotationReading {
     if (key !== undefined) this.denied ??= `the ConfigMap key ${key} cannot be applied`
   }
 
-  /** Rejects the Ingress if it has too many named capture groups, or would expand beyond the size limit. */
+  /**
+   * Rejects the Ingress if it has too many named capture groups, or would be too large once its settings, which take
+   * `annotationBytes`, are copied for each host and path.
+   */
   checkSize(annotationBytes: number): void {
     // A denial is a synthetic Ingress that answers 503 on the paths of a rejected one. It has no settings to copy, so
     // its size is bounded by the API server's limit on objects.
