@@ -72,14 +72,23 @@ export function decideRequest(
   const main = backendsByName(model).get(backendName ?? '')
   const targets =
     main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
-  const proxiedTo = outcome.kind === 'proxy' ? servingBackends(model, outcome.upstream, request) : []
-  // In a canary pair, the share of a backend without endpoints gets 503, so that backend is omitted.
-  const backends = proxiedTo.length > 1 ? proxiedTo.filter(({ backend }) => backend.endpoints.length > 0) : proxiedTo
+  const backends = outcome.kind === 'proxy' ? receivingBackends(model, outcome.upstream, request) : []
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const builtInStatus = isBuiltIn ? 404 : undefined
   const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
   const details = { status, targets, backends, server, location }
   return { ...details, ...outcomeOf(request, trace, details, problems) }
+}
+
+/** Returns the backend that nginx proxies to, or its canary, or both. */
+function receivingBackends(
+  model: Model,
+  upstream: string | undefined,
+  request: SimulatedRequest,
+): readonly ServingBackend[] {
+  const backends = servingBackends(model, upstream, request)
+  // In a canary pair, the share of a backend without endpoints gets 503, so that backend is omitted.
+  return backends.length > 1 ? backends.filter(({ backend }) => backend.endpoints.length > 0) : backends
 }
 
 /** Reports whether a backend is the controller's built-in default backend, which answers 404. */
@@ -108,8 +117,8 @@ function outcomeOf(
   if (hasTag(trace, 'needs-password')) return { kind: 'needs-credentials', by: 'password' }
   if (hasTag(trace, 'needs-subrequest')) return { kind: 'needs-credentials', by: 'subrequest' }
   if (url !== undefined) return { kind: 'redirected', url }
-  // The simulated client has no certificate, so a server that checks the common name rejects it with `return 403`.
-  // Report that as missing credentials.
+  // The simulated client has no certificate. That counts as missing credentials if the server requires one, or checks
+  // its common name (`matchCn`), although the trace then shows only a `return 403`.
   const verifiesCertificate = request.scheme === 'https' && clientAuth?.verifyClient === 'on'
   if (clientAuth?.matchCn !== undefined || verifiesCertificate) return { kind: 'needs-credentials', by: 'certificate' }
   if (outcome.kind === 'other') return { kind: 'unknown', by: 'content' }

@@ -1,8 +1,12 @@
 // Simulates a request to a Gateway, using the routing table and nginx.conf that ingress-ts would generate. Called by
 // `simulateController`, and exported from `@kubewire/nginx-gen/gateway`.
 //
-// The routing table is the data in which nginx's Lua router looks up a request. A "target" is one weighted backendRef
-// of a rule, and its "action" has its filters. A "solver" is an Ingress or route that answers ACME HTTP-01 challenges.
+// The routing table is the data in which nginx's Lua router looks up a request. The router then jumps to a named
+// location that all routes with equal settings share, called a `class`. A "target" is one weighted backendRef of a
+// rule, and its "action" has its filters. A "solver" is an Ingress or route that answers ACME HTTP-01 challenges.
+//
+// A Gateway either has its own address, or is on the "shared address" of the Ingresses, where it competes with them
+// for requests. A port on the shared address has no `localPort`.
 
 import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import {
@@ -85,17 +89,19 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   if (pathAndQuery === undefined) return undefined
   const isIngressHost = isOnSharedAddress && isForIngress(model, host, pathAndQuery.uri)
   // On the host of an Ingress, a route can serve only ACME challenges.
-  if (isIngressHost && !challengePath.test(pathAndQuery.uri)) return undefined
+  const isChallenge = isIngressHost && challengePath.test(pathAndQuery.uri)
+  if (isIngressHost && !isChallenge) return undefined
   const { table } = runningConfig(model)
   const normalized = { ...withDefaults, ...pathAndQuery, host }
-  const [best, ...otherCandidates] = candidates(model.gateway, table, normalized, gateway, isIngressHost).filter(
+  const ports = reachablePorts(model.gateway, normalized, { gateway, isChallenge })
+  const [best, ...otherCandidates] = rankListeners(ports, table, normalized, isChallenge).filter(
     ({ port }) => !isPassedThrough(model, port, host),
   )
   if (best === undefined) return undefined
   const { port, listener, gatewayMatch } = best
   if (isOnSharedAddress && isLeftToIngresses(model, table, normalized, gatewayMatch)) return undefined
   const rules = matchedRules(model.gateway, gatewayMatch.matches)
-  const branches = traceBranches(model, model.gateway, request, port, rules[0], isIngressHost)
+  const branches = traceBranches(model, model.gateway, request, port, rules[0], isChallenge)
   const others = otherCandidates
     .filter((other) => other.gatewayMatch.matches.length > 0)
     .map((other) => other.port.gateway)
@@ -130,9 +136,10 @@ function isLeftToIngresses(
     host: hasSolverIngress ? catchAllHost : host,
     variable: () => '',
   })
-  // `class` means that the routing table has a location for the request. Both other results belong to an Ingress:
-  // `redirect` comes from one, and `none` means that the server block of one is the default server.
+  // The other kinds of match belong to an Ingress: `redirect` comes from one, and `none` means that the server block of
+  // one is the default server.
   if (ingressMatch.kind !== 'class') return true
+  // `set` has the route's nginx variables. `$ingress_name` is empty for a location that no Ingress defines.
   return Boolean(ingressMatch.set['ingress_name'])
 }
 
@@ -202,31 +209,38 @@ function isForIngress(model: Model, host: string, uri: string): boolean {
 }
 
 /**
- * Returns the listeners that could get the request, best first. For the host of an Ingress, only an HTTP listener with
- * an ACME solver route qualifies, even for an HTTPS request.
+ * Returns the ports that could get the request, of all Gateways or only of `gateway`. An ACME challenge for the host of
+ * an Ingress (`isChallenge`) uses the HTTP listeners of the shared address, even if it arrives over HTTPS.
  */
-function candidates(
+function reachablePorts(
   { ports }: GatewayModel,
+  request: FullRequest,
+  { gateway, isChallenge }: { readonly gateway: string | undefined; readonly isChallenge: boolean },
+): readonly GatewayPort[] {
+  return ports
+    .filter((port) =>
+      isChallenge ? socketName(port) === 'http' : port.port === request.port && port.scheme === request.scheme,
+    )
+    .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
+}
+
+/** Returns each port's listener for the request, best first. With `isChallenge`, it needs a matching solver route. */
+function rankListeners(
+  ports: readonly GatewayPort[],
   table: RouteTable,
   request: GatewayRequest & FullRequest,
-  gateway: string | undefined,
-  isIngressHost: boolean,
+  isChallenge: boolean,
 ): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly gatewayMatch: GatewayMatch }[] {
   const names = coveringHostnames(request.host)
   // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path. `names` is ordered most
   // specific first, so a lower rank is better. A listener without routes for the host comes last.
   const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
     name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
-  const acceptsRequest = (port: GatewayPort): boolean => {
-    if (isIngressHost) return socketName(port) === 'http'
-    return port.port === request.port && port.scheme === request.scheme
-  }
   return ports
-    .filter(acceptsRequest)
-    .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
     .flatMap((port) => {
-      const gatewayMatch = matchGateway(table, isIngressHost ? challengeSocket : socketName(port), request)
-      if (isIngressHost && gatewayMatch?.matches.length === 0) return []
+      // The routing table lists the solver routes separately, under `challengeSocket`.
+      const gatewayMatch = matchGateway(table, isChallenge ? challengeSocket : socketName(port), request)
+      if (isChallenge && gatewayMatch?.matches.length === 0) return []
       const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch?.listener)
       return gatewayMatch && listener ? { port, listener, gatewayMatch } : []
     })
@@ -244,38 +258,20 @@ function traceTarget(
   target: TargetEntry | undefined,
   prefix: string,
 ): Trace {
-  // The `ssl-client-*` headers that the router sets for the backend.
-  const identityHeaders: Record<string, string> = {}
+  let identityHeaders: Record<string, string> = {}
+  // Stands in for each Lua block that the request runs: first the router, then the hook of the named location.
   const lua: LuaPort = (code, state) => {
     if (target === undefined) return { kind: 'answer', status: 404, what: 'no rule matches' }
     if (port.localPort === undefined && model.settings['use-forwarded-headers']) applySharedOrigin(state)
-    // The schemes differ only for an ACME challenge that arrives over HTTPS.
-    const listenerPort = state.request.scheme === port.scheme ? port.port : 443
-    const clientPort = Number(state.values.get('gateway_forwarded_port') || listenerPort)
-    // Any Lua block other than the router is the rewrite phase of the rule's named location.
-    if (!code.includes('kubewire.route_'))
-      return (
-        (target.action && beginAction(target.action, prefix, clientPort, state)) ??
-        modelLua(model)('kubewire.rewrite()', state)
-      )
-    const routeVariables = variablesOf(
-      { name: hostName(request.host) },
-      { route: target, lacksSlash: false },
-      routedRequest(state),
-    )
-    // `earlyResponses` names the variables that trigger a trailing-slash redirect and a 413. Both are off by default.
-    const variables = {
-      [earlyResponses.slash]: '',
-      [earlyResponses.tooLarge]: '',
-      ...routeVariables,
-      pass_port: String(clientPort),
+    const clientPort = clientPortOf(port, state)
+    const isRouter = code.includes('kubewire.route_')
+    if (!isRouter) {
+      const filterResponse = target.action && beginAction(target.action, prefix, clientPort, state)
+      return filterResponse ?? modelLua(model)('kubewire.rewrite()', state)
     }
-    for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
-    // An empty variable name means that the header is only removed.
-    for (const [header, name] of Object.entries(target.identity ?? {}))
-      identityHeaders[header] = name && variable(name, state)
+    setRouteVariables(target, hostName(request.host), clientPort, state)
+    identityHeaders = identityHeadersOf(target, state)
     applyRouteData(target.data, lookupIn(runningConfig(model).table), state)
-    // `class` is the settings class: the named location that all routes with equal settings share.
     return { kind: 'enter', location: target.class, what: `the rule enters ${target.class}` }
   }
   const { httpPort, httpsPort } = model.options
@@ -289,6 +285,33 @@ function traceTarget(
   const { outcome } = finished
   if (outcome.kind !== 'proxy') return finished
   return { ...finished, outcome: { ...outcome, headers: { ...identityHeaders, ...outcome.headers } } }
+}
+
+/** Returns the port that the client connected to, which a trusted proxy may have reported. */
+function clientPortOf(port: GatewayPort, { request, values }: RequestState): number {
+  // The schemes differ only for an ACME challenge that arrives over HTTPS.
+  const listenerPort = request.scheme === port.scheme ? port.port : 443
+  return Number(values.get('gateway_forwarded_port') || listenerPort)
+}
+
+/** Sets the nginx variables that the router sets for a target. */
+function setRouteVariables(target: TargetEntry, host: string, clientPort: number, state: RequestState): void {
+  const routeVariables = variablesOf({ name: host }, { route: target, lacksSlash: false }, routedRequest(state))
+  // `earlyResponses` names the variables that trigger a trailing-slash redirect and a 413. Both are off by default.
+  const variables = {
+    [earlyResponses.slash]: '',
+    [earlyResponses.tooLarge]: '',
+    ...routeVariables,
+    pass_port: String(clientPort),
+  }
+  for (const [name, value] of Object.entries(variables)) state.values.set(name, value)
+}
+
+/** Returns the `ssl-client-*` headers that the router sets for the backend. An empty value removes the header. */
+function identityHeadersOf({ identity }: TargetEntry, state: RequestState): Record<string, string> {
+  const headers: Record<string, string> = {}
+  for (const [header, name] of Object.entries(identity ?? {})) headers[header] = name && variable(name, state)
+  return headers
 }
 
 /**

@@ -1,5 +1,8 @@
 // Simulates a request to an Ingress, using the routing table and nginx.conf that ingress-ts would generate. Called by
 // `simulateController` and by the scenario runner.
+//
+// The result is a trace: a list of steps, each with its nginx `phase`, its directive or block (`node`), a description
+// (`what`), and possibly a machine-readable tag (`fact`).
 
 import type { Model } from '../read/model/model.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
@@ -20,6 +23,7 @@ import { unknownPatternSteps } from './unknown-patterns.ts'
  * replaced by those of the host's equivalent server block, as callers of `explainIngress` and `ingressOf` expect.
  */
 export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
+  // The parsed nginx.conf (`nodes`), and a function that stands in for its Lua blocks (`lua`).
   const running = runningConfig(model)
   // An error page may send the request through the router again, with another URI.
   const routedUris: string[] = []
@@ -30,8 +34,10 @@ export function simulateIngress(model: Model, request: SimulatedRequest): Trace 
   const trace = simulateSource(running.nodes, request, { lua })
   const server = trace.steps.find(({ phase }) => phase === 'server')?.node
   if (server === undefined || !hasRouter(server)) return trace
-  const block = hostBlock(model, request.host, trace.variables['route_host'])
-  return block === undefined ? trace : withLocations(withServer(trace, block, request), block.server, routedUris)
+  // The server block that the host would have without dynamic routing.
+  const ownServer = hostBlock(model, request.host, trace.variables['route_host'])
+  if (ownServer === undefined) return trace
+  return withLocations(withServer(trace, ownServer, request), ownServer.server, routedUris)
 }
 
 const hasRouter = oncePerObject((server: SourceNode) => server.children.some(callsRouter))
@@ -57,7 +63,10 @@ function withServer(trace: Trace, { server, serverName, why }: ServerMatch, { pa
   return { ...trace, server: trace.server && server, steps }
 }
 
-/** Replaces the router's `location /` and its jump to a shared named location by the route's own location. */
+/**
+ * Replaces the router's `location /` and its jump to a shared named location (`@class-…`) by the location of `server`
+ * that matches the same URI. `routedUris` has the URI of each pass through the router, in order.
+ */
 function withLocations(trace: Trace, server: SourceNode, routedUris: readonly string[]): Trace {
   const uris = [...routedUris]
   const steps: TraceStep[] = []

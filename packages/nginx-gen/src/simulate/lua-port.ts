@@ -61,16 +61,15 @@ export interface DataPlaneFacts {
  */
 export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
   return (code, state) => {
-    const { values } = state
     // Only Ingress routes are handled here. `simulateGateway` simulates the requests to Gateways.
     if (isRouterCall(code)) return enterRoute(dataPlane.routes ?? (() => undefined), state)
-    // An error page's location calls `count_hop`. If the page's backend has no endpoints, the default backend serves
-    // it.
-    const isErrorPage = code.trim() === 'kubewire.count_hop()'
-    if (isErrorPage && dataPlane.endpointCount(values.get('proxy_upstream_name') ?? '') === 0)
-      values.set('proxy_upstream_name', defaultBackendName)
-    if (code.trim() !== 'kubewire.rewrite()') return undefined
-    return httpsRedirect(dataPlane, state) ?? chooseBackend(dataPlane, state)
+    const call = code.trim()
+    // The hook of every location that proxies for a rule.
+    if (call === 'kubewire.rewrite()') return httpsRedirect(dataPlane, state) ?? chooseBackend(dataPlane, state)
+    // The hook of an error page's location. If the page's backend has no endpoints, the default backend serves it.
+    if (call === 'kubewire.count_hop()' && dataPlane.endpointCount(state.values.get('proxy_upstream_name') ?? '') === 0)
+      state.values.set('proxy_upstream_name', defaultBackendName)
+    return undefined
   }
 }
 
@@ -81,6 +80,7 @@ export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
 function chooseBackend(dataPlane: DataPlaneFacts, state: RequestState): LuaEffect | undefined {
   const { values } = state
   const hasEndpoints = (backend: string): boolean => (dataPlane.endpointCount(backend) ?? 0) > 0
+  // If several Services would get the same backend name, their backends exist under longer, "qualified" names.
   const qualified = qualifiedBackendName(
     values.get('proxy_upstream_name') ?? '',
     values.get('namespace') ?? '',
@@ -125,12 +125,15 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   const match = matchRoute(lookup, routedRequest(state))
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
-  // nginx sends a 413 or a trailing-slash redirect before a location sets its variables. For such an early response,
+  // `match.set` has the nginx variables of the route, and `earlyResponses` names those that trigger a 413 or a
+  // trailing-slash redirect. nginx sends these responses before a location sets its variables, so the router then
+  // likewise sets only its own `route_` variables. For such an early response,
   // the router likewise sets only its own `route_` variables.
   const isEarly = Object.values(earlyResponses).some((name) => name in match.set)
   for (const name of Object.values(earlyResponses)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))
     if (!isEarly || name.startsWith('route_')) state.values.set(name, value)
+  // `$route_data` refers to another table entry, with settings of the route such as its source ranges.
   if (!applyRouteData(match.set['route_data'], lookup, state))
     return { kind: 'answer', status: 503, what: 'the table lacks the data of the route' }
   // `match.class` is the route's settings class: the named location that all routes with the same settings share.

@@ -67,19 +67,25 @@ export function normalizeTarget(
   const path = queryStart === -1 ? beforeFragment : beforeFragment.slice(0, queryStart)
   const decoded = decodePath(path)
   if (decoded === undefined || !decoded.startsWith('/')) return undefined
-  const parts: string[] = []
-  const segments = (mergesSlashes ? decoded.replaceAll(/\/{2,}/g, '/') : decoded).slice(1).split('/')
-  for (const [index, segment] of segments.entries()) {
-    const isLast = index === segments.length - 1
-    if (segment === '.') {
-      if (isLast) parts.push('')
-    } else if (segment === '..') {
-      if (parts.length === 0) return undefined
-      parts.pop()
-      if (isLast) parts.push('')
-    } else parts.push(segment)
+  const uri = resolveDotSegments(mergesSlashes ? decoded.replaceAll(/\/{2,}/g, '/') : decoded)
+  if (uri === undefined) return undefined
+  return { uri, args: queryStart === -1 ? '' : beforeFragment.slice(queryStart + 1) }
+}
+
+/** Resolves `.` and `..` in an absolute path. Returns `undefined` if the path leads above the root. */
+function resolveDotSegments(path: string): string | undefined {
+  const segments = path.slice(1).split('/')
+  const resolved: string[] = []
+  for (const segment of segments) {
+    if (segment === '..') {
+      if (resolved.length === 0) return undefined
+      resolved.pop()
+    } else if (segment !== '.') resolved.push(segment)
   }
-  return { uri: `/${parts.join('/')}`, args: queryStart === -1 ? '' : beforeFragment.slice(queryStart + 1) }
+  // A final dot segment leaves a trailing slash: `/a/b/..` becomes `/a/`.
+  const last = segments.at(-1)
+  if (last === '.' || last === '..') resolved.push('')
+  return `/${resolved.join('/')}`
 }
 
 /**

@@ -77,6 +77,7 @@ export function simulateSource(
     steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
     return emptyTrace(steps, { kind: 'refused' })
   }
+  // Warns about the server's regexes that the simulator cannot evaluate.
   steps.push(...unknownPatternSteps(server, httpRequest.target.split('?')[0] ?? ''))
   const mergesSlashes = effectiveDirectives([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
   const target = normalizeTarget(httpRequest.target, mergesSlashes)
@@ -92,8 +93,14 @@ export function simulateSource(
     values: new Map(matched.captures),
     unknown: new Set(),
   }
-  const run: Run = { state, http, server, steps, options, location: [], levels: [http, server.children] }
+  return runPhases({ state, http, server, steps, options, location: [], levels: [http, server.children] })
+}
+
+/** Takes a request that a server has accepted through the remaining phases, and returns the complete trace. */
+function runPhases(run: Run): Trace {
+  const { state, server, steps } = run
   const outcome = applyErrorPages(run, runServer(run))
+  // Warns about `include` directives, whose files the simulator has not read.
   steps.push(...unreadIncludeSteps(run.levels))
   const status = outcome.kind === 'answer' ? outcome.status : undefined
   return {
@@ -107,14 +114,16 @@ export function simulateSource(
   }
 }
 
-/** The state of one simulation. `levels` has the directives of the blocks that the request is in, outermost first. */
+/** The state of one simulation. */
 interface Run {
   readonly state: RequestState
   readonly http: readonly SourceNode[]
   readonly server: SourceNode
   readonly steps: TraceStep[]
   readonly options: SimulateOptions
+  /** The selected location, preceded by those that it is nested in. */
   location: readonly SourceNode[]
+  /** The directives of each block that the request is in: `http`, the server, the locations, and possibly an `if`. */
   levels: readonly (readonly SourceNode[])[]
 }
 

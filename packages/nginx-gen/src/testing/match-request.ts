@@ -29,40 +29,51 @@ function toServe(
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
   const wanted = normalizeExpectation(controller, answer)
-  const { gateway: gatewayTrace, branches } = simulateController(controller.model, request, undefined, () =>
-    controller.request(request),
-  )
-  const [{ trace: first, decision }] = branches
-  // Whether a route or an Ingress has a rule for the request.
-  const isServed = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(first.variables['ingress_name'])
-  const hasUnevaluatedRegex = gatewayTrace?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
-  // `doubt` says why the manifests may not determine the result, for example because they lack the Pods.
-  const uncertainty = hasUnevaluatedRegex
-    ? 'a regular expression could not be evaluated'
-    : branches.map(({ trace }) => controller.doubt?.(request, trace, isServed)).find(Boolean)
-  const found = branches.flatMap((branch) => matchingExpectations(controller, branch))
-  const pass = found.some((names) => names.includes(wanted))
-  // If the simulation may differ from a real cluster (`uncertainty`), the matcher throws, unless the expectation passes
-  // and this controller has a rule for the request. A Gateway regex that cannot be evaluated always throws.
-  const isUnmatched = decision.kind === 'denied' && (decision.by === 'no-rule' || decision.by === 'listener')
-  const hasRule = isServed || !isUnmatched
-  const isConclusive = pass && hasRule && !gatewayTrace?.isUncertain
-  if (uncertainty !== undefined && !isConclusive) throw new Error(`the answer is not known: ${uncertainty}`)
+  const simulation = simulateController(controller.model, request, undefined, () => controller.request(request))
+  // Each outcome is the list of all expectations that would match it.
+  const outcomes = simulation.branches.flatMap((branch) => matchingExpectations(controller, branch))
+  const pass = outcomes.some((expectations) => expectations.includes(wanted))
+  throwIfInconclusive(controller, request, simulation, pass)
   // If the objects have no creation times, the result must be the same in every order of creation.
   if (controller.inOtherOrders?.(request).some((other) => toServe(other, request, answer).pass !== pass))
     throw new Error(
       'the answer is not known: the older of several Ingresses or routes wins, and they have no creationTimestamp',
     )
   const message = (): string => {
-    const summary = `expected ${pass ? 'anything but ' : ''}${answer}, found ${found.map(describeOutcome).join('; ')}`
-    return `${summary}\n${explain(controller, first)}`.trimEnd()
+    const found = outcomes.map(describeOutcome).join('; ')
+    const summary = `expected ${pass ? 'anything but ' : ''}${answer}, found ${found}`
+    return `${summary}\n${explain(controller, simulation.branches[0].trace)}`.trimEnd()
   }
   return { pass, message }
 }
 
 /**
+ * Throws if the simulation may differ from a real cluster, unless the expectation passes and this controller has a rule
+ * for the request. A Gateway regex that cannot be evaluated (`isUncertain`) always throws.
+ */
+function throwIfInconclusive(
+  controller: IngressUnderTest,
+  request: SimulatedRequest,
+  { gateway: gatewayTrace, branches }: ReturnType<typeof simulateController>,
+  pass: boolean,
+): void {
+  const [{ trace: first, decision }] = branches
+  const matchesRouteOrIngress = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(first.variables['ingress_name'])
+  const hasUnevaluatedRegex = gatewayTrace?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
+  // `doubt` says why the manifests may not determine the result, for example because they lack the Pods.
+  const reason = hasUnevaluatedRegex
+    ? 'a regular expression could not be evaluated'
+    : branches.map(({ trace }) => controller.doubt?.(request, trace, matchesRouteOrIngress)).find(Boolean)
+  if (reason === undefined) return
+  const isUnmatched = decision.kind === 'denied' && (decision.by === 'no-rule' || decision.by === 'listener')
+  // A response such as a host-wide redirect names no Ingress, but also comes from a rule.
+  const hasRule = matchesRouteOrIngress || !isUnmatched
+  if (!pass || !hasRule || gatewayTrace?.isUncertain) throw new Error(`the answer is not known: ${reason}`)
+}
+
+/**
  * Picks the text for the failure message from the expectations that match one outcome. For a backend these start with
- * `backend NAME` and `backend NAME PATH`, and the second is shown.
+ * `backend NAME` and `backend NAME PATH`, and the second is shown. The built-in default backend is shown as `404`.
  */
 function describeOutcome([first, second]: readonly string[]): string | undefined {
   return first === '404' ? first : (second ?? first)
@@ -76,6 +87,7 @@ function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
   // Only the problems of the Ingress that served the request are relevant, or all problems if none did.
   const isRelevant = ({ object }: Problem): boolean =>
     !name || printRef(object) === printRef({ ...object, namespace, name } as typeof object)
+  // `CLI_ASSUMED…` problems only say that the cluster IP or the endpoints of a Service were made up.
   const relevant = problems.filter((problem) => !problem.code.startsWith('CLI_ASSUMED') && isRelevant(problem))
   // A rejected Ingress has no location, so the trace cannot name it. Rejections are therefore always relevant.
   const rejections = problems.filter(({ effect }) => effect === 'rejects')
@@ -91,11 +103,10 @@ function explain({ problems = [] }: IngressUnderTest, trace: Trace): string {
  * an unknown Service.
  */
 function normalizeExpectation(controller: IngressUnderTest, answer: ExpectedAnswer): string {
-  if (
-    typeof answer === 'string' &&
-    /^(?:refused|[1-5]\d\d(?: \S+)?|static files|try_files|stub_status|content_by_lua\w*)$/.test(answer)
-  )
-    return answer
+  // A failed connection, a status with an optional redirect URL, or the nginx handler that serves the request.
+  const notProxied = /^(?:refused|[1-5]\d\d(?: \S+)?|static files|try_files|stub_status|content_by_lua\w*)$/
+  if (typeof answer === 'string' && notProxied.test(answer)) return answer
+  // A backend, such as `svc/shop/api:80 /cups`. The port and the path keep their separators.
   const [, name, port = '', path = ''] =
     /^(?:backend |(?:svc|service)\/)([^\s:]+)(:[\w-]+)?( \/\S*)?$/.exec(String(answer)) ?? []
   if (name === undefined)

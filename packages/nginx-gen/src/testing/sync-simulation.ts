@@ -1,6 +1,10 @@
 // Runs the controller's `Synchronizer` against a simulated cluster, clock and nginx, for the tests of control/sync/.
 // Each call to nginx blocks until the test lets it run, so a test controls the order of events. Not exported from the
 // package.
+//
+// The synchronizer brings nginx up to date in two ways. It pushes data (backends, certificates and the routing table,
+// `routes`) to the workers' shared memory. For a new nginx.conf, it runs `nginx -t` and then reloads. Each route names
+// a "settings class", a named location that the running nginx.conf must contain.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { PipelineChange } from '../control/graph/inputs.ts'
@@ -67,7 +71,7 @@ export class SyncSimulation extends SimulatedCluster {
   /** The routes for the reload in progress, which `amendReload` can still change. */
   #reloadRoutes: Record<string, string> | undefined
   /** The worker crash that fails the next call. */
-  #fault: string | undefined
+  #fault: (typeof faults)[number] | undefined
   /** When the synchronizer has asked to be woken. */
   #wakeMs = 0
 
@@ -176,10 +180,11 @@ export class SyncSimulation extends SimulatedCluster {
   }
 
   /**
-   * Records a violation for each route whose settings class (a named location) or file the running nginx lacks. `after`
-   * is the name of the call that has just run.
+   * Records a violation for each route whose settings class or file the running nginx lacks. `after` is the name of the
+   * call that has just run.
    */
   #checkRoutes(after: string): void {
+    // The names of the settings classes in the running nginx.conf.
     const loaded = readFrame(this.nginx?.text ?? '')?.classes ?? []
     // A configuration without settings classes has no Lua router, so nothing reads the routing table.
     if (loaded.length === 0) return
@@ -218,6 +223,7 @@ export class SyncSimulation extends SimulatedCluster {
         this.#wakeMs = atMs
       },
       beforeUpdate: () => {},
+      // Pretends to resolve the DNS names of ExternalName Services.
       settle: async (names) => {
         this.followed = names ?? this.followed
         return false
@@ -239,6 +245,7 @@ export class SyncSimulation extends SimulatedCluster {
         const rejection = rejectionOf(candidate)
         return this.#call('test', () => rejection)
       },
+      // A worker compiles the regexes of new routes. Those that contain `(REJECTED)` fail, with the message `no`.
       refusedPatterns: (patterns) =>
         this.#callWorker(
           'compile',
