@@ -27,15 +27,10 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
   const { snapshot, options } = context
   const { value: served, problems: invalid } = selectIngresses(snapshot, options)
   const hasMistypedClass = createMistypedClassTest(context)
-  // Pairs a problem with its Ingress. `[]` makes `flatMap` skip the problem.
-  const withSource = (problem: Problem): { source: Ingress; problem: Problem } | [] => {
-    const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
-    return source === undefined ? [] : { source, problem }
-  }
-  const mistyped = unselectedProblems(snapshot, options)
-    .flatMap(withSource)
-    .filter(({ source }) => hasMistypedClass(source))
-  const candidates: readonly Unread[] = [...unread, ...invalid.flatMap(withSource), ...mistyped]
+  // `unselectedProblems` reports the Ingresses that are ignored, for example because of their class.
+  const unselected = withIngresses(unselectedProblems(snapshot, options), context)
+  const mistyped = unselected.filter(({ source }) => hasMistypedClass(source))
+  const candidates: readonly Unread[] = [...unread, ...withIngresses(invalid, context), ...mistyped]
   if (candidates.length === 0) return []
   const usedKeys = new Set(served.map(keyOf))
   const hasOwnClass = ownClass(snapshot, options)
@@ -54,6 +49,14 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
     const effect = `${effectOfDenial(denial)} (${hosts})`
     return { denial, problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` } }
+  })
+}
+
+/** Pairs each problem with the Ingress that it is about, and skips it if there is no such Ingress. */
+function withIngresses(problems: readonly Problem[], { snapshot }: Context): { source: Ingress; problem: Problem }[] {
+  return problems.flatMap((problem) => {
+    const source = snapshot.ingresses.get(problem.object.name, problem.object.namespace)
+    return source === undefined ? [] : { source, problem }
   })
 }
 
@@ -93,8 +96,9 @@ function isTypo(name: string, own: string): boolean {
   const ownWords = wordsOf(own)
   // The names differ at most in letter case and punctuation.
   if (words.join('') === ownWords.join('')) return name !== own
-  const differing = ownWords.find((word, at) => word !== words[at]) ?? ''
-  return /^[a-z]{4}/.test(differing) && isOneEditAway(name.trim().toLowerCase(), own)
+  const firstDifferingWord = ownWords.find((word, index) => word !== words[index]) ?? ''
+  const differsInLongWord = /^[a-z]{4}/.test(firstDifferingWord)
+  return differsInLongWord && isOneEditAway(name.trim().toLowerCase(), own)
 }
 
 /** The Ingresses that are served, by namespace, and their rules by host. The host `''` is the catch-all. */
@@ -119,17 +123,9 @@ function indexServed(served: readonly Ingress[]): ServedIngresses {
  * all its annotations were readable and none is an access rule.
  */
 function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context): Ingress | undefined {
-  const { snapshot, options } = context
+  const { options } = context
   const { ingress, hasAllAnnotations } = salvaged
-  const hasOwnClass = ownClass(snapshot, options)(ingress)
-  const inSameNamespace = served.byNamespace.get(ingress.metadata?.namespace) ?? []
-  const rules = salvaged.rules.flatMap(({ hosts, paths }) => {
-    // If the host is unknown, assume that it is one of those that the namespace already serves.
-    if (hosts === undefined) return guessedRules({ hosts: inSameNamespace.flatMap(hostsOf), paths }, served)
-    return hasOwnClass
-      ? hosts.map((host) => ({ host, http: { paths: paths ?? [] } }))
-      : guessedRules({ hosts, paths }, served)
-  })
+  const rules = rulesToDeny(salvaged, served, context)
   if (rules.length === 0) return undefined
 
   const annotations = { ...ingress.metadata?.annotations, 'kubernetes.io/ingress.class': options.ingressClass }
@@ -138,6 +134,7 @@ function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context
     metadata: { ...ingress.metadata, annotations },
     spec: { rules, tls: ingress.spec?.tls ?? [] },
   }
+  // `denialOf` returns `undefined` if it finds no access rule. `strictDenialOf` does not need one.
   const pathDenial = denialOf(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
@@ -146,14 +143,25 @@ function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context
   return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
 }
 
+type DeniedRule = { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }
+
+/** Returns the recovered rules as they are if their host and class are certain, and a cautious guess otherwise. */
+function rulesToDeny({ ingress, rules }: Salvaged, served: ServedIngresses, context: Context): readonly DeniedRule[] {
+  const hasOwnClass = ownClass(context.snapshot, context.options)(ingress)
+  const inSameNamespace = served.byNamespace.get(ingress.metadata?.namespace) ?? []
+  return rules.flatMap(({ hosts, paths }) => {
+    // If the host is unknown, assume that it is one of those that the namespace already serves.
+    if (hosts === undefined) return guessedRules({ hosts: inSameNamespace.flatMap(hostsOf), paths }, served)
+    if (!hasOwnClass) return guessedRules({ hosts, paths }, served)
+    return hosts.map((host) => ({ host, http: { paths: paths ?? [] } }))
+  })
+}
+
 /**
  * Returns the rules to deny when the host or class of an Ingress is uncertain. They cover only hosts that are already
- * served, and skip the paths that a served Ingress defines.
+ * served, and skip the paths that a served Ingress defines. Unknown `paths` give a rule without paths.
  */
-function guessedRules(
-  { hosts = [], paths }: SalvagedRule,
-  { byHost }: ServedIngresses,
-): readonly { readonly host: string; readonly http: { readonly paths: readonly IngressPath[] } }[] {
+function guessedRules({ hosts = [], paths }: SalvagedRule, { byHost }: ServedIngresses): readonly DeniedRule[] {
   return [...new Set(hosts)].flatMap((host) => {
     if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []
     const servedPaths = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])

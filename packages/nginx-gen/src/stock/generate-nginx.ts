@@ -100,6 +100,7 @@ export interface GeneratedNginx {
 /** The intermediate results that a later call reuses through the `previous` option. */
 interface CachedResult extends Translated {
   readonly flags: Partial<ControllerOptions>
+  /** The objects that could be parsed, and the ones that could not (`unread`). */
   readonly parsed: ReadObjects
   /** The parsed objects by kind, before `readInput` adds any, such as an assumed IngressClass. */
   readonly indexed: ClusterSnapshot
@@ -107,6 +108,7 @@ interface CachedResult extends Translated {
 }
 
 interface Translated {
+  /** What was translated: the objects, with denying replacements for the unusable ones. */
   readonly input: StockInput
   readonly translation: Translation
   /** Warnings about misspelt or blank annotations on the Ingresses that are served. */
@@ -156,7 +158,25 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   const { input, translation, warnings } = updated ?? translate(parsed, flags)
   const renderer = reusable?.renderer ?? createRenderer()
   const model = translation.value
+  const files = renderFiles(model, renderer, resolvers)
+  const problems = completeProblems(parsed, [
+    ...inputProblems(parsed, input),
+    ...optionProblems(options),
+    ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
+    ...warnings,
+    ...unservedProblems(parsed.objects, translation, resolvers),
+  ])
+  const result = { files: files.map(toWritable), problems }
+  cachedResults.set(result, { flags, parsed, indexed, renderer, input, translation, warnings })
+  return result
+}
 
+/** Renders nginx.conf, and returns it after the files that it refers to. */
+function renderFiles(
+  model: Translation['value'],
+  renderer: Renderer,
+  resolvers: readonly string[],
+): readonly ConfigFile[] {
   // The second argument is the controller's self-signed fallback certificate, which stock nginx does not have.
   const certificate = defaultCertificateFile(model, '')
   const paths = {
@@ -170,21 +190,11 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   }
   // Renders the controller's configuration, and then removes what needs the controller and the headers-more module.
   const tree = withoutHeadersMore(standalone(renderer.render(model, paths), model, certificate.name))
-  const files: readonly ConfigFile[] = [
+  return [
     ...model.files,
     ...(model.tls.defaultCertificate === undefined ? [] : [{ ...certificate, content: String(certificate.content) }]),
     { name: 'nginx.conf', content: printConfig(tree), isSecret: true },
   ]
-  const problems = completeProblems(parsed, [
-    ...inputProblems(parsed, input),
-    ...optionProblems(options),
-    ...translation.problems.map((problem) => withCertificateEffect(problem, model)),
-    ...warnings,
-    ...unservedProblems(parsed.objects, translation, resolvers),
-  ])
-  const result = { files: files.map(toWritable), problems }
-  cachedResults.set(result, { flags, parsed, indexed, renderer, input, translation, warnings })
-  return result
 }
 
 function isPortNumber(value: unknown): boolean {
@@ -211,7 +221,6 @@ const translatedKinds = ['configMaps', 'ingressClasses', 'ingresses', 'namespace
  */
 function withNewEndpoints(
   reusable: CachedResult,
-  // `unread` lists the objects that could not be parsed.
   { unread }: ReadObjects,
   indexed: ClusterSnapshot,
 ): Translated | undefined {

@@ -3,7 +3,11 @@
 // uses these checks to deny such an object's paths.
 //
 // A "protection" is an access rule, such as an allow list or authentication. Each mistake is reported with a message
-// and `steps`, the path to its field. A field is "lost" if the object lacks it because it is misspelled or misplaced.
+// and `steps`, the path to its field (together an `UnusableObject`). A field is "lost" if the object lacks it because
+// it is misspelled or misplaced.
+//
+// The checks get two views of an object: `rawObject` as the caller passed it, and `decoded`, which has the validated
+// `object`, its `unknown` fields, and its values of the wrong type (`misfits`).
 
 import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
@@ -29,67 +33,71 @@ export function createProtectionFinder(
   annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
 ): FindProtections {
   const prefix = `${annotationsPrefix}/`
-  const names = annotations.flatMap(({ protective, names }) => (protective ? names : []))
-  const accessKeys = [...names.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
-  const isPrefixedAccessRule = (key: string): boolean => key.startsWith(prefix) && isAccessRule(key)
-
-  /** Returns the access rules that are under `labels`, or elsewhere outside the field at `expectedPath`. */
-  const misplacedRules = (
-    decoded: DecodedFields,
-    expectedPath: string[],
-    entries: Texts,
-  ): readonly UnusableObject[] => {
-    const { metadata }: KubeObject = decoded.object
-    const inLabels = Object.keys(metadata?.labels ?? {})
-      .filter((key) => isPrefixedAccessRule(key) && !entries[key])
-      .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
-    return inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, accessKeys)
-  }
-
-  const checkConfigMap: FindProtections = (decoded, rawObject) => {
-    const data = (decoded.object as ConfigMap).data ?? {}
-    const misplaced = misplacedRules(decoded, ['data'], data)
-    const mistakes = undefinedRules(rawObject, ['data'], isAccessRule)
-    return { isProtected: Object.keys(data).some(decidesAccess), misplaced, mistakes }
-  }
-
-  const checkIngress: FindProtections = (decoded, rawObject) => {
-    const ingress: Ingress = decoded.object
-    const expectedPath = ['metadata', 'annotations']
-    const entries = ingress.metadata?.annotations ?? {}
-    const misplaced = misplacedRules(decoded, expectedPath, entries)
-    const undefinedValues = undefinedRules(rawObject, expectedPath, isPrefixedAccessRule)
-    const isProtected =
-      undefinedValues.length > 0 ||
-      Object.entries(entries).some(
-        ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
-      )
-    const isMeantToBeProtected = isProtected || misplaced.length > 0
-    const lost = lostFields(decoded, ingress).filter(
-      ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
-    )
-    const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
-    // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
-    const scopeKeys = [
-      `${prefix}use-regex`,
-      `${prefix}rewrite-target`,
-      ...(ingress.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']),
-    ]
-    const allMisplaced =
-      isProtected && misplaced.length === 0 ? lostProtections(decoded, expectedPath, scopeKeys) : misplaced
-    return { isProtected, misplaced: allMisplaced, mistakes, lostFields: lost.map(({ field }) => field) }
-  }
-
-  // `decoded` is the object after validation, with its unknown fields. `rawObject` is the object as the caller passed
-  // it.
+  const accessNames = annotations.flatMap(({ protective, names }) => (protective ? names : []))
+  const accessKeys = [...accessNames.map((name) => prefix + name), ...Object.keys(settings).filter(decidesAccess)]
+  const keys = { prefix, accessKeys }
   return (decoded, rawObject) => {
     const { kind }: KubeObject = decoded.object
-    if (kind === 'Ingress') return checkIngress(decoded, rawObject)
-    return kind === 'ConfigMap' ? checkConfigMap(decoded, rawObject) : undefined
+    if (kind === 'Ingress') return checkIngress(decoded, rawObject, keys)
+    return kind === 'ConfigMap' ? checkConfigMap(decoded, rawObject, keys) : undefined
   }
 }
 
-type Texts = { readonly [key: string]: string }
+interface KnownKeys {
+  /** The prefix of annotations, with its slash. */
+  readonly prefix: string
+  /** The full annotation names and the ConfigMap keys that affect access. */
+  readonly accessKeys: readonly string[]
+}
+
+function checkConfigMap(decoded: DecodedFields, rawObject: unknown, keys: KnownKeys): ReturnType<FindProtections> {
+  const data = (decoded.object as ConfigMap).data ?? {}
+  const misplaced = misplacedRules(decoded, ['data'], data, keys)
+  const mistakes = undefinedRules(rawObject, ['data'], isAccessRule)
+  return { isProtected: Object.keys(data).some(decidesAccess), misplaced, mistakes }
+}
+
+function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKeys): ReturnType<FindProtections> {
+  const { prefix } = keys
+  const ingress: Ingress = decoded.object
+  const expectedPath = ['metadata', 'annotations']
+  const entries = ingress.metadata?.annotations ?? {}
+  let misplaced = misplacedRules(decoded, expectedPath, entries, keys)
+  const undefinedValues = undefinedRules(rawObject, expectedPath, (key) => key.startsWith(prefix) && isAccessRule(key))
+  const isProtected =
+    undefinedValues.length > 0 ||
+    Object.entries(entries).some(
+      ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
+    )
+  const isMeantToBeProtected = isProtected || misplaced.length > 0
+  const lost = lostFields(decoded, ingress).filter(
+    ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
+  )
+  const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
+  if (isProtected && misplaced.length === 0) {
+    // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
+    const classKeys = ingress.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']
+    misplaced = lostProtections(decoded, expectedPath, [`${prefix}use-regex`, `${prefix}rewrite-target`, ...classKeys])
+  }
+  return { isProtected, misplaced, mistakes, lostFields: lost.map(({ field }) => field) }
+}
+
+/**
+ * Returns the access rules that are under `labels`. If there are none, it returns those that are misspelled or
+ * elsewhere outside `expectedPath`. `entries` is the content of the field at `expectedPath`.
+ */
+function misplacedRules(
+  decoded: DecodedFields,
+  expectedPath: readonly string[],
+  entries: { readonly [key: string]: string },
+  { prefix, accessKeys }: KnownKeys,
+): readonly UnusableObject[] {
+  const { metadata }: KubeObject = decoded.object
+  const inLabels = Object.keys(metadata?.labels ?? {})
+    .filter((key) => key.startsWith(prefix) && isAccessRule(key) && !entries[key])
+    .map((key) => ({ steps: ['metadata', 'labels', key], message: `expected it under ${expectedPath.join('.')}` }))
+  return inLabels.length > 0 ? inLabels : lostProtections(decoded, expectedPath, accessKeys)
+}
 
 /**
  * Returns the access rules under `path` whose value is `undefined`, such as an unset variable in the caller's code.
@@ -146,12 +154,12 @@ function lostFields(
 
 /**
  * Returns the labels and annotations that may be wrongly indented fields of the Ingress: values that are not strings,
- * and a `path` entry that starts with `/`.
+ * and a `path` entry that starts with `/`. Such an annotation counts only if a rule lacks a path that its type needs.
  */
 function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
   // No field is defined in labels or annotations, so there are no known names to suggest.
   const known = new Map()
-  // `misfits` are the values of the wrong type, such as a `rules` list that was indented under `annotations`.
+  // For example, a `rules` list that was indented under `annotations`.
   const fields = misfits.flatMap(({ steps, key, value }) =>
     key === undefined ? [] : { steps, name: key, value, known },
   )

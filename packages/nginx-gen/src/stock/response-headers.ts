@@ -61,10 +61,7 @@ function rewriteBlock(scope: Block, inherited: Inherited): Block {
   const ownHeaders = headersIn(children)
   const headers = lastOfEachName([...inherited.headers, ...ownHeaders])
   const ownNative = directivesNamed(children, nativeDirectives)
-  // In the original tree, a block without its own `add_header` inherits those of its parents, and likewise for each
-  // `*_hide_header`. That stops once this function adds a directive of the same name, so the block must repeat them.
-  const inheritedNames = nativeDirectives.filter((name) => directivesNamed(ownNative, [name]).length === 0)
-  const repeated = directivesNamed(inherited.native, inheritedNames)
+  const repeated = stillInherited(inherited.native, ownNative)
   const forChildren = { headers, native: [...repeated, ...ownNative] }
   const otherChildren = children
     .filter((node) => !isNamed(node, headersMoreDirectives))
@@ -73,19 +70,35 @@ function rewriteBlock(scope: Block, inherited: Inherited): Block {
       return node.name === 'server' ? rewriteServer(node, forChildren) : rewriteBlock(node, forChildren)
     })
 
-  // An `if` block cannot hide headers, so its location does that for it. An `if` with `return` reaches no backend and
-  // is skipped.
-  const headersOfIfBlocks = children
-    .filter(isScope)
-    .filter((node) => node.name === 'if' && directivesNamed(node.children, ['return']).length === 0)
-    .flatMap((node) => headersIn(node.children))
+  const headersOfIfBlocks = headersOfProxyingIfBlocks(children)
   // A block that changes no header simply inherits everything.
   if (ownHeaders.length + ownNative.length + headersOfIfBlocks.length === 0)
     return { ...scope, children: otherChildren }
 
   const generated = [...repeated, ...nativeDirectivesFor(headers, ownHeaders, headersOfIfBlocks)]
+  // nginx allows `add_header` in an `if` block, but not `*_hide_header`.
   const allowedHere = scope.name === 'if' ? directivesNamed(generated, ['add_header']) : generated
   return { ...scope, children: [...allowedHere, ...otherChildren] }
+}
+
+/**
+ * Returns the directives of `inherited` whose name does not occur in `own`. In the original tree, the block inherits
+ * them. That stops once the rewrite adds a directive of the same name, so the block must repeat them.
+ */
+function stillInherited(inherited: ConfigTree, own: ConfigTree): ConfigTree {
+  const names = nativeDirectives.filter((name) => directivesNamed(own, [name]).length === 0)
+  return directivesNamed(inherited, names)
+}
+
+/**
+ * Returns the headers that the `if` blocks among `nodes` set or remove. An `if` block cannot hide the backend's
+ * headers, so its location does that for it. An `if` with `return` reaches no backend and is skipped.
+ */
+function headersOfProxyingIfBlocks(nodes: ConfigTree): readonly Header[] {
+  return nodes
+    .filter(isScope)
+    .filter((node) => node.name === 'if' && directivesNamed(node.children, ['return']).length === 0)
+    .flatMap((node) => headersIn(node.children))
 }
 
 /** Returns the directives that replace the backend's values of `headers`, which include the block's `ownHeaders`. */

@@ -69,17 +69,25 @@ export function salvageIngress({ source, kind: intendedKind, protections }: Unre
 
 const unknownRule: SalvagedRule = { hosts: undefined, paths: undefined }
 
-/** Recovers the rules. `lost` names the fields that are missing because they were misspelled or misplaced. */
+/**
+ * Recovers the rules. `lost` names the fields that are missing because they were misspelled or misplaced. `apiVersion`
+ * is dropped, so that its domain name is not taken for a host.
+ */
 function salvageRules({ apiVersion: _, ...source }: KubeObject, lost: readonly string[]): readonly SalvagedRule[] {
+  const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
+  if (hasLost('spec', 'rules', 'host')) return [{ hosts: hostsAnywhereIn(source), paths: undefined }]
   const spec = fieldOf(source, 'spec')
   const rules = isMapping(spec) ? itemsOf(fieldOf(spec, 'rules')).map(salvageRule) : [unknownRule]
-  const hasLost = (...fields: string[]): boolean => fields.some((field) => lost.includes(field))
-  if (!hasLost('spec', 'rules', 'host'))
-    return hasLost('http', 'paths', 'path') ? rules.map(({ hosts }) => ({ hosts, paths: undefined })) : rules
-  // The structure is broken, so host names are searched for in the whole object. `apiVersion` and these parts of the
-  // metadata are left out, because they contain domain names that are not hosts.
+  return hasLost('http', 'paths', 'path') ? rules.map(({ hosts }) => ({ hosts, paths: undefined })) : rules
+}
+
+/**
+ * Searches a whole object for host names, and returns `undefined` if there is none. Parts of the metadata are skipped,
+ * because they contain domain names that are not hosts.
+ */
+function hostsAnywhereIn(source: KubeObject): SalvagedRule['hosts'] {
   const hosts = hostsIn({ ...source, metadata: { ...source.metadata, annotations: {}, labels: {}, managedFields: [] } })
-  return [{ hosts: hosts.length > 0 ? hosts : undefined, paths: undefined }]
+  return hosts.length > 0 ? hosts : undefined
 }
 
 function salvageRule(rule: unknown): SalvagedRule {
