@@ -1,5 +1,10 @@
 // Reads the input of `generateRules`, `generateNginx` and `createResolver` into validated objects with defaults. Their
 // output carries real traffic, so addresses and endpoints are inferred only with `isPreview`.
+//
+// The input is flattened into items, one for each object as it was given. Reading an item gives an `ItemResult`, also
+// called a reading: the decoded `object` or, if it is unusable, the reason (`unread`). Two readings have the same
+// `identity` if their group, kind, namespace and name are equal. A reading `isProtected` if its object restricts
+// access, as an Ingress with an IP allow list does.
 
 import { parseFieldPath } from '../decode/field-path.ts'
 import { groupBy } from '../group-by.ts'
@@ -50,6 +55,7 @@ export interface ReadObjects {
  * If an object is defined twice, the last version counts even if it is unusable, because the earlier one may lack its
  * access restrictions. However, an invalid version without restrictions does not replace one that has them.
  *
+ * @param checks - the calling generator's own checks of each object
  * @param before - an earlier result for the same `checks`. Objects that are identical to its objects are not read
  * again.
  */
@@ -65,24 +71,7 @@ export function readObjects(
   const replaced = allowsFastPath && before?.isPlain ? replacedObjects(before, readings) : undefined
   if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
 
-  // The version of each object that counts, by its identity (group, kind, namespace and name).
-  const latest = new Map<string, ItemResult>()
-  const invalid: Problem[] = []
-  const skipped: ItemResult[] = []
-  for (const reading of readings) {
-    for (const problem of reading.problems) problems.push(problem)
-    for (const problem of reading.invalid) invalid.push(problem)
-    const earlier = latest.get(reading.identity)
-    // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
-    // access too.
-    const dropsProtection = earlier?.isProtected === true && !reading.isProtected
-    const isUsed = !(dropsProtection && apiServerWouldReject(reading))
-    const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
-    if (duplicate) problems.push(duplicate)
-    if (!isUsed) continue
-    if (reading.unread !== undefined) skipped.push(reading)
-    latest.set(reading.identity, reading)
-  }
+  const { latest, skipped, invalid, problems: itemProblems } = resolveDuplicates(readings)
   const objects: KubeObject[] = []
   const others: KubeObject[] = []
   for (const { object, isOtherGroup } of latest.values()) {
@@ -100,13 +89,41 @@ export function readObjects(
     objects: complete.objects,
     others,
     unread,
-    problems: [...problems, ...complete.problems],
+    problems: [...problems, ...itemProblems, ...complete.problems],
     invalid,
     isPlain: allowsFastPath && latest.size === readings.length,
     hasSameNames: false,
     readings,
     texts,
   }
+}
+
+/** Chooses the version of each object that counts, and collects the problems of all versions. */
+function resolveDuplicates(readings: readonly ItemResult[]): Pick<ReadObjects, 'problems' | 'invalid'> & {
+  /** The version that counts, by identity. */
+  readonly latest: ReadonlyMap<string, ItemResult>
+  /** The unusable versions, including those that a later version replaced. */
+  readonly skipped: readonly ItemResult[]
+} {
+  const latest = new Map<string, ItemResult>()
+  const problems: Problem[] = []
+  const invalid: Problem[] = []
+  const skipped: ItemResult[] = []
+  for (const reading of readings) {
+    for (const problem of reading.problems) problems.push(problem)
+    for (const problem of reading.invalid) invalid.push(problem)
+    const earlier = latest.get(reading.identity)
+    // As in a cluster, an invalid version must not replace an earlier one that restricts access, unless it restricts
+    // access too.
+    const dropsProtection = earlier?.isProtected === true && !reading.isProtected
+    const isUsed = !(dropsProtection && apiServerWouldReject(reading))
+    const duplicate = earlier && duplicateObjectProblem(earlier, reading, isUsed)
+    if (duplicate) problems.push(duplicate)
+    if (!isUsed) continue
+    if (reading.unread !== undefined) skipped.push(reading)
+    latest.set(reading.identity, reading)
+  }
+  return { latest, skipped, problems, invalid }
 }
 
 /**
@@ -164,6 +181,7 @@ export function completeProblems(
   { invalid, readings }: ReadObjects,
   generatorProblems: readonly Problem[],
 ): readonly Problem[] {
+  // A duplicate key or object says nothing about whether a value is valid, so it covers no warning.
   const aboutValues = generatorProblems.filter(
     ({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT',
   )

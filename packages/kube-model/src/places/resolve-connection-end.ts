@@ -68,22 +68,23 @@ export function resolveConnectionEnd(
       )
     return all[0]
   }
+  // The key for a Service or Pod that is not found. That is not an error here: `parsePlace` reports it.
   const defaultKey = `${namespace}/${name}`
   if (kind === 'Service') {
     const service = chooseByNamespace([...snapshot.services].filter(({ metadata }) => metadata?.name === name))
     return { text: `service/${service === undefined ? defaultKey : keyOf(service)}${port}`, snapshot, notes: [] }
   }
-  const candidates = podsNamed(kind, name, appliedObjects(input.objects))
+  const objects = appliedObjects(input.objects)
+  const candidates = podsNamed(kind, name, objects)
   const pod = chooseByNamespace(candidates)
-  const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod?.metadata?.namespace)
-  if (pod === undefined && kind !== 'Pod') {
-    const wanted = { kind, name, namespace: givenNamespace }
-    throw workloadNotFound(wanted, appliedObjects(input.objects), preferredNamespace)
+  if (pod === undefined) {
+    if (kind !== 'Pod') throw workloadNotFound({ kind, name, namespace: givenNamespace }, objects, preferredNamespace)
+    return { text: `pod/${defaultKey}${port}`, snapshot, notes: [], pods: [] }
   }
-  // An unknown Pod or Service is not an error here: `parsePlace` reports it.
-  const fullName = `pod/${pod === undefined ? defaultKey : keyOf(pod)}${port}`
-  if (pod === undefined || snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined)
-    return { text: fullName, snapshot, notes: [], pods }
+  const pods = candidates.filter(({ metadata }) => metadata?.namespace === pod.metadata?.namespace)
+  const fullName = `pod/${keyOf(pod)}${port}`
+  const isInSnapshot = snapshot.pods.get(pod.metadata?.name ?? '', pod.metadata?.namespace) !== undefined
+  if (isInSnapshot) return { text: fullName, snapshot, notes: [], pods }
   // The snapshot lacks the Pod, as it does if the Pod is inferred from a workload. Add it, for `parsePlace` to find.
   return {
     text: fullName,
@@ -108,11 +109,12 @@ function workloadNotFound(
 }
 
 /**
- * Returns the Pod with this name, followed by the Pods of the workload with this name. `pod/NAME` matches a workload of
- * any kind.
+ * Returns the Pods of the workloads with this kind and name, in all namespaces. The kind `Pod` matches the Pods with
+ * this name, followed by those of a workload of any kind.
  */
 function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
   const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
+  // The input's Pods, and those that its workloads would create, with placeholder addresses where they have none.
   const pods = assumedPods(objects)
   const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
   const owned = pods.filter(({ origin, labels }) => {
