@@ -2,6 +2,8 @@
 // rendered from, without rendering it. `kubewire diff` and `kubewire up` use them to decide what to render again. The
 // result may have too many files: an extra file only costs time, but a missing one would hide a change. It therefore
 // does not prove that a file was rendered.
+//
+// A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
@@ -52,6 +54,7 @@ export function indexFiles(config: Config): FileIndex {
       visited.add(path)
       const isKustomization = isDirectory(path) && kustomizer.at(path) !== undefined
       if (isKustomization) {
+        // `overrideFiles` are Argo CD's .argocd-source*.yaml files.
         for (const usedPath of [...kustomizer.pathsOf(path), ...overrideFiles(path)]) add(usedPath)
         const mayReadOtherFiles = isChart(path) || hasPlugins(kustomizer.at(path))
         if (!mayReadOtherFiles) return
@@ -61,11 +64,13 @@ export function indexFiles(config: Config): FileIndex {
         if (/^(?:kustomization\.ya?ml|Kustomization)$/.test(basename(file))) add(dirname(file))
         // A chart's dependency has a `path` if it is elsewhere in the repository.
         if (basename(file) === 'Chart.yaml')
-          for (const dependency of absentDependencies(dirname(file), root)) add(dependency.path ?? file)
+          for (const dependency of absentDependencies(dirname(file), root))
+            if (dependency.path !== undefined) add(dependency.path)
       }
     }
     for (const path of declaredPaths(environment)) add(resolve(path))
-    if (![...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))) return files
+    const hasReleases = [...files].some((file) => mayHaveManifests(file) && releasePattern.test(textAt(file)))
+    if (!hasReleases) return files
     // Flux leaves out the files that match the patterns in .sourceignore.
     add(join(root, '.sourceignore'))
     // Flux and Argo CD objects name further paths, so follow them until no file is added. If a path comes from a
@@ -90,15 +95,16 @@ export function indexFiles(config: Config): FileIndex {
         .digest('hex')
     },
     unread: (readPaths, isWanted) => {
-      const named = new Set(readPaths.map((path) => resolve(root, path)))
-      return unreadFiles(config, { used: new Set([...named].flatMap(filesAtOrBelow)), named }, textAt, isWanted)
+      const absolutePaths = new Set(readPaths.map((path) => resolve(root, path)))
+      const readFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
+      return unreadFiles(config, { used: readFiles, named: absolutePaths }, textAt, isWanted)
     },
   }
 }
 
 const mayHaveManifests = (file: string): boolean => /\.(?:ya?ml|json|tpl)$/.test(file)
 
-/** Matches a text that may have a Flux or Argo CD object. The directory or chart that one deploys is a "release". */
+/** Matches a text that may declare a release. */
 const releasePattern = /(?:kustomize|helm)\.toolkit\.fluxcd\.io\/v|\bkind"?: *["']?Application\b/
 
 /**
@@ -133,11 +139,13 @@ function namedPaths(text: string, file: string): NamedPaths {
   // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
   const isCrd = /^kind: CustomResourceDefinition/m.test(text)
   const isRelease = !isCrd && releasePattern.test(text)
+  // A patch or replacement names the field that it changes, as in `/spec/path` or `spec.chart`.
   const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
   const releases = isRelease ? releasesIn(text, file) : []
   const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.files ?? []].flat())
   const components = releases.flatMap(({ edits }) => stringsOf(edits?.['components']))
 
+  // A patch is not a whole release, so `releasesIn` misses its paths. Also take any text that looks like a path.
   const isKustomizationFile = (path: string): boolean => /kustomization\.ya?ml$/.test(path)
   const possiblePaths = [...text.matchAll(possiblePath)].map(([, value, fileName]) => value ?? fileName ?? '')
   const mayNameParentPaths = (isRelease || isPatch) && !isKustomizationFile(file)

@@ -1,5 +1,9 @@
 // Collects the manifests that `-f` and `-k` name: reads files, walks directories, and renders charts and
 // kustomizations. load-files.ts decodes the result.
+//
+// A file's `name` is the path shown to the user. Its `id` is its path below the directory that was given, by which a
+// diff pairs the files of two checkouts. Input that cannot be read as manifests is listed as `skipped`, with hashes of
+// its content, so that a diff can still report that it changed.
 
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -20,7 +24,7 @@ import type { Tree } from './start-release.ts'
 import { isChartTest, isReadByHelm, knownKeyCount, valueKeysOf } from './values-files.ts'
 import { createWorkspace, type Workspace } from './workspace.ts'
 
-/** The flag values that select files. */
+/** The values of the command-line flags that select files. The inherited `values` is Helm's `--values`. */
 export interface FileValues extends ChartValues {
   readonly filename: readonly string[]
   readonly kustomize?: readonly string[]
@@ -31,6 +35,7 @@ export interface FileValues extends ChartValues {
    * kubectl.
    */
   readonly 'allow-downloads'?: boolean | undefined
+  /** The values for `${name}` placeholders in the manifests. */
   readonly variables?: { readonly [name: string]: string }
 }
 
@@ -71,37 +76,44 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     templates: [],
     hasSubdirectories: false,
   }
+  const reportRendering = (path: string): void => {
+    const isSlow = true
+    hooks.progress?.(`rendering ${path}`, isSlow)
+  }
   // Adds a file with the user's `${name}` variables replaced. No Flux Kustomization supplies variables here.
-  const add = (file: ManifestFile): void => {
+  const addFile = (file: ManifestFile): void => {
     found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
+  }
+  const addChart = (chart: string): void => {
+    reportRendering(chart)
+    const waitForOutput = startChart(workspace, chart, values)
+    const text = waitForOutput()
+    addFile({ name: join(chart, '(rendered)'), text, locate: templateLocator(chart, text) })
+    // The chart is the directory that was given, so IDs are relative to it.
+    const root = chart
+    found.templates.push(...templatesOf(chart, root, text))
+    const usedValuesFiles = (values.values ?? []).map((file) => resolve(file))
+    found.skipped.push(...otherValuesFiles(chart, root).filter(({ name }) => !usedValuesFiles.includes(resolve(name))))
+  }
+  const addKustomization = (directory: string): void => {
+    reportRendering(directory)
+    const allowsDownloads = values['allow-downloads'] !== false
+    const kustomizer = createKustomizer(workspace, repositoryRoot(directory), allowsDownloads)
+    const { text: waitForOutput, omitted, resources } = kustomizer.start(directory)
+    const text = waitForOutput()
+    addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resources }, directory) })
+    for (const { part, digest } of omitted)
+      found.skipped.push({ name: `${part} in ${directory}`, id: part, reason: 'remote', digest })
   }
   try {
     for (const path of values.filename) {
       if (!isDirectory(path))
-        add({ name: path === '-' ? 'standard input' : path, text: hooks.texts?.get(path) ?? readFileText(path) })
-      else if (isChart(path)) {
-        hooks.progress?.(`rendering ${path}`, true)
-        const waitForOutput = startChart(workspace, path, values)
-        const text = waitForOutput()
-        add({ name: join(path, '(rendered)'), text, locate: templateLocator(path, text) })
-        found.templates.push(...templatesOf(path, path, text))
-        const usedValuesFiles = (values.values ?? []).map((file) => resolve(file))
-        found.skipped.push(
-          ...otherValuesFiles(path, path).filter(({ name }) => !usedValuesFiles.includes(resolve(name))),
-        )
-      } else if (values.recursive) readRepository(workspace, walk(path, values, found), values, hooks, found)
-      else for (const file of walk(path, values, found).files) add(file)
+        addFile({ name: path === '-' ? 'standard input' : path, text: hooks.texts?.get(path) ?? readFileText(path) })
+      else if (isChart(path)) addChart(path)
+      else if (values.recursive) readRepository(workspace, walk(path, values, found), values, hooks, found)
+      else for (const file of walk(path, values, found).files) addFile(file)
     }
-    for (const path of values.kustomize ?? []) {
-      hooks.progress?.(`rendering ${path}`, true)
-      const allowsDownloads = values['allow-downloads'] !== false
-      const { text, omitted, resources } = createKustomizer(workspace, repositoryRoot(path), allowsDownloads).start(
-        path,
-      )
-      add({ name: join(path, '(rendered)'), text: text(), ...sourcePositionsOf({ resources }, path) })
-      for (const { part, digest } of omitted)
-        found.skipped.push({ name: `${part} in ${path}`, id: part, reason: 'remote', digest })
-    }
+    for (const directory of values.kustomize ?? []) addKustomization(directory)
     return found
   } finally {
     workspace.close()

@@ -1,5 +1,6 @@
 // Converts Flux Kustomizations and HelmReleases into releases (the directories and charts to render, see release.ts),
 // and implements Flux's variable substitution.
+// `owner` is the Flux object itself, and `Fields` is a YAML mapping that has not been validated.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1 and helm.toolkit.fluxcd.io/v2.
 import { createHash } from 'node:crypto'
 import { parseOrText } from '@kubewire/analysis/internal'
@@ -29,6 +30,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
     // The empty string means that the repository's .sourceignore applies.
     sourceIgnore: textOf(fieldsOf(find(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
     namespace: textOf(targetNamespace),
+    // The fields that Flux sets in the directory's kustomization.yaml before it builds it.
     edits: nonEmptyFields({
       namespace: targetNamespace,
       patches,
@@ -50,15 +52,6 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
   // A chart in a GitRepository is assumed to be in this checkout, and its name is its path.
   const isLocal = kind === 'GitRepository'
   const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, find))
-  // An entry with a `targetPath` is passed as `--set`, because it overrides inline values too. A quoted value is a
-  // string, and so goes to `--set-string`.
-  const set: string[] = []
-  const setString: string[] = []
-  for (const { text, targetPath } of valuesFrom) {
-    if (text === undefined || targetPath === undefined) continue
-    if (/^(["']).*\1$/s.test(text)) setString.push(`${targetPath}=${escapeCommas(text.slice(1, -1))}`)
-    else set.push(`${targetPath}=${text}`)
-  }
   const files = listOf(chart['valuesFiles']).map(String)
   const target = textOf(spec['targetNamespace'])
   const renderers = listOf(spec['postRenderers']).map((entry) => ({
@@ -88,10 +81,24 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
         ...valuesFrom.filter(({ targetPath }) => targetPath === undefined).flatMap(({ text }) => text ?? []),
         JSON.stringify(spec['values'] ?? {}),
       ],
-      set,
-      setString,
+      ...setArguments(valuesFrom),
     },
   }
+}
+
+/**
+ * Converts the `valuesFrom` entries that have a `targetPath` into `--set` arguments, because they override inline
+ * values too. A quoted value is a string, and so goes to `--set-string`.
+ */
+function setArguments(valuesFrom: readonly ValuesFrom[]): { set: string[]; setString: string[] } {
+  const set: string[] = []
+  const setString: string[] = []
+  for (const { text, targetPath } of valuesFrom) {
+    if (text === undefined || targetPath === undefined) continue
+    if (/^(["']).*\1$/s.test(text)) setString.push(`${targetPath}=${escapeCommas(text.slice(1, -1))}`)
+    else set.push(`${targetPath}=${text}`)
+  }
+  return { set, setString }
 }
 
 /**
@@ -105,6 +112,8 @@ function shortenReleaseName(name: string): string {
 }
 
 /**
+ * Returns where Helm downloads a chart from, or `undefined` if the source has no URL.
+ *
  * @param source - the `spec` of the HelmRepository or OCIRepository. An OCIRepository's URL includes the chart name.
  */
 function remoteChart(name: string, chartVersion: unknown, source: Fields): Release['remote'] {
@@ -115,28 +124,29 @@ function remoteChart(name: string, chartVersion: unknown, source: Fields): Relea
   return url === undefined ? undefined : { chart: name, repo: url, version }
 }
 
-/**
- * Reads one `valuesFrom` entry. `text` is the value in the ConfigMap or Secret. If a required value is missing,
- * `obstacle` says why the release cannot be rendered as it would be deployed.
- */
+/** A `valuesFrom` entry of a HelmRelease, after looking up its ConfigMap or Secret. */
+interface ValuesFrom {
+  /** The value in that object. */
+  readonly text: string | undefined
+  readonly targetPath: string | undefined
+  /** If a required value is missing, why the release cannot be rendered as it would be deployed. */
+  readonly obstacle: string | undefined
+}
+
 function readValuesFrom(
   { kind, name, valuesKey = 'values.yaml', targetPath, optional }: Fields,
   { namespace }: Owner,
   find: ObjectLookup,
-): {
-  readonly text: string | undefined
-  readonly targetPath: string | undefined
-  readonly obstacle: string | undefined
-} {
+): ValuesFrom {
   const source = find(kind, name, namespace)
   const text = dataOf(source)[String(valuesKey)]
-  // `optional` excuses a missing object, but not a missing key.
-  const isExcused = optional === true && source === undefined
-  const isLacking = text === undefined && !isExcused
+  // `optional` allows a missing object, but not a missing key.
+  const mayBeMissing = optional === true && source === undefined
+  const lacksRequiredValue = text === undefined && !mayBeMissing
   return {
     text,
     targetPath: textOf(targetPath),
-    obstacle: isLacking ? `its values come from ${kind} ${name}` : undefined,
+    obstacle: lacksRequiredValue ? `its values come from ${kind} ${name}` : undefined,
   }
 }
 

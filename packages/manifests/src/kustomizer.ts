@@ -1,6 +1,11 @@
 // Renders kustomizations with `kubectl kustomize`, each only once. Unless downloads are allowed, remote resources and
 // charts are omitted. If a kustomization must be modified, to omit these or to apply the edits of Flux or Argo CD, it
 // is rendered from a temporary copy.
+//
+// A "remote part" is a resource or chart that kustomize would download, such as `github.com/org/repo//base`. Each
+// `Kustomization` has its parsed `fields`, the local paths that they name (`uses`), its remote parts (`remote`), and
+// its fields without those parts (`offline`). kubectl runs in the background: starting it returns a `Rendering`, a
+// function that waits for the output.
 import { existsSync, mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
@@ -37,6 +42,7 @@ export interface Kustomized {
 
 /** Reads and renders the kustomizations of one repository. */
 export interface Kustomizer {
+  /** Returns the directory's parsed kustomization, if it has one. */
   at(directory: string): Kustomization | undefined
   /**
    * Returns the paths of a directory's kustomization, of those that it includes, and of all files and charts that they
@@ -58,12 +64,14 @@ export interface Kustomizer {
 interface CopyPlan {
   readonly directory: string
   /** The directory's kustomization and those that it includes. */
-  readonly all: readonly Kustomization[]
+  readonly kustomizations: readonly Kustomization[]
   /** The kustomizations whose remote resources or charts are omitted. */
   readonly withRemoteParts: readonly Kustomization[]
   /** The directory's kustomization, if Flux or Argo CD has edited its fields. */
   readonly edited: Kustomization | undefined
+  /** Whether any of the kustomizations has `generators` or `transformers`. */
   readonly hasPlugins: boolean
+  /** The options for `kubectl kustomize`. */
   readonly options: Parameters<typeof startKustomize>[3]
 }
 
@@ -75,7 +83,7 @@ interface CopyPlan {
  */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
   const parsed = new Map<string, Kustomization | undefined>()
-  const at = (directory: string): Kustomization | undefined => {
+  const kustomizationAt = (directory: string): Kustomization | undefined => {
     const path = resolve(directory)
     if (!parsed.has(path)) parsed.set(path, readKustomization(path))
     return parsed.get(path)
@@ -87,29 +95,31 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   ): readonly Kustomization[] => {
     if (kustomization !== undefined && !seen.has(kustomization)) {
       seen.add(kustomization)
-      for (const path of kustomization.uses.filter(isDirectory)) withIncluded(at(path), seen)
+      for (const path of kustomization.uses.filter(isDirectory)) withIncluded(kustomizationAt(path), seen)
     }
     return [...seen]
   }
   // Returns the files and charts that the kustomizations use, as opposed to other kustomizations.
-  const usedFilesOf = (all: readonly Kustomization[]): readonly string[] =>
-    all.flatMap(({ uses }) => uses).filter((path) => !isDirectory(path) || at(path) === undefined)
+  const usedFilesOf = (kustomizations: readonly Kustomization[]): readonly string[] =>
+    kustomizations
+      .flatMap(({ uses }) => uses)
+      .filter((path) => !isDirectory(path) || kustomizationAt(path) === undefined)
 
-  // Builds `Kustomized.omitted`. `all` is the directory's kustomization and those that it includes, and
+  // Builds `Kustomized.omitted`. `kustomizations` is the directory's kustomization and those that it includes, and
   // `withRemoteParts` lists the ones among them whose remote resources or charts are omitted.
   const describeOmitted = (
     directory: string,
-    all: readonly Kustomization[],
+    kustomizations: readonly Kustomization[],
     withRemoteParts: readonly Kustomization[],
     resources: readonly string[],
   ): Kustomized['omitted'] => {
     if (withRemoteParts.length === 0) return []
     const withoutResources = ({ fields }: Kustomization): Fields => ({ ...fields, resources: undefined })
-    const patchesAndValues = usedFilesOf(all).filter((path) => !resources.includes(path))
-    const digest = digestOf([all.map(withoutResources), patchesAndValues.flatMap(textsAt)])
+    const patchesAndValues = usedFilesOf(kustomizations).filter((path) => !resources.includes(path))
+    const digest = digestOf([kustomizations.map(withoutResources), patchesAndValues.flatMap(textsAt)])
     return withRemoteParts.flatMap((owner) => {
       // Only the kustomizations that include the remote part, and components, can modify it.
-      const modifiers = all.filter(
+      const modifiers = kustomizations.filter(
         (other) => other.fields['kind'] === 'Component' || withIncluded(other).includes(owner),
       )
       const fields = modifiers.map((modifier) => [relative(directory, modifier.file), withoutResources(modifier)])
@@ -124,10 +134,10 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
    * part.
    */
   const startCopy = (plan: CopyPlan, newFieldsOf: (kustomization: Kustomization) => Fields): Rendering => {
-    const { directory, all, withRemoteParts, edited, hasPlugins, options } = plan
+    const { directory, kustomizations, withRemoteParts, edited, hasPlugins, options } = plan
     // Each file goes to its absolute path below `copy`, so that relative paths keep working.
     const copy = workspace.directory()
-    for (const kustomization of all) {
+    for (const kustomization of kustomizations) {
       // With plugins, copy whole directories, because a plugin's configuration may name any file next to it.
       for (const path of hasPlugins ? kustomization.uses : usedFilesOf([kustomization]))
         copyInto(copy, requireInsideRepository(path, kustomization, root))
@@ -149,61 +159,76 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
     }
   }
 
-  const start = (directory: string, edits: Fields | undefined): Kustomized => {
-    const onDisk = at(directory)
-    // Do not edit a file that does not parse, so that kubectl reports its error.
-    const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
-    const isEdited = edits !== undefined && !isUnparsable
-    const top = isEdited
-      ? withEdits(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
-      : onDisk
-    const all = withIncluded(top)
-    const withRemoteParts = allowsDownloads ? [] : all.filter(({ remote }) => remote.length > 0)
-    // `offline` is a kustomization's fields without the remote parts (resources and charts). It is `undefined` if
-    // omitting them may not avoid a download.
-    const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
-    if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
-    const staysInside = all.every(({ uses }) => uses.every((path) => isInside(realpathSync(path), realpathSync(root))))
-    const hasPlugins = all.some(
-      ({ fields }) => fields['generators'] !== undefined || fields['transformers'] !== undefined,
-    )
-    const fieldsFor = (kustomization: Kustomization): Fields =>
-      withRemoteParts.includes(kustomization) ? (kustomization.offline ?? {}) : kustomization.fields
-    const options = {
-      usesHelm: all.some((kustomization) => listOf(fieldsFor(kustomization)['helmCharts']).length > 0),
-      allowsAnyPath: staysInside && !hasPlugins,
-      allowsDownloads,
-    }
-    const resources = all.flatMap(({ file, fields }) =>
-      stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
-    )
-    const omitted = describeOmitted(directory, all, withRemoteParts, resources)
-    // With nothing to edit, omit or download, the directory is rendered in place.
-    if (!isEdited && all.every(({ remote }) => remote.length === 0))
-      return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
-    // Without the remote parts, nothing is left to render.
-    if (withRemoteParts.length > 0 && usedFilesOf(all).length === 0) return { text: () => '', omitted, resources }
-
-    const copyPlan = { directory, all, withRemoteParts, edited: isEdited ? top : undefined, hasPlugins, options }
-    const firstAttempt = startCopy(copyPlan, fieldsFor)
-    if (withRemoteParts.length === 0) return { text: firstAttempt, omitted, resources }
+  /** Starts rendering a copy without the remote parts. If that fails on patches for those parts, it is retried. */
+  const startOfflineCopy = (plan: CopyPlan, fieldsToRender: (kustomization: Kustomization) => Fields): Rendering => {
+    const firstAttempt = startCopy(plan, fieldsToRender)
     const retry = (absentWorkloads: readonly string[]): Rendering =>
-      startCopy(copyPlan, (kustomization) => {
+      startCopy(plan, (kustomization) => {
         const replicas = listOf(kustomization.fields['replicas']).filter(
           (entry) => !absentWorkloads.includes(String(fieldsOf(entry)['name'])),
         )
-        return { ...withTargetedPatches(dirname(kustomization.file), fieldsFor(kustomization)), replicas }
+        return { ...withTargetedPatches(dirname(kustomization.file), fieldsToRender(kustomization)), replicas }
       })
-    return { text: once(() => withoutAbsentTargets(firstAttempt, retry)), omitted, resources }
+    return once(() => withoutAbsentTargets(firstAttempt, retry))
+  }
+
+  const start = (directory: string, edits: Fields | undefined): Kustomized => {
+    const onDisk = kustomizationAt(directory)
+    // Do not edit a file that does not parse, so that kubectl reports its error.
+    const isUnparsable = onDisk !== undefined && isEmpty(onDisk.fields)
+    const isEdited = edits !== undefined && !isUnparsable
+    const own = isEdited
+      ? withEdits(onDisk ?? kustomizationOf(resolve(directory, 'kustomization.yaml'), {}), edits)
+      : onDisk
+    const kustomizations = withIncluded(own)
+    const withRemoteParts = allowsDownloads ? [] : kustomizations.filter(({ remote }) => remote.length > 0)
+    // `offline` is `undefined` if omitting the remote parts may not avoid a download.
+    const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
+    if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
+    const staysInside = kustomizations.every(({ uses }) =>
+      uses.every((path) => isInside(realpathSync(path), realpathSync(root))),
+    )
+    const hasPlugins = kustomizations.some(
+      ({ fields }) => fields['generators'] !== undefined || fields['transformers'] !== undefined,
+    )
+    const fieldsToRender = (kustomization: Kustomization): Fields =>
+      withRemoteParts.includes(kustomization) ? (kustomization.offline ?? {}) : kustomization.fields
+    const options = {
+      usesHelm: kustomizations.some((kustomization) => listOf(fieldsToRender(kustomization)['helmCharts']).length > 0),
+      allowsAnyPath: staysInside && !hasPlugins,
+      allowsDownloads,
+    }
+    const resources = kustomizations.flatMap(({ file, fields }) =>
+      stringsOf(fields['resources']).map((path) => resolve(dirname(file), path)),
+    )
+    const omitted = describeOmitted(directory, kustomizations, withRemoteParts, resources)
+    // With nothing to edit, omit or download, the directory is rendered in place.
+    if (!isEdited && kustomizations.every(({ remote }) => remote.length === 0))
+      return { text: startKustomize(workspace, directory, resolve(directory), options), omitted, resources }
+    // Without the remote parts, nothing is left to render.
+    if (withRemoteParts.length > 0 && usedFilesOf(kustomizations).length === 0)
+      return { text: () => '', omitted, resources }
+
+    const copyPlan = {
+      directory,
+      kustomizations,
+      withRemoteParts,
+      edited: isEdited ? own : undefined,
+      hasPlugins,
+      options,
+    }
+    const text =
+      withRemoteParts.length === 0 ? startCopy(copyPlan, fieldsToRender) : startOfflineCopy(copyPlan, fieldsToRender)
+    return { text, omitted, resources }
   }
 
   const started = new Map<string, Kustomized>()
   const pathsOf = (directory: string): readonly string[] => {
-    const all = withIncluded(at(directory))
-    return [...all.map(({ file }) => file), ...usedFilesOf(all)]
+    const kustomizations = withIncluded(kustomizationAt(directory))
+    return [...kustomizations.map(({ file }) => file), ...usedFilesOf(kustomizations)]
   }
   return {
-    at,
+    at: kustomizationAt,
     pathsOf,
     textsOf: (directory) => pathsOf(directory).flatMap(textsAt),
     start: (directory, edits) => {

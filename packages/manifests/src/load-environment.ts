@@ -17,6 +17,7 @@ import { readFound } from './load-files.ts'
 import { isChart, isDirectory } from './read-file.ts'
 import { escapeCommas, type Release } from './release.ts'
 import { renderSources } from './render-repository.ts'
+import type { Repository } from './start-release.ts'
 import { createWorkspace } from './workspace.ts'
 
 /**
@@ -72,32 +73,8 @@ export function loadEnvironment(
   const { allowsDownloads = false } = options
   const namespace = environment.namespace ?? options.namespace
   const workspace = createWorkspace()
-  // What is known of the repository. `directory` is its root, written in the same style (relative or absolute) as the
-  // path of kubewire.yaml, for messages.
-  const tree = {
-    directory: join(config.directory, relative(config.directory, root)),
-    files: [],
-    kustomizations: [] as string[],
-    charts: [],
-  }
-  const files = new Map<string, ManifestFile>()
   const isExcluded = excludedBy(config, options.exclude)
-  // The sources of other generators, such as Jsonnet, that `explore` comes across.
-  const unreadSources: Skipped[] = []
-  // Adds the files and kustomizations below a directory to `files` and `tree`. Both start empty, and rendering calls
-  // this for each directory that turns out to be deployed.
-  const explore = (directory: string): void => {
-    const found = walk(
-      join(tree.directory, relative(root, directory)),
-      { recursive: true },
-      { skipped: unreadSources, hasSubdirectories: false },
-    )
-    for (const file of found.files)
-      if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
-    tree.kustomizations.push(
-      ...found.kustomizations.filter((path) => !isExcluded(path) && !tree.kustomizations.includes(path)),
-    )
-  }
+  const { tree, files, explore, generatorSources } = createLazyTree(config, isExcluded)
   try {
     const kustomizer = createKustomizer(workspace, root, allowsDownloads)
     const output = renderSources(
@@ -109,7 +86,7 @@ export function loadEnvironment(
         progress: hooks.progress,
       },
     )
-    output.skipped.push(...unreadSources.filter(({ name }) => !isExcluded(name)))
+    output.skipped.push(...generatorSources.filter(({ name }) => !isExcluded(name)))
     if (controller?.config)
       output.files.push({
         name: join(config.directory, configName),
@@ -121,6 +98,7 @@ export function loadEnvironment(
       namespace,
       hooks,
     )
+    // A file that was read but is not a manifest does not count as rendered, so it is removed from `readPaths`.
     const nonManifests = new Set(
       input.skipped?.flatMap(({ name, reason }) => (reason === 'not-manifest' ? resolve(name) : [])),
     )
@@ -140,6 +118,34 @@ export function loadEnvironment(
   }
 }
 
+/** The files of a repository. It starts empty, so that only the directories that are deployed are read. */
+interface LazyTree extends Pick<Repository, 'tree' | 'files'> {
+  /** Adds the files and kustomizations below a directory. Rendering calls it for each directory that is deployed. */
+  readonly explore: (directory: string) => void
+  /** The sources of other generators, such as Jsonnet, that `explore` has come across. */
+  readonly generatorSources: readonly Skipped[]
+}
+
+function createLazyTree(config: Config, isExcluded: (path: string) => boolean): LazyTree {
+  const { root } = config
+  // The root, written in the same style (relative or absolute) as the path of kubewire.yaml, for messages.
+  const shownRoot = join(config.directory, relative(config.directory, root))
+  const files = new Map<string, ManifestFile>()
+  const kustomizations: string[] = []
+  const generatorSources: Skipped[] = []
+  const explore = (directory: string): void => {
+    const found = walk(
+      join(shownRoot, relative(root, directory)),
+      { recursive: true },
+      { skipped: generatorSources, hasSubdirectories: false },
+    )
+    for (const file of found.files)
+      if (!isExcluded(file.name)) files.set(resolve(file.name), { ...file, id: relative(root, file.name) })
+    kustomizations.push(...found.kustomizations.filter((path) => !isExcluded(path) && !kustomizations.includes(path)))
+  }
+  return { tree: { directory: shownRoot, files: [], kustomizations, charts: [] }, files, explore, generatorSources }
+}
+
 /**
  * Like `loadEnvironment`, for callers such as lint and tests, which must not pass when a source was not rendered.
  *
@@ -147,7 +153,8 @@ export function loadEnvironment(
  * source or release explains that
  */
 export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
-  return checkedWhole(args[0], loadEnvironment(...args))
+  const [environment] = args
+  return checkedWhole(environment, loadEnvironment(...args))
 }
 
 /** Applies the checks of `loadWholeEnvironment` to an input that is already rendered, and returns it. */

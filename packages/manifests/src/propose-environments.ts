@@ -24,9 +24,13 @@ const ignoredDirectories = ['.*/', 'testdata/', 'fixtures/', 'vendor/', '!.helm/
 /** The directories of a chart that are rendered with it, and so are not sources of their own. */
 const chartContents = ['/templates/', '/charts/', '/crds/']
 
-/** A possible source of an environment. Rendering any source that includes it reads all its `definingFiles`. */
+/** A possible source of an environment. */
 interface Candidate {
   readonly source: EnvironmentSource
+  /**
+   * Another source includes this one if rendering it reads all these files, such as this one's kustomization.yaml. A
+   * candidate without any is always kept.
+   */
   readonly definingFiles: readonly string[]
 }
 
@@ -49,41 +53,26 @@ export function proposeEnvironments(
   const config: Config = { directory, root, settings: { environments: {} } }
   const index = indexFiles(config)
   const environmentOf = (source: EnvironmentSource): Environment => ({ name: '', config, sources: [source] })
-  let chosen: readonly Candidate[] = []
-  // The absolute paths that were read while rendering the chosen sources.
-  const used = new Set<string>()
-  /**
-   * Adds a source, unless the chosen sources already include it. In turn, removes the chosen sources that the new one
-   * includes, as an overlay includes its base.
-   *
-   * One source includes another if rendering it reads all of the other's `definingFiles`, such as its
-   * kustomization.yaml. A source without defining files is always kept.
-   */
-  const choose = (source: EnvironmentSource, definingFiles: readonly string[]): void => {
-    const containsAll = (paths: ReadonlySet<string>, files: readonly string[]): boolean =>
-      files.length > 0 && files.every((file) => paths.has(resolve(file)))
-    if (containsAll(used, definingFiles)) return
-    const readPaths = pathsReadBy(environmentOf(source), render)
-    chosen = [...chosen.filter((one) => !containsAll(readPaths, one.definingFiles)), { source, definingFiles }]
-    for (const path of readPaths) used.add(path)
-  }
+  const selection = new SourceSelection((source) => pathsReadBy(environmentOf(source), render))
   const manifests = tree.files.filter(
     ({ text, name }) => isManifest(text) && !basename(name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
+  // First the directories that bootstrap a cluster, which are always kept.
   for (const path of bootstrapDirectories(root, manifests, kustomizations))
-    choose({ directory: relativePath(path) }, [])
+    selection.add({ source: { directory: relativePath(path) }, definingFiles: [] })
 
-  const candidates = topLevelCandidates(tree, manifests, kustomizations).map((one) => ({
-    ...one,
-    size: index.filesOf(environmentOf(one.source)).size,
+  // Then kustomizations and manifests, those with the most files first. They may include smaller ones, which then need
+  // not be rendered.
+  const candidates = topLevelCandidates(tree, manifests, kustomizations).map((candidate) => ({
+    ...candidate,
+    fileCount: index.filesOf(environmentOf(candidate.source)).size,
   }))
-  // Try the largest candidates first. They may include smaller ones, which then need not be rendered.
-  for (const { definingFiles, source } of candidates.sort((a, b) => b.size - a.size)) choose(source, definingFiles)
+  for (const candidate of candidates.sort((a, b) => b.fileCount - a.fileCount)) selection.add(candidate)
 
   // Charts come last: one environment for each values file, inside or outside the chart, and one for the defaults.
   const possibleValuesFiles = tree.files.filter(
-    (file) => !manifests.includes(file) && !used.has(resolve(file.name)) && /\.ya?ml$/.test(file.name),
+    (file) => !manifests.includes(file) && !selection.hasRead(file.name) && /\.ya?ml$/.test(file.name),
   )
   const charts = [...(isChart(directory) ? [directory] : []), ...tree.charts].filter(
     (chart) => !/^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml'))),
@@ -91,16 +80,48 @@ export function proposeEnvironments(
   const keysByChart = new Map(charts.map((chart) => [chart, valueKeysOf(chart)]))
   const valuesByChart = groupBy(possibleValuesFiles, (file) => chartOfValues(file, keysByChart))
   for (const chart of charts) {
-    const outside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
-    const files = [...otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart)), ...outside]
+    const valuesOutside = (valuesByChart.get(chart) ?? []).filter((file) => !isInside(file.name, chart))
+    const valuesInside = otherValuesFiles(chart, directory).filter(({ name }) => !isInInnerChart(name, chart))
+    const valuesFiles = [...valuesInside, ...valuesOutside]
     const defaults = { chart: relativePath(chart) }
-    if (files.length === 0) choose(defaults, [chart])
-    // Pass no `definingFiles`, so that the chart with its defaults stays chosen. The sources with values files read the
-    // chart too, and would otherwise replace it.
-    else if (!used.has(resolve(chart)) && isDeployable(environmentOf(defaults), render)) choose(defaults, [])
-    for (const { name } of files) choose({ ...defaults, values: [relativePath(name)] }, [name])
+    if (valuesFiles.length === 0) {
+      selection.add({ source: defaults, definingFiles: [chart] })
+    } else if (!selection.hasRead(chart) && isDeployable(environmentOf(defaults), render)) {
+      // No `definingFiles`, because the sources with values files read the chart too, and would replace this one.
+      selection.add({ source: defaults, definingFiles: [] })
+    }
+    for (const { name } of valuesFiles)
+      selection.add({ source: { ...defaults, values: [relativePath(name)] }, definingFiles: [name] })
   }
-  return withNames(chosen.map(({ source }) => source))
+  return withNames(selection.chosen.map(({ source }) => source))
+}
+
+/** The sources to propose. A source that another includes, as an overlay includes its base, is not among them. */
+class SourceSelection {
+  chosen: readonly Candidate[] = []
+  /** The absolute paths that were read while rendering the added sources. */
+  readonly #readPaths = new Set<string>()
+  readonly #pathsReadBy: (source: EnvironmentSource) => ReadonlySet<string>
+
+  constructor(pathsReadBy: (source: EnvironmentSource) => ReadonlySet<string>) {
+    this.#pathsReadBy = pathsReadBy
+  }
+
+  /** Adds a candidate, unless the chosen sources include it, and removes the chosen sources that it includes. */
+  add(candidate: Candidate): void {
+    if (isIncluded(candidate, this.#readPaths)) return
+    const readPaths = this.#pathsReadBy(candidate.source)
+    this.chosen = [...this.chosen.filter((other) => !isIncluded(other, readPaths)), candidate]
+    for (const path of readPaths) this.#readPaths.add(path)
+  }
+
+  hasRead(path: string): boolean {
+    return this.#readPaths.has(resolve(path))
+  }
+}
+
+function isIncluded({ definingFiles }: Candidate, readPaths: ReadonlySet<string>): boolean {
+  return definingFiles.length > 0 && definingFiles.every((file) => readPaths.has(resolve(file)))
 }
 
 /**

@@ -12,7 +12,8 @@ export interface ReadyRelease {
   readonly definedIn: string
 }
 
-// The releases with the lowest rank are rendered next. Between these two, the rank is the weight of what they lack.
+// The releases with the lowest rank are rendered next. A release that is neither first nor last is ranked by the
+// ConfigMaps and Secrets that it refers to and that are not known yet (`missingWeight`).
 const firstRank = -1
 const lastRank = Number.MAX_VALUE
 

@@ -1,6 +1,10 @@
 // Renders releases for render-repository.ts. A release is a directory or chart together with the settings that it is
 // deployed with. Flux and Argo CD objects in the output are followed, which means that the releases they describe are
 // rendered too. A release that fails is recorded as skipped, with the reason.
+//
+// - A path is "standalone" if it was read or rendered although no Flux or Argo CD object is known to deploy it. If one
+//   turns out to, that object's rendering replaces the standalone result.
+// - A "bootstrap" release deploys the directory that contains its own manifest, as Flux's `flux-system` does.
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -96,11 +100,8 @@ export class ReleaseRenderer {
   /** Files that were read on their own, and were then superseded by a release's rendering of them. */
   readonly #replaced = new Set<ManifestFile>()
   /** The releases that `follow` has rendered, as JSON. */
-  readonly #releases = new Set<string>()
-  /**
-   * The bootstrap releases that have been rendered, by `bootstrapKey`. A bootstrap release deploys the directory that
-   * contains it.
-   */
+  readonly #renderedReleases = new Set<string>()
+  /** The bootstrap releases that have been rendered, by `bootstrapKey`. */
   readonly #bootstraps = new Set<string>()
   readonly #repository: Repository
   readonly #options: RepositoryRenderOptions
@@ -135,40 +136,47 @@ export class ReleaseRenderer {
 
   /** Renders the queued releases, and those found in their output, until none is left. */
   follow(): void {
-    const { followed, origins, valuesFiles } = this.result
-    // A bootstrap release names its own directory, which has already been read. It is rendered only if it modifies
-    // those files, and only once.
-    const isBootstrap = ({ release, definedIn }: ReadyRelease): boolean => {
-      const path = sourcePath(this.#repository, release)
-      return path !== undefined && isInside(definedIn, path)
-    }
     for (;;) {
-      const batch = this.#queue.take((ready) => isBootstrap(ready) && this.#changesFiles(ready.release))
+      const batch = this.#queue.take((ready) => this.#isBootstrap(ready) && this.#changesFiles(ready.release))
       if (batch.length === 0) return
-      const jobs: Job[] = []
-      // Recorded only after the loop, so that bootstrap releases of one batch with the same key are all rendered.
-      const bootstraps: string[] = []
-      for (const ready of batch) {
-        const { release } = ready
-        const key = JSON.stringify({ ...release, position: undefined })
-        followed.add(release.name)
-        origins.set(idOfRelease(release), release.origin ?? '')
-        if (this.#releases.has(key)) continue
-        if (isBootstrap(ready)) {
-          if (this.#bootstraps.has(bootstrapKey(release)) || !this.#changesFiles(release)) continue
-          bootstraps.push(bootstrapKey(release))
-        }
-        this.#releases.add(key)
-        for (const file of release.helm?.files ?? []) valuesFiles.add(join(this.#repository.root, file))
-        jobs.push({ release, path: sourcePath(this.#repository, release), reason: 'release' })
-      }
-      for (const key of bootstraps) this.#bootstraps.add(key)
-      this.render(jobs)
+      this.render(this.#registerBatch(batch))
     }
+  }
+
+  /** Records the releases of a batch as followed, and returns a job for each that needs to be rendered. */
+  #registerBatch(batch: readonly ReadyRelease[]): readonly Job[] {
+    const { followed, origins, valuesFiles } = this.result
+    const jobs: Job[] = []
+    // Recorded only after the loop, so that bootstrap releases of one batch with the same key are all rendered.
+    const bootstraps: string[] = []
+    for (const ready of batch) {
+      const { release } = ready
+      const key = JSON.stringify({ ...release, position: undefined })
+      followed.add(release.name)
+      origins.set(idOfRelease(release), release.origin ?? '')
+      if (this.#renderedReleases.has(key)) continue
+      // A bootstrap release's directory has already been read. It is rendered only if it modifies those files, and only
+      // once.
+      if (this.#isBootstrap(ready)) {
+        if (this.#bootstraps.has(bootstrapKey(release)) || !this.#changesFiles(release)) continue
+        bootstraps.push(bootstrapKey(release))
+      }
+      this.#renderedReleases.add(key)
+      for (const file of release.helm?.files ?? []) valuesFiles.add(join(this.#repository.root, file))
+      jobs.push({ release, path: sourcePath(this.#repository, release), reason: 'release' })
+    }
+    for (const key of bootstraps) this.#bootstraps.add(key)
+    return jobs
+  }
+
+  #isBootstrap({ release, definedIn }: ReadyRelease): boolean {
+    const path = sourcePath(this.#repository, release)
+    return path !== undefined && isInside(definedIn, path)
   }
 
   /** Reports whether a release's output may differ from the files of its directory as they are written. */
   #changesFiles(release: Release): boolean {
+    // `edits` are kustomization fields that the release sets, and `unread` the spec fields that rendering ignores.
     const { edits, variables, helm, unread = [] } = release
     const hasParameters = [edits, variables, helm].some((parameter) => parameter !== undefined)
     if (hasParameters || unread.length > 0) return true
@@ -181,8 +189,8 @@ export class ReleaseRenderer {
     const started = jobs.map((job) => ({ job, parts: this.#tryOrSkip(job, () => this.#start(job)) ?? [] }))
     for (const [at, { job, parts }] of started.entries()) {
       const { release, reason } = job
-      this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, true)
-      // Standalone output is replaced if a Flux or Argo CD release later turns out to deploy the same file.
+      const isSlow = true
+      this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, isSlow)
       const isDeclaredManifest = job.isDeclared === true && !release.isChart
       const isStandalone = reason !== 'release' || isDeclaredManifest
       const files = this.#tryOrSkip(job, () => parts.map((part) => this.#add(part, release, { isStandalone }))) ?? []
@@ -217,7 +225,8 @@ export class ReleaseRenderer {
 
   /** Starts rendering a job. Each part of the result is one file, kustomization or chart to wait for. */
   #start({ release, path, reason, isDeclared }: Job): readonly ReleasePart[] {
-    if (this.#releases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
+    if (this.#renderedReleases.size > maxReleases) throw new InputError(`there are more than ${maxReleases} releases`)
+    // The source is not in the repository. `startRelease` renders a remote chart, and otherwise throws.
     if (path === undefined) return startRelease(this.#repository, release, path)
     const isSingleFile = !release.isChart && !isDirectory(path)
     if (isDeclared && isSingleFile)
@@ -227,6 +236,7 @@ export class ReleaseRenderer {
     // With a kubewire.yaml, a directory's files are listed only once it turns out to be deployed.
     if (isPlainDirectory) this.#repository.explore?.(path)
     if (isDeclared) return startRelease(this.#repository, release, path)
+    // Without kubectl, the kustomization's files are read as plain manifests instead.
     if (reason === 'release' && isKustomization && !this.hasKubectl) return []
     this.#done.add(resolve(path))
     if (reason === 'chart') return [chartPart(this.#repository, path, release)]
@@ -251,34 +261,40 @@ export class ReleaseRenderer {
 
   /**
    * Runs `render`. An InputError is recorded as a skipped entry, except that it is rethrown for a source that
-   * kubewire.yaml declares.
+   * kubewire.yaml declares, unless that is a chart with a missing dependency.
    */
-  #tryOrSkip<T>({ release, path, reason, isDeclared }: Job, render: () => T): T | undefined {
+  #tryOrSkip<T>(job: Job, render: () => T): T | undefined {
     try {
       return render()
     } catch (error) {
       if (!(error instanceof InputError)) throw error
-      // A declared chart is skipped too if it fails only for lack of a template from a dependency that was not
-      // downloaded.
-      const { root, allowsDownloads, workspace } = this.#repository
-      const needsDownload = (): boolean => {
-        if (allowsDownloads || !workspace.isInstalled('helm')) return false
-        return /no template "/.test(String(error)) && absentDependencies(path ?? root, root).length > 0
-      }
-      if (isDeclared && !needsDownload()) throw error
-      if (reason !== 'release' && path !== undefined) this.#failed.add(resolve(path))
-      const values = (release.helm?.files ?? []).map((file) => join(root, file))
-      this.result.readPaths.push(...sourcePaths(this.#repository, path), ...values)
-      const id = reason === 'release' ? idOfRelease(release) : idOf(this.#repository, release.name)
-      this.result.skipped.push({
-        name: release.name,
-        id,
-        reason: isDeclared ? 'chart' : reason,
-        why: error.message,
-        ...unrenderedContent(this.#repository, release, path, reason === 'release'),
-      })
+      if (job.isDeclared && !this.#isMissingDependency(error, job.path)) throw error
+      this.#skip(job, error.message)
       return undefined
     }
+  }
+
+  /** Reports whether a chart failed for lack of a template from a dependency that was not downloaded. */
+  #isMissingDependency(error: InputError, chart: string | undefined): boolean {
+    const { root, allowsDownloads, workspace } = this.#repository
+    if (allowsDownloads || !workspace.isInstalled('helm')) return false
+    return /no template "/.test(String(error)) && absentDependencies(chart ?? root, root).length > 0
+  }
+
+  /** Records a failed job as skipped, with digests of its input so that a diff can still detect a change. */
+  #skip({ release, path, reason, isDeclared }: Job, why: string): void {
+    const isDeployed = reason === 'release'
+    if (!isDeployed && path !== undefined) this.#failed.add(resolve(path))
+    const valuesFiles = (release.helm?.files ?? []).map((file) => join(this.#repository.root, file))
+    this.result.readPaths.push(...sourcePaths(this.#repository, path), ...valuesFiles)
+    this.result.skipped.push({
+      name: release.name,
+      id: isDeployed ? idOfRelease(release) : idOf(this.#repository, release.name),
+      // Of the declared sources, only a chart with a missing dependency gets here.
+      reason: isDeclared ? 'chart' : reason,
+      why,
+      ...unrenderedContent(this.#repository, release, path, isDeployed),
+    })
   }
 
   /** Waits until one file, kustomization or chart is rendered, adds it to the result, and queues the releases in it. */

@@ -86,6 +86,7 @@ function withoutValues(spec: unknown, remote: Release['remote']): Fields {
         ? { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
         : reference,
     )
+  // A HelmRelease's chart version is dropped only if `remote` has one, so that a change of it is still seen.
   const { version, ...chartWithoutVersion } = fieldsOf(fieldsOf(rest['chart'])['spec'])
   const chart = version !== undefined && remote?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
   return {

@@ -1,6 +1,9 @@
 // Renders a repository as it would be deployed: its kustomizations, its charts, and the releases (directories and
 // charts) that its Flux and Argo CD objects name. `renderTree` discovers what to render, and `renderSources` starts
 // from the sources of kubewire.yaml.
+//
+// A `ReleaseRenderer` collects the output. It queues the Flux and Argo CD objects in whatever it reads or renders, and
+// its `follow` renders the releases that they name, recursively.
 
 import { basename, dirname, join, resolve } from 'node:path'
 import type { ManifestFile } from '@kubewire/analysis'
@@ -45,13 +48,17 @@ export function renderSources(
       isDeclared: true,
     })),
   )
-  // Render the releases that the Flux and Argo CD objects in the output name, recursively.
   renderer.follow()
   return renderer.finished()
 }
 
 /** The limit that Helm enforces. */
 const maxReleaseNameLength = 53
+
+type FileEntry = readonly [absolutePath: string, file: ManifestFile]
+
+const isLibraryChart = (chart: string): boolean =>
+  /^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))
 
 /** Determines what a repository without a kubewire.yaml deploys, and in which order to render it. */
 class Discovery {
@@ -96,21 +103,45 @@ class Discovery {
     const { tree, kustomizer, files } = this.#repository
     const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
     // The absolute paths of everything that some kustomization refers to.
-    const used = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
+    const referenced = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
     const kustomizationDirectories = new Set(directories.map((directory) => resolve(directory)))
     const topLevel = directories.filter(
-      (directory) => !used.has(resolve(directory)) && kustomizer.at(directory)?.fields['kind'] !== 'Component',
+      (directory) => !referenced.has(resolve(directory)) && kustomizer.at(directory)?.fields['kind'] !== 'Component',
     )
-    const unusedFiles = [...files].filter(([path]) => !used.has(path))
-    // Reports whether an unused file, other than a bootstrap file, lies next to a kustomization that could list it.
+    // A file that no kustomization refers to is a plain manifest, unless it lies next to a kustomization.yaml that
+    // could have listed it. It is then "unlisted", and is reported instead of read.
     const isUnlisted = (path: string): boolean =>
       kustomizationDirectories.has(dirname(path)) && !this.#bootstrapFiles.has(path)
-    const containsReleases = (directory: string): boolean =>
-      kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
+    const unreferencedFiles = [...files].filter(([path]) => !referenced.has(path))
+    const plainFiles = unreferencedFiles.filter(([path]) => !isUnlisted(path))
+    const unlistedFiles = unreferencedFiles.filter(([path]) => isUnlisted(path))
+    const isIncluded = (path: string): boolean => referenced.has(path) || this.#renderer.isDone(path)
 
-    const plainFiles = unusedFiles.filter(([path]) => !isUnlisted(path))
+    this.#renderManifests(plainFiles, topLevel)
+    this.#readBases(topLevel)
+    // Render the charts that nothing has deployed, with their default values.
+    this.#renderAlone(
+      tree.charts.filter((chart) => !isIncluded(resolve(chart)) && !isLibraryChart(chart)),
+      'chart',
+    )
+    this.#renderer.follow()
+
+    this.#reportUnlisted(unlistedFiles)
+    // Record for each path whether anything includes it, so that a diff can report when that changes.
+    const { origins } = this.#renderer.result
+    for (const path of [...files.keys(), ...kustomizationDirectories, ...tree.charts.map((chart) => resolve(chart))]) {
+      if (this.#renderer.standsAlone(path)) origins.set(idOf(this.#repository, path), 'included by nothing')
+      else if (isIncluded(path)) origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
+    }
+    return this.#renderer.finished()
+  }
+
+  /** Renders the plain manifests and the top-level kustomizations, and the releases that they deploy. */
+  #renderManifests(plainFiles: readonly FileEntry[], topLevel: readonly string[]): void {
     const isPending = (path: string): boolean => !this.#renderer.isDone(resolve(path))
     const isPendingRoot = (path: string): boolean => isPending(path) && !this.#isInReleaseDirectory(resolve(path))
+    const containsReleases = (directory: string): boolean =>
+      this.#repository.kustomizer.textsOf(directory).some((text) => /kustomize\.toolkit|argoproj/.test(text))
 
     // First render the files and kustomizations that no Flux or Argo CD object deploys, and everything that they
     // deploy.
@@ -128,37 +159,20 @@ class Discovery {
     this.#renderer.follow()
     this.#renderAlone(topLevel.filter(isPending), 'kustomization')
     this.#renderer.follow()
+  }
 
-    this.#readBases(topLevel)
-    // Finally render the charts that nothing has deployed, with their default values.
-    const isLibrary = (chart: string): boolean => /^type:\s*["']?library/m.test(readFileText(join(chart, 'Chart.yaml')))
-    const isCovered = (path: string): boolean => used.has(path) || this.#renderer.isDone(path)
-    this.#renderAlone(
-      tree.charts.filter((chart) => !isCovered(resolve(chart)) && !isLibrary(chart)),
-      'chart',
-    )
-    this.#renderer.follow()
-
-    // Report the files that their kustomization does not list, and record for each path whether anything includes it.
-    const { skipped, origins, valuesFiles } = this.#renderer.result
-    for (const [path, { name }] of unusedFiles) {
-      if (!isUnlisted(path) || this.#renderer.isDone(path)) continue
+  /** Records the unlisted files as skipped, except those that a release has read or uses as Helm values. */
+  #reportUnlisted(files: readonly FileEntry[]): void {
+    const { skipped, valuesFiles } = this.#renderer.result
+    for (const [path, { name }] of files) {
+      if (this.#renderer.isDone(path)) continue
       const isKustomizationFile = /^kustomization\.ya?ml$/.test(basename(name))
       if (!isKustomizationFile && !valuesFiles.has(path)) skipped.push({ name, reason: 'unlisted' })
     }
-    for (const path of [
-      ...files.keys(),
-      ...kustomizationDirectories,
-      ...tree.charts.map((directory) => resolve(directory)),
-    ]) {
-      if (this.#renderer.standsAlone(path)) origins.set(idOf(this.#repository, path), 'included by nothing')
-      else if (isCovered(path)) origins.set(idOf(this.#repository, path), 'included by a kustomization or release')
-    }
-    return this.#renderer.finished()
   }
 
   /** Reads as plain manifests the files whose absolute path `shouldRead` accepts. */
-  #readFiles(files: readonly [string, ManifestFile][], shouldRead: (path: string) => boolean): void {
+  #readFiles(files: readonly FileEntry[], shouldRead: (path: string) => boolean): void {
     for (const [path, file] of files)
       if (shouldRead(path)) this.#renderer.readAlone(path, file, this.#defaultRelease(path))
   }
@@ -199,18 +213,20 @@ class Discovery {
     const { kustomizer } = this.#repository
     const failed = skipped.filter(({ reason }) => reason === 'kustomization')
     if (topLevel.length === 0 || !topLevel.every((top) => failed.some(({ name }) => name === top))) return
-    const descend = (directory: string): void => {
+    // `files` is the renderer's output, so it grows exactly when a base renders. A base that fails is replaced by its
+    // own bases in turn.
+    const renderBasesOf = (directory: string): void => {
       for (const path of kustomizer.at(directory)?.uses ?? []) {
         const base = kustomizer.at(path)
         if (base === undefined || base.fields['kind'] === 'Component' || this.#renderer.isDone(path)) continue
         const countBefore = files.length
         this.#renderAlone([shownPath(this.#repository, path)], 'kustomization')
         const hasFailed = files.length === countBefore
-        if (hasFailed) descend(path)
+        if (hasFailed) renderBasesOf(path)
       }
     }
     const countWithoutBases = files.length
-    for (const top of topLevel) descend(top)
+    for (const top of topLevel) renderBasesOf(top)
     if (files.length === countWithoutBases) return
     for (const failure of failed) {
       const { name, why = '' } = failure

@@ -1,5 +1,9 @@
 // Starts rendering one release (a chart, a kustomization or a plain directory, with its parameters) for
 // release-renderer.ts. It returns before helm or kubectl finishes, so that several can run in parallel.
+//
+// A release usually comes from a Flux or Argo CD object. Its `edits` are the kustomization fields that the object sets,
+// such as `namespace` and `components`. Its `remote` is a chart to download, and its `obstacle` a known reason why it
+// cannot be rendered.
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -156,7 +160,6 @@ export function kustomizationPart(
   release: Release,
   generatedFields?: Fields,
 ): ReleasePart {
-  // `edits` are the kustomization fields that Flux or Argo CD sets, such as `namespace` and `components`.
   const { ignoresMissing, edits = generatedFields } = release
   const components = stringsOf(edits?.['components']).filter(
     (entry) => !ignoresMissing || existsSync(resolve(directory, entry)),
@@ -197,17 +200,13 @@ export function kustomizationPart(
 export function chartPart(repository: Repository, directory: string | undefined, release: Release): ReleasePart {
   const { workspace, kustomizer, tree } = repository
   const { helm, remote, postRenderers = [] } = release
-  const files = (helm?.files ?? []).flatMap((path) => {
-    const file = localPath(repository, path)
-    if (file === undefined && !release.ignoresMissing)
-      throw new InputError(`the values file ${path} is not in this repository`)
-    return file ?? []
-  })
-  const values = [...files, ...(helm?.values ?? []).map((text) => workspace.file('values.yaml', text))]
+  const repositoryValuesFiles = valuesFilesOf(repository, release)
+  const inlineValuesFiles = (helm?.values ?? []).map((text) => workspace.file('values.yaml', text))
+  const values = [...repositoryValuesFiles, ...inlineValuesFiles]
   const { source, missingDependencies } =
     directory === undefined ? { source: undefined, missingDependencies: [] } : prepareLocalChart(repository, directory)
   const namespace = helm?.namespace ?? release.namespace ?? repository.namespace ?? ''
-  const rendering = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? source)
+  const waitForHelm = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? source)
   // A post-renderer is a set of kustomization fields, which is applied to the chart's output.
   const postRender = (text: string, fields: Fields): string => {
     const file = workspace.file('chart.yaml', text)
@@ -215,26 +214,47 @@ export function chartPart(repository: Repository, directory: string | undefined,
   }
   const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
   const file = (): ManifestFile => {
-    const text = postRenderers.reduce(postRender, rendering())
+    const text = postRenderers.reduce(postRender, waitForHelm())
     // Objects are located in their templates or, for a remote chart, at the Flux or Argo CD object.
     const { position } = release
     const locate =
       directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
     return { ...renderedFile(repository, inputPath, text), ...(locate && { locate }) }
   }
-  // A missing dependency has a `path` if it is elsewhere in the repository. The others are not rendered, so a diff
-  // compares hashes of their values.
-  const remoteDependencies = missingDependencies.filter(({ path }) => path === undefined)
-  const skipped = remoteDependencies.flatMap((dependency): Skipped | [] => {
-    const texts = [join(inputPath, 'values.yaml'), ...values].filter((path) => existsSync(path)).map(readFileText)
-    const setArguments = [...(helm?.set ?? []), ...(helm?.setString ?? [])]
-    const digests = dependencyValues(dependency, mergedValues(texts), setArguments)
-    if (digests === undefined) return []
-    const name = `chart ${dependency.name} in ${idOf(repository, inputPath)}`
-    return { name, reason: 'remote', digest: digestOf(digests), values: digests }
+  // A missing dependency has a `path` if it is elsewhere in the repository. The others are not rendered.
+  const skipped = missingDependencies
+    .filter(({ path }) => path === undefined)
+    .flatMap((dependency) => skippedDependency(repository, release, dependency, inputPath, values) ?? [])
+  const reads = [inputPath, ...repositoryValuesFiles, ...missingDependencies.flatMap(({ path }) => path ?? [])]
+  return { inputPath, reads, file, skipped, templates: () => templatesOf(inputPath, tree.directory, waitForHelm()) }
+}
+
+/** Returns the absolute paths of a release's values files. A missing one throws, unless the release ignores those. */
+function valuesFilesOf(repository: Repository, { helm, ignoresMissing }: Release): readonly string[] {
+  return (helm?.files ?? []).flatMap((path) => {
+    const file = localPath(repository, path)
+    if (file === undefined && !ignoresMissing) throw new InputError(`the values file ${path} is not in this repository`)
+    return file ?? []
   })
-  const reads = [inputPath, ...files, ...missingDependencies.flatMap(({ path }) => path ?? [])]
-  return { inputPath, reads, file, skipped, templates: () => templatesOf(inputPath, tree.directory, rendering()) }
+}
+
+/**
+ * Describes a remote dependency of `chart` by hashes of its values, which a diff compares in place of its objects.
+ * Returns `undefined` if the values disable the dependency.
+ */
+function skippedDependency(
+  repository: Repository,
+  { helm }: Release,
+  dependency: Dependency,
+  chart: string,
+  valuesFiles: readonly string[],
+): Skipped | undefined {
+  const texts = [join(chart, 'values.yaml'), ...valuesFiles].filter((path) => existsSync(path)).map(readFileText)
+  const setArguments = [...(helm?.set ?? []), ...(helm?.setString ?? [])]
+  const digests = dependencyValues(dependency, mergedValues(texts), setArguments)
+  if (digests === undefined) return undefined
+  const name = `chart ${dependency.name} in ${idOf(repository, chart)}`
+  return { name, reason: 'remote', digest: digestOf(digests), values: digests }
 }
 
 /**

@@ -43,14 +43,15 @@ export function unreadFiles(
   isWanted: (id: string) => boolean,
 ): readonly UnreadFile[] {
   const isExcluded = excludedBy(config)
-  const all = filesAt(resolve(config.directory))
-  const charts = all
+  const allFiles = filesAt(resolve(config.directory))
+  // The longest paths come first, so that `find` gives the innermost chart around a file.
+  const charts = allFiles
     .filter((file) => basename(file) === 'Chart.yaml')
     .map(dirname)
     .sort((a, b) => b.length - a.length)
   const keysOf = memoized(valueKeysOf)
   const usesHelmFiles = (chart: string): boolean =>
-    all.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
+    allFiles.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
   // Helm renders a nested chart only if it is under the outer chart's `charts/`.
   const isRendered = (chart: string): boolean => {
     const parentChart = charts.find((other) => other !== chart && isInside(chart, other))
@@ -58,12 +59,13 @@ export function unreadFiles(
     return isInside(chart, join(parentChart, 'charts')) && isRendered(parentChart)
   }
 
-  return all
+  return allFiles
     .filter((file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)))
     .flatMap((file) => {
       const id = relative(config.root, file)
       const chart = charts.find((directory) => isInside(file, directory))
       const pathInChart = chart === undefined ? '' : relative(chart, file)
+      // The file is in a directory that was read. In a chart, that does not yet mean that Helm read the file.
       if (used.has(file)) {
         if (chart === undefined) return []
         if (isReadByHelm(pathInChart) && isRendered(chart)) return []
@@ -82,7 +84,7 @@ export function unreadFiles(
         const possibleCharts = chart ? [chart] : charts
         return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
       }
-      // A template may read any file of its chart through `.Files`.
+      // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
       const isInUsedChart = used.has(file) && chart !== undefined
       const isReadAsFile = isInUsedChart && isRendered(chart) && usesHelmFiles(chart)
       return isReadAsFile && !isValues() ? [] : { id, text, isValues }
