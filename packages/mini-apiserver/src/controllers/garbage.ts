@@ -19,6 +19,9 @@ interface StorageRef {
   readonly key: string
 }
 
+/** A change of one object. `before` is absent for a creation, and `after` for a deletion. */
+type ObjectChange = Omit<StorageChange, 'version'>
+
 /** Starts the garbage collector and returns a function that stops it. */
 export function runGarbageCollector(state: ServerState): () => void {
   // Maps an owner's uid to its dependents, which are keyed by resource and storage key.
@@ -29,11 +32,11 @@ export function runGarbageCollector(state: ServerState): () => void {
   const dirty = new Set<string>()
   let cancel: (() => void) | undefined
 
-  // An owner that is not terminating has already been deleted.
   const processOwner = (uid: string): void => {
     const dependentRefs = [...(dependents.get(uid)?.values() ?? [])]
     const owner = terminatingOwners.get(uid)
     if (owner) finalizeOwner(state, owner, uid, dependentRefs)
+    // An owner that is not terminating has already been deleted.
     else for (const ref of dependentRefs) collectDependent(state, ref, uid)
   }
   const markDirty = (uid: string): void => {
@@ -45,8 +48,7 @@ export function runGarbageCollector(state: ServerState): () => void {
       for (const ownerUid of uids) processOwner(ownerUid)
     })
   }
-  // Updates the maps for one created, changed or deleted object, first as a dependent and then as an owner.
-  const trackChange = (resource: string, { key, before, after }: Omit<StorageChange, 'version'>): void => {
+  const trackAsDependent = (resource: string, { key, before, after }: ObjectChange): void => {
     const ref = { resource, key }
     for (const uid of ownersOf(before)) {
       dependents.get(uid)?.delete(`${resource} ${key}`)
@@ -57,13 +59,19 @@ export function runGarbageCollector(state: ServerState): () => void {
     for (const uid of ownersOf(after)) {
       dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
     }
+  }
+  const trackAsOwner = (resource: string, { key, before, after }: ObjectChange): void => {
     const { uid = '', finalizers = [], deletionTimestamp } = (after ?? before)?.metadata ?? {}
-    const isWaiting = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
-    if (after && deletionTimestamp !== undefined && isWaiting) {
-      terminatingOwners.set(uid, ref)
+    const waitsForDependents = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
+    if (after && deletionTimestamp !== undefined && waitsForDependents) {
+      terminatingOwners.set(uid, { resource, key })
       markDirty(uid)
     } else terminatingOwners.delete(uid)
     if (!after && dependents.has(uid)) markDirty(uid)
+  }
+  const trackChange = (resource: string, change: ObjectChange): void => {
+    trackAsDependent(resource, change)
+    trackAsOwner(resource, change)
   }
   // Rebuilds the maps from the stored objects, at startup and after the storage is rolled back.
   const rebuildIndexes = (): void => {
@@ -95,7 +103,7 @@ function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, depen
   const finalizers = object.metadata.finalizers ?? []
   const isOrphaning = finalizers.includes(orphanFinalizer)
   for (const ref of dependentRefs) {
-    if (isOrphaning) removeOwnerReferences(state, ref, (reference) => reference['uid'] !== uid)
+    if (isOrphaning) filterOwnerReferences(state, ref, (reference) => reference['uid'] !== uid)
     else deleteDependent(state, ref)
   }
   const hasDependents = !isOrphaning && dependentRefs.some((ref) => findObject(state, ref) !== undefined)
@@ -116,12 +124,12 @@ function collectDependent(state: ServerState, ref: StorageRef, uid: string): voi
     const owner = kind && state.storage.collection(kind.storage).get(key)
     return reference['uid'] !== uid && owner?.metadata.uid === reference['uid']
   }
-  if (references.some(isExistingOwner)) removeOwnerReferences(state, ref, isExistingOwner)
+  if (references.some(isExistingOwner)) filterOwnerReferences(state, ref, isExistingOwner)
   else deleteDependent(state, ref)
 }
 
-/** Removes the owner references for which `keeps` returns false. */
-function removeOwnerReferences(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
+/** Removes an object's owner references, except those that `keeps` accepts. */
+function filterOwnerReferences(state: ServerState, ref: StorageRef, keeps: (reference: JsonObject) => boolean): void {
   const found = findObject(state, ref)
   if (!found) return
   const { kind, object } = found

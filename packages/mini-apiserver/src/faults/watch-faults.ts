@@ -1,6 +1,6 @@
 // Implements the injected faults of watch streams. Each fault is a filter that watch-stream.ts puts between the watch
-// and the connection. It passes on, changes, repeats or drops frames (watch events). fault-kinds.ts describes each
-// kind.
+// and the connection. It passes on, changes, repeats or drops frames. A frame is one watch event, sent as a line of
+// JSON. `next` is where a filter writes: the next filter, or the connection. fault-kinds.ts describes each kind.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
@@ -29,19 +29,20 @@ export type FrameFilter = (frame: WatchEvent) => void
 export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   const { kind, frames = 0 } = rule
   let passedFrames = 0
-  let isOver = false
+  const endsStream = streamEndingFaults.includes(kind)
+  let hasEnded = false
   const applyFault = filterOf(rule, next)
   return (frame) => {
-    if (isOver) return
+    if (hasEnded) return
     if (passedFrames < frames) {
       passedFrames++
       next.frame(frame)
       // A fault that ends the stream acts now, without waiting for another frame.
-      const endsNow = passedFrames >= frames && streamEndingFaults.includes(kind)
+      const endsNow = passedFrames >= frames && endsStream
       if (!endsNow) return
     }
     applyFault(frame)
-    isOver = streamEndingFaults.includes(kind)
+    hasEnded = endsStream
   }
 }
 
@@ -107,7 +108,8 @@ function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
   let isDone = false
   let previous: WatchEvent | undefined
   return (frame) => {
-    if (isDone || (frame.type === 'BOOKMARK' && rule.kind !== 'earlyEndBookmark')) {
+    const isUnaffectedBookmark = frame.type === 'BOOKMARK' && rule.kind !== 'earlyEndBookmark'
+    if (isDone || isUnaffectedBookmark) {
       next.frame(frame)
       return
     }
@@ -154,6 +156,7 @@ function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | un
       next.frame(frame)
       return true
     default:
+      // All remaining faults insert one bad line.
       next.raw(malformedLine(rule, frame, next))
       next.frame(frame)
       return true

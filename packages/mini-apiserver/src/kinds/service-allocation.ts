@@ -1,6 +1,10 @@
 // Allocates the cluster IPs, IP families, node ports and health check port of a Service, and decides which of them an
 // update keeps. The Service kind calls it on each write. Source: kube-apiserver 1.37
 // `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
+//
+// The functions modify the Service's `spec` in place. `pools` has the cluster's ranges, and the values that stored
+// Services use. `trustsAddresses` accepts addresses and ports outside those ranges. It is set for manifests and
+// `server.apply`, which may have been written for another cluster.
 
 import { familyOf } from '@kubewire/kube-model'
 import {
@@ -164,7 +168,10 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   return []
 }
 
-/** Checks the requested cluster IPs, and picks a free one for each remaining family. Storing the Service takes them. */
+/**
+ * Checks the requested cluster IPs, and picks a free one for each remaining family. They count as taken only once the
+ * Service is stored.
+ */
 function allocateAddresses(
   spec: JsonObject,
   { pools, isDryRun, trustsAddresses }: WriteContext,
@@ -197,22 +204,44 @@ function allocateAddresses(
   return []
 }
 
-// Returns why a requested cluster IP cannot be allocated, or `undefined` if it can. `isTrusted` accepts an address
-// outside the Service CIDR. It is set for manifests and `server.apply`, which may have been written for another
-// cluster.
-function addressProblem(address: string, pools: ServicePools, isTrusted: boolean): string | undefined {
-  if (!isTrusted && !pools.isInRange(address)) return 'the provided network does not match the current range'
+// Returns why a requested cluster IP cannot be allocated, or `undefined` if it can.
+function addressProblem(address: string, pools: ServicePools, trustsAddresses: boolean): string | undefined {
+  if (!trustsAddresses && !pools.isInRange(address)) return 'the provided network does not match the current range'
   return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
 }
 
 /** Validates the requested node ports, and allocates the missing ones and the health check port. Throws if none is free. */
-function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContext, oldSpec?: JsonObject): FieldError[] {
+function allocatePorts(spec: JsonObject, context: WriteContext, oldSpec?: JsonObject): FieldError[] {
+  const causes = requestedPortCauses(spec, context, oldSpec)
+  if (causes.length > 0) return causes
+  const { pools } = context
   const type = textAt(spec, 'type')
+  const ports = objectsAt(spec, 'ports')
+  const chosen = nodePortsOf(spec)
   const wantsPorts = type === 'NodePort' || (type === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] !== false)
+  if (wantsPorts) {
+    for (const port of ports) if (!numberAt(port, 'nodePort')) assignNodePort(port, ports, chosen, pools)
+  }
+  const needsHealthPort = type === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
+  if (needsHealthPort && !numberAt(spec, 'healthCheckNodePort')) {
+    const free = pools.freePort(chosen)
+    if (free === undefined)
+      throw internalError('Internal error occurred: failed to allocate a HealthCheck NodePort 0: range is full')
+    spec['healthCheckNodePort'] = free
+  }
+  return []
+}
+
+/** Returns the error for the first requested node port that the Service cannot have, if there is one. */
+function requestedPortCauses(
+  spec: JsonObject,
+  { pools, trustsAddresses }: WriteContext,
+  oldSpec: JsonObject | undefined,
+): FieldError[] {
+  const type = textAt(spec, 'type')
   const ports = objectsAt(spec, 'ports')
   // This Service's own node ports count as taken in `pools`, but it may keep them.
   const owned = new Set(oldSpec ? [...nodePortsOf(oldSpec), numberAt(oldSpec, 'healthCheckNodePort')] : [])
-  const chosen = new Set(nodePortsOf(spec))
   for (const [i, port] of ports.entries()) {
     const requested = numberAt(port, 'nodePort')
     if (!requested) continue
@@ -228,22 +257,17 @@ function allocatePorts(spec: JsonObject, { pools, trustsAddresses }: WriteContex
     const problem = portProblem(requested, textAt(port, 'protocol'), pools, trustsAddresses)
     if (problem !== undefined) return [invalidValue(`spec.ports[${i}].nodePort`, requested, problem)]
   }
-  if (wantsPorts) {
-    for (const port of ports) if (!numberAt(port, 'nodePort')) assignNodePort(port, ports, chosen, pools)
-  }
-  const needsHealthPort = type === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
-  if (needsHealthPort && !numberAt(spec, 'healthCheckNodePort')) {
-    const free = pools.freePort(chosen)
-    if (free === undefined)
-      throw internalError('Internal error occurred: failed to allocate a HealthCheck NodePort 0: range is full')
-    spec['healthCheckNodePort'] = free
-  }
   return []
 }
 
-function portProblem(port: number, protocol: string, pools: ServicePools, isTrusted: boolean): string | undefined {
+function portProblem(
+  port: number,
+  protocol: string,
+  pools: ServicePools,
+  trustsAddresses: boolean,
+): string | undefined {
   const { firstPort, lastPort } = pools
-  if (!isTrusted && (port < firstPort || port > lastPort)) {
+  if (!trustsAddresses && (port < firstPort || port > lastPort)) {
     return `provided port is not in the valid range. The range of valid ports is ${firstPort}-${lastPort}`
   }
   return pools.isPortTaken(port, protocol) ? 'provided port is already allocated' : undefined

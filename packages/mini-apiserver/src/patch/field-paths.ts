@@ -2,6 +2,9 @@
 // `fieldsV1`: `f:name` for a field or map key, `k:{…}` for an element of a keyed list, and `v:…` for a value in a set.
 // kube-model's field tables, which describe the built-in types, say which lists have keys. For example, the name of a
 // Service port has the elements `f:spec`, `f:ports`, `k:{"port":80,"protocol":"TCP"}` and `f:name`.
+//
+// In the tables, the type `message` is a Go struct, `Raw` is arbitrary JSON, and `Fields` is `fieldsV1` itself. A
+// field's `listKeys` are its `x-kubernetes-list-map-keys`: empty for a set, and undefined for an atomic list.
 
 import {
   type FieldSchema,

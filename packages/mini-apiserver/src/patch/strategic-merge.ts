@@ -1,6 +1,13 @@
 // Implements strategic merge patch for PATCH requests. It is like a merge patch, but merges some lists by key, as
 // kube-model's field tables of the built-in types specify. Source: apimachinery `pkg/util/strategicpatch` and its
 // design document.
+//
+// A key of the patch that starts with `$` is a directive:
+//
+// - `$patch: replace` or `$patch: delete` replaces or deletes the object that has it, instead of merging.
+// - `$retainKeys` lists the fields to keep, and deletes the others.
+// - `$deleteFromPrimitiveList/NAME` lists values to remove from the list NAME.
+// - `$setElementOrder/NAME` gives the order of the merged list NAME.
 
 import { deepEqual } from '@kubewire/kube-model'
 import {
@@ -28,33 +35,33 @@ export function strategicMerge(target: JsonObject, patch: JsonObject, typeName: 
   return mergeObject(target, patch, { kind: 'message', name: typeName })
 }
 
-// Keys that start with `$` are directives. `type` is undefined below a field that the tables do not have.
+// `type` is undefined below a field that the tables do not have.
 function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | undefined): JsonObject {
   const directive = patch['$patch']
   if (directive === 'replace') return withoutDirectives(patch)
   if (directive === 'delete') return {}
   const result: JsonObject = { ...target }
   retainKeys(result, patch['$retainKeys'])
-  for (const [key, value] of Object.entries(patch)) {
-    if (key.startsWith('$deleteFromPrimitiveList/')) {
-      const name = key.slice(key.indexOf('/') + 1)
-      const isDeleted = (item: Json) => asList(value).some((deleted) => deepEqual(deleted, item))
-      result[name] = asList(result[name]).filter((item) => !isDeleted(item))
-    }
+  for (const { name, items } of listDirectives(patch, '$deleteFromPrimitiveList/')) {
+    result[name] = asList(result[name]).filter((item) => !items.some((deleted) => deepEqual(deleted, item)))
   }
   for (const [key, value] of Object.entries(patch)) {
     if (key.startsWith('$') || value === undefined) continue
     if (value === null) delete result[key]
     else setKey(result, key, mergeField(Object.hasOwn(result, key) ? result[key] : undefined, value, patch, key, type))
   }
-  for (const [key, value] of Object.entries(patch)) {
-    if (!key.startsWith('$setElementOrder/')) continue
-    const name = key.slice(key.indexOf('/') + 1)
+  for (const { name, items } of listDirectives(patch, '$setElementOrder/')) {
     const list = result[name]
-    if (Array.isArray(list))
-      result[name] = setOrder(list, asList(value), fieldOf(type, name)?.mergeKey ?? '', target[name])
+    if (Array.isArray(list)) result[name] = setOrder(list, items, fieldOf(type, name)?.mergeKey ?? '', target[name])
   }
   return result
+}
+
+/** Returns the directives whose key is `prefix` followed by the `name` of a list, each with the `items` it gives. */
+function listDirectives(patch: JsonObject, prefix: string): { readonly name: string; readonly items: Json[] }[] {
+  return Object.entries(patch)
+    .filter(([key]) => key.startsWith(prefix))
+    .map(([key, value]) => ({ name: key.slice(prefix.length), items: asList(value) }))
 }
 
 /** Merges `value`, which is `patch[key]`, into the field's `old` value. `type` is that of the enclosing object. */
@@ -111,14 +118,15 @@ function mergeKeyed(
 }
 
 // Applies `$setElementOrder`. The elements that it names are put in that order, and the others keep their position
-// relative to the live list.
+// relative to `live`, the list before the patch. `mergeKey` is empty for a list of primitive values.
 function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: string, live: Json | undefined): Json[] {
   const keyOf = (item: Json): Json | undefined => (mergeKey === '' || !isObject(item) ? item : item[mergeKey])
   const rank = (item: Json) => order.findIndex((wanted) => deepEqual(keyOf(wanted), keyOf(item)))
   const liveRank = (item: Json) => asList(live).findIndex((known) => deepEqual(keyOf(known), keyOf(item)))
   const ordered = list.filter((item) => rank(item) >= 0).sort((a, b) => rank(a) - rank(b))
-  const result: Json[] = []
   const others = list.filter((item) => rank(item) < 0)
+  // Interleave the two lists: before each ordered element go the others that preceded it in the live list.
+  const result: Json[] = []
   for (const item of ordered) {
     while (others[0] !== undefined && liveRank(others[0]) < liveRank(item)) result.push(others.shift() as Json)
     result.push(item)

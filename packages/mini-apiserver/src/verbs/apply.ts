@@ -1,6 +1,9 @@
 // Implements server-side apply (structured-merge-diff `Updater.Apply`). The configuration is merged into the live
 // object. Fields that the manager applied before but now omits are removed, unless another manager owns them. Changing
 // a field that another manager owns is a conflict, unless the apply is forced.
+//
+// A `FieldOwner` is one entry of `metadata.managedFields`. Its paths consist of the elements of `fieldsV1`: `f:name`
+// for a field, `k:{…}` for an item of a keyed list, and `v:…` for a value in a set.
 
 import {
   type ApiObject,
@@ -66,7 +69,8 @@ export function applyObject(
     : config
   // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
-  const decoded = decodeRaw(merged, [], kind, options.fieldValidation)
+  const duplicateFields: readonly string[] = []
+  const decoded = decodeRaw(merged, duplicateFields, kind, options.fieldValidation)
   const applierEntry: FieldOwner = {
     manager: options.manager,
     operation: 'Apply',

@@ -92,7 +92,10 @@ function effectiveLimit({ pageCap }: ServerState, limit: number): number {
   return pageCap > 0 ? Math.min(limit || pageCap, pageCap) : limit
 }
 
-/** Returns the selected objects from the key `from.start` on, which is empty for the first page. 0 is no `limit`. */
+/**
+ * Returns up to `limit` selected objects, or all if it is 0. `from.start` is the key to start at, and is empty for the
+ * first page.
+ */
 function page(
   kind: ApiKind,
   selection: ObjectSelection,
@@ -101,7 +104,8 @@ function page(
   limit: number,
 ): ObjectList {
   const found: ApiObject[] = []
-  let remaining = 0
+  // The index of the first selected object that does not fit in this page, if there is one.
+  let nextPageIndex: number | undefined
   let lastKey = ''
   const { namespace } = selection
   const inNamespace = namespace === '' ? objects : objects.filter(({ metadata }) => metadata.namespace === namespace)
@@ -111,19 +115,18 @@ function page(
     const object = kind.fromStorage(stored)
     if (!isSelected(selection, object, kind)) continue
     if (limit > 0 && found.length === limit) {
-      // One more match proves that there is another page. The remaining items are counted only if there is no label or
-      // field selector.
-      remaining = selection.hasSelector ? 1 : inNamespace.length - i
+      nextPageIndex = i
       break
     }
     found.push(object)
     lastKey = key
   }
   const metadata: JsonObject = { resourceVersion: String(from.version) }
-  if (remaining > 0) {
+  if (nextPageIndex !== undefined) {
     // Appending NUL gives the smallest key after the last one returned.
     metadata['continue'] = printPageToken({ version: from.version, start: `${lastKey}\0` })
-    if (!selection.hasSelector) metadata['remainingItemCount'] = remaining
+    // The remaining items are counted only if there is no label or field selector.
+    if (!selection.hasSelector) metadata['remainingItemCount'] = inNamespace.length - nextPageIndex
   } else if (kind.isCustom) {
     // A list of custom objects has the field even when it is empty.
     metadata['continue'] = ''

@@ -40,25 +40,26 @@ export function updateObject(
   request: WriteRequest,
   options: UpdateOptions,
 ): ApiObject {
-  const object = copyJson(body) as ApiObject
-  object.metadata ??= {}
-  checkIdentity(object, old, kind, request, options)
-  object.metadata = carriedMetadata(object, old)
+  const sent = copyJson(body) as ApiObject
+  sent.metadata ??= {}
+  checkIdentity(sent, old, kind, request, options)
+  sent.metadata = carriedMetadata(sent, old)
   const context = writeContext(state, request)
   const writer = { manager: request.manager, subresource: options.subresource }
-  // Called before the `prepare…` step, so that the fields that it copies or drops do not affect ownership.
+  // Called before `prepareStatus` or `prepareUpdate`, so that the fields they copy or drop do not affect ownership.
   const managedFieldsOf = (next: ApiObject): readonly JsonObject[] =>
     options.managedFields ??
     managedFieldsAfterUpdate(next, old, kind, writer, sentOrStoredOwners(body, old), context.nowMs)
   const throwIfAny = (causes: readonly FieldError[] = []): void => {
     if (causes.length > 0) throw invalid(kind.kindInErrors ?? kind, old.metadata.name ?? '', causes)
   }
-  let next = object
+  const isStatusWrite = options.subresource === 'status'
+  // The object to store. The kind's rules modify it in place.
+  const next = isStatusWrite ? withStatusOf(old, sent, kind) : sent
   let managedFields: readonly JsonObject[]
-  if (options.subresource === 'status') {
-    next = withStatusOf(old, object, kind)
+  if (isStatusWrite) {
     managedFields = managedFieldsOf(next)
-    kind.rules.prepareStatus?.(next, old, context, object)
+    kind.rules.prepareStatus?.(next, old, context, sent)
     if (kind.hasGeneration) next.metadata.generation = nextGeneration(next, old, kind)
     throwIfAny([...validateMetaUpdate(next, old, kind), ...(kind.rules.validateStatus?.(next, context, old) ?? [])])
   } else {
