@@ -1,6 +1,10 @@
 // Runs the parts of an Ingress test scenario that need no nginx; `kubewire test` uses it. It checks the assertions
 // about the rendered nginx.conf, admission decisions, and the requests whose result the simulator can determine. It
 // also checks that the printed configuration parses back to the same tree (the "round trip").
+//
+// A scenario (also called a case) is a file with cluster objects, requests and their expected results. Its `steps`
+// change the objects and send further requests. Each check is a "probe", and its result has a name such as
+// `requests[0] GET http://shop.test/`.
 
 import { type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
@@ -45,13 +49,13 @@ export function runIngressCase(
 ): readonly ProbeResult[] {
   const scenario = fillPlaceholders(file.data as unknown as IngressCase, { certificates })
   if (scenario.flagErrors !== undefined) return [skip('flagErrors', 'needs the running controller')]
-  let objects = completeObjects(scenario)
+  const objects = completeObjects(scenario)
   const rendered = renderObjects(objects, scenario)
   const results: ProbeResult[] = [roundTrip('round trip', rendered)]
   // `safety` marks a security scenario, whose Ingresses contain malicious values.
   if (scenario.safety !== undefined) results.push(...roundTripEachIngress(objects, scenario))
   if (scenario.config !== undefined) results.push(...configProbes(rendered.text, scenario.config, file.suite))
-  const checkRequests = (requests: readonly RequestSpec[], current: Rendered, prefix: string): ProbeResult[] => {
+  const checkRequests: RequestChecker = (requests, current, prefix) => {
     const trace = createTracer(current, routes)
     const environment = { model: current.model, backends: scenario.backends ?? [] }
     return requests.map((spec, index) =>
@@ -65,25 +69,41 @@ export function runIngressCase(
     )
   }
   results.push(...checkRequests(scenario.requests ?? [], rendered, ''))
-  // An admission check in the short form, which is a single object instead of a list, is not run here.
+  // `admission` may also be a single entry that names an object of the cluster. That form is not run here.
   const admissions = Array.isArray(scenario.admission) ? (scenario.admission as readonly AdmissionSpec[]) : []
   results.push(...admissions.map((spec, index) => runAdmission(`admission[${index}]`, spec, objects, scenario)))
-  const modelOf = createStepModels()
-  const translateCurrent = (): Model =>
-    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(scenario) })
-  // `modelOf` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
-  // last good version to serve if a step makes an Ingress invalid.
-  if (scenario.steps !== undefined) translateCurrent()
-  for (const [index, step] of (scenario.steps ?? []).entries()) {
-    objects = changeObjects(objects, step)
-    results.push(...checkRequests(step.requests ?? [], renderModel(translateCurrent()), `steps[${index}].`))
-    if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
-  }
+  if (scenario.steps !== undefined) results.push(...runSteps(scenario, objects, checkRequests))
   const hasRuntimeChecks = [scenario.metrics, scenario.status].some((part) => part !== undefined)
   if (hasRuntimeChecks) results.push(skip('metrics and status', 'need the running controller'))
   return results
 }
 
+/** Simulates requests against a configuration. `prefix` starts the name of each result. */
+type RequestChecker = (requests: readonly RequestSpec[], current: Rendered, prefix: string) => ProbeResult[]
+
+/** Applies each step to the objects in turn, and checks its requests. */
+function runSteps(
+  scenario: IngressCase,
+  initialObjects: readonly KubeObject[],
+  checkRequests: RequestChecker,
+): ProbeResult[] {
+  const modelOf = createStepModels()
+  const translate = (objects: readonly KubeObject[]): Model =>
+    modelOf(objects, { modules: imageModules(snapshotOf(objects)), ...optionsOf(scenario) })
+  // `modelOf` remembers earlier calls, like the running controller. Give it the initial objects first, so that it has a
+  // last good version to serve if a step makes an Ingress invalid.
+  translate(initialObjects)
+  const results: ProbeResult[] = []
+  let objects = initialObjects
+  for (const [index, step] of (scenario.steps ?? []).entries()) {
+    objects = changeObjects(objects, step)
+    results.push(...checkRequests(step.requests ?? [], renderModel(translate(objects)), `steps[${index}].`))
+    if (step.reload !== undefined) results.push(skip(`steps[${index}] reload`, 'needs the running controller'))
+  }
+  return results
+}
+
+/** Returns a function that simulates a request against the routing table (`data`) or the server blocks (`static`). */
 function createTracer({ tree, model }: Rendered, routes: 'static' | 'data'): (request: SimulatedRequest) => Trace {
   if (routes === 'data') return (request) => simulateIngress(model, request)
   const nodes = sourceTree(tree)
@@ -112,7 +132,8 @@ function roundTripEachIngress(objects: readonly KubeObject[], scenario: IngressC
 }
 
 function configProbes(text: string, config: NonNullable<IngressCase['config']>, suite: string): ProbeResult[] {
-  // In the suites of problems reported from the field, `contains` and `absent` also match parts of lines.
+  // The `field` suites (test/conformance/cases/field) cover problems that operators often report. In them, `contains`
+  // and `absent` also match parts of lines.
   const matchesSubstrings = suite.startsWith('field')
   const probes = checkConfigFacts(text, config, matchesSubstrings).map(
     ({ fact, complaint }): ProbeResult =>

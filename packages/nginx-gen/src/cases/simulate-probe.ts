@@ -1,6 +1,11 @@
 // Checks one request of a test scenario (a "probe") with the nginx simulator. Used by run-ingress-case.ts. Assertions
 // that follow from the configuration alone are evaluated; the others are skipped with a reason. An "echo server" is a
 // test backend of the scenario that normally responds with 200.
+//
+// Simulating a request gives a `Trace`: the server and location that nginx picks, its steps, and an `outcome`. The
+// outcome `answer` is a response from nginx itself, `proxy` a request to a backend, `refused` no response at all, and
+// `other` a handler that is not simulated, named in `by`. A `Decision` summarizes a trace, and lists the backends that
+// may get the request, each with its probability.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -18,7 +23,7 @@ import { simulateSource } from '../simulate/run.ts'
 import { type RequestBranch, simulateController } from '../simulate/simulate-controller.ts'
 import type { SourceNode } from '../simulate/source-tree.ts'
 import type { RequestOutcome, Trace } from '../simulate/trace.ts'
-import { fits } from './fits.ts'
+import { fits as equalsOrMatches } from './fits.ts'
 import { type AssertionResults, checkHeaders } from './header-assertions.ts'
 import { type BackendSpec, type ExpectSpec, expectKeys, type RequestSpec } from './ingress-case.ts'
 
@@ -46,29 +51,29 @@ export function simulateProbe(probe: string, spec: RequestSpec, world: Simulated
 export function checkRequest(
   probe: string,
   spec: RequestSpec,
-  world: ProbeEnvironment,
+  environment: ProbeEnvironment,
   traceIngresses: (request: SimulatedRequest) => Trace,
 ): ProbeResult {
   const problem = expectProblem(spec.expect, expectKeys)
   if (problem !== undefined) return { probe, outcome: 'failed', detail: problem }
   const reason = whyNotSimulated(spec)
   if (reason !== undefined) return { probe, outcome: 'skipped', detail: reason }
-  const { model } = world
+  const { model } = environment
   const request = requestOf(spec, model)
   // Gateway listeners are matched by the port of the URL, while Ingresses are served on nginx's own ports.
   const defaultPort = spec.scheme === 'https' ? 443 : 80
   const port = Number(/:(\d+)$/.exec(request.host)?.[1] ?? defaultPort)
   // `branches` has one element for each weighted backend of a route. An Ingress has only one, even with a canary.
-  const { gateway, branches } = simulateController(model, { ...request, port }, undefined, () =>
+  const { gateway, branches } = simulateController(model, { ...request, port }, /* gateway */ undefined, () =>
     traceIngresses(request),
   )
   const skipReason = gateway?.isUncertain
     ? 'a regex cannot be simulated'
     : branches
-        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, world))
+        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, environment))
         .find(Boolean)
   if (skipReason !== undefined) return { probe, outcome: 'skipped', detail: skipReason }
-  return checkBranches(probe, spec, branches, world)
+  return checkBranches(probe, spec, branches, environment)
 }
 
 /** Checks `expect` against each branch. It passes only if every assertion could be evaluated, and holds. */
@@ -76,18 +81,21 @@ function checkBranches(
   probe: string,
   spec: RequestSpec,
   branches: readonly RequestBranch[],
-  world: ProbeEnvironment,
+  environment: ProbeEnvironment,
 ): ProbeResult {
+  // The checks below add to these two lists.
   const findings: AssertionResults = {
     failures: [],
     unevaluated: runtimeKeys.filter((key) => spec.expect?.[key] !== undefined),
   }
-  const servingBackends = branches.flatMap(({ probability, trace, decision: { backends } }) => {
-    checkOutcome(spec, backends, trace.outcome, world, findings)
+  for (const { trace, decision } of branches) {
+    checkOutcome(spec, decision.backends, trace.outcome, environment, findings)
     checkHeaders(spec, trace, findings)
-    return backends.map((serving) => ({ ...serving, probability: serving.probability * probability }))
-  })
-  checkDistribution(spec, servingBackends, world, findings)
+  }
+  const servingBackends = branches.flatMap(({ probability, decision }) =>
+    decision.backends.map((serving) => ({ ...serving, probability: serving.probability * probability })),
+  )
+  checkDistribution(spec, servingBackends, environment, findings)
   const { failures, unevaluated } = findings
   if (failures.length > 0)
     return {
@@ -145,17 +153,17 @@ function checkOutcome(
   { expect = {} }: RequestSpec,
   servingBackends: readonly ServingBackend[],
   outcome: RequestOutcome,
-  world: ProbeEnvironment,
+  environment: ProbeEnvironment,
   { failures, unevaluated }: AssertionResults,
 ): void {
   if (outcome.kind !== 'proxy') {
-    failures.push(...outcomeMismatches(expect, outcome, world))
+    failures.push(...outcomeMismatches(expect, outcome, environment))
     return
   }
   const outcomes = servingBackends.map(({ backend }) => ({ ...outcome, upstream: backend.name }))
-  failures.push(...new Set(outcomes.flatMap((proxied) => outcomeMismatches(expect, proxied, world))))
+  failures.push(...new Set(outcomes.flatMap((proxied) => outcomeMismatches(expect, proxied, environment))))
   const expectsStatus = (expect.status ?? expect.notStatus) !== undefined
-  const isStatusUnknown = outcomes.some((proxied) => echoStatus(proxied, world) === undefined)
+  const isStatusUnknown = outcomes.some((proxied) => echoStatus(proxied, environment) === undefined)
   if (expectsStatus && isStatusUnknown) unevaluated.push('status')
   if (expect.location !== undefined) unevaluated.push('location')
 }
@@ -164,13 +172,13 @@ function checkOutcome(
 function checkDistribution(
   { expect = {}, repeat = 1 }: RequestSpec,
   servingBackends: readonly ServingBackend[],
-  world: ProbeEnvironment,
+  environment: ProbeEnvironment,
   { failures, unevaluated }: AssertionResults,
 ): void {
   for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
-    const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, world).includes(name))
+    const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, environment).includes(name))
     const count = Math.round(repeat * matching.reduce((sum, { probability }) => sum + probability, 0))
-    const isEndpoint = world.backends.some((backend) => backend.name === name)
+    const isEndpoint = environment.backends.some((backend) => backend.name === name)
     // The simulator picks a Service, but not an endpoint within it. If `name` is a test backend whose Service has
     // several endpoints, its share of the requests is therefore unknown.
     if (isEndpoint && matching.some(({ backend }) => backend.endpoints.length > 1))
@@ -235,18 +243,15 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEn
   return undefined
 }
 
-/**
- * Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. The
- * outcome `answer` is a response from nginx itself, `proxy` a request to a backend, and `refused` no response at all.
- */
-function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: ProbeEnvironment): string[] {
+/** Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. */
+function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, environment: ProbeEnvironment): string[] {
   const mismatches: string[] = []
-  const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, world)
+  const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, environment)
   const expectedStatus = expect.status ?? undefined
   if (expectedStatus !== undefined && status !== undefined) {
     const isAsExpected =
       typeof expectedStatus === 'string'
-        ? fits(expectedStatus, String(status))
+        ? equalsOrMatches(expectedStatus, String(status))
         : [expectedStatus].flat().includes(status)
     if (!isAsExpected) mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found ${status}`)
   }
@@ -256,7 +261,11 @@ function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: P
     mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found no response`)
   if (status !== undefined && [expect.notStatus].flat().includes(status))
     mismatches.push(`status: must not be ${status}`)
-  if (expect.location !== undefined && outcome.kind === 'answer' && !fits(expect.location, outcome.location)) {
+  if (
+    expect.location !== undefined &&
+    outcome.kind === 'answer' &&
+    !equalsOrMatches(expect.location, outcome.location)
+  ) {
     mismatches.push(`location: expected ${expect.location}, found ${outcome.location}`)
   }
   if (outcome.kind !== 'proxy') {
@@ -264,30 +273,30 @@ function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, world: P
     if (expect.upstream !== undefined) mismatches.push('upstream: no backend gets the request')
     return mismatches
   }
-  const names = namesOf(outcome.upstream, world)
+  const names = namesOf(outcome.upstream, environment)
   if (expect.backend !== undefined && !names.includes(expect.backend)) {
     mismatches.push(`backend: expected ${expect.backend}, found ${names.join(' or ') || 'none'}`)
   }
   const path = expect.upstream?.path
-  if (path !== undefined && !fits(path, outcome.path))
+  if (path !== undefined && !equalsOrMatches(path, outcome.path))
     mismatches.push(`upstream path: expected ${path}, found ${outcome.path}`)
   return mismatches
 }
 
 // Predicts the backend's status: 200 for an echo server, 404 for the built-in default backend, otherwise `undefined`.
 // In a scenario without `backends`, every endpoint counts as an echo server.
-function echoStatus(outcome: RequestOutcome, world: ProbeEnvironment): number | undefined {
+function echoStatus(outcome: RequestOutcome, environment: ProbeEnvironment): number | undefined {
   if (outcome.kind !== 'proxy') return undefined
-  const backend = world.model.backends.find(({ name }) => name === outcome.upstream)
+  const backend = environment.model.backends.find(({ name }) => name === outcome.upstream)
   if (outcome.upstream === defaultBackendName && backend?.service === undefined) return 404
-  return echoNames(outcome.upstream, world).length === 0 ? undefined : 200
+  return echoNames(outcome.upstream, environment).length === 0 ? undefined : 200
 }
 
 // Returns the names by which a scenario may refer to an upstream: its echo servers, its Service (`shop/tea` or
 // `shop/tea:http`), and the upstream's own name.
-function namesOf(upstream: string, world: ProbeEnvironment): readonly string[] {
-  const { service, port } = world.model.backends.find((backend) => backend.name === upstream) ?? {}
-  const echoServers = world.backends.length === 0 ? [] : echoNames(upstream, world)
+function namesOf(upstream: string, environment: ProbeEnvironment): readonly string[] {
+  const { service, port } = environment.model.backends.find((backend) => backend.name === upstream) ?? {}
+  const echoServers = environment.backends.length === 0 ? [] : echoNames(upstream, environment)
   if (service === undefined) return [...echoServers, upstream]
   const serviceKey = `${service.namespace}/${service.name}`
   return [...echoServers, serviceKey, `${serviceKey}:${port}`, upstream]

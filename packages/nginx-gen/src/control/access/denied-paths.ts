@@ -5,6 +5,9 @@
 // The entry lists every path that an affected host has in the wanted configuration (the one that the reload would
 // load), not only the denied paths. A request is then denied only if the path that it would match after the reload is
 // denied.
+//
+// A `PathIndex` has the same layout as the normal routing table. Its lookup tables (`exact`, `prefix` and `patterns`)
+// map a path to a position in its `routes` list, and here each element of `routes` says whether that path is denied.
 
 import type { ResolvedMatch } from '@kubewire/kube-model/gateway'
 import type { MatchEntry, RulesEntry } from '../../generate/routing/gateway-entry.ts'
@@ -58,7 +61,7 @@ export function ruleDenials(
 ): DenialIndex {
   const deniedMatchKeys = new Set(
     gains.map(({ route: { ref }, rule, match }) =>
-      // This is the same key that `isDenied` builds from a match's `source` and path.
+      // `isDenied` builds the same key: a match's `source` is the route's kind, namespace, name and rule index.
       [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
     ),
   )
@@ -77,6 +80,7 @@ export function ruleDenials(
   return { exact, prefix, odd, patterns, longest, routes, isBySegment: true, isCaseSensitive: true }
 }
 
+/** Returns a match's path as the routing table stores it, where a regex is anchored to match the whole path. */
 function pathOf({ pathType, path }: ResolvedMatch): string {
   return pathType === 'RegularExpression' ? wholeMatch(path) : path
 }

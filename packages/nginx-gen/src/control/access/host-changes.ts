@@ -1,6 +1,10 @@
 // Compares the access checks (source ranges, authentication, client certificates) that an Ingress should have with
 // those that nginx applies now. The result decides which paths are denied while a reload fails, and whether the last
 // good version of a rejected Ingress is safe to serve.
+//
+// "Running" is the configuration that nginx has loaded, and "wanted" the one that the next reload would load. The
+// `features` of a location or Ingress are its parsed annotations. `denied` is set if an invalid annotation makes it
+// reject every request.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import { literalStart } from '../../language/values/literal-start.ts'
@@ -87,15 +91,17 @@ function locationAccess({ features, route }: Location, server: Server, settings:
  */
 function createLocationFinder(locations: readonly Location[]): (route: Route) => Location | undefined {
   const byPath = new Map(locations.map((location) => [`${location.route.match} ${location.route.path}`, location]))
-  const byRule = new Map(locations.map((location) => [location.route.rulePath, location]))
+  const byRulePath = new Map(locations.map((location) => [location.route.rulePath, location]))
+  // The regex locations of an Ingress are written with `~*`.
+  const ignoresCase = true
   return ({ match, path, rulePath }) => {
     // `rulePath` is the path as written in the Ingress, which stays the same when a host's paths become regexes.
-    const withSamePath = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRule.get(rulePath) : undefined)
+    const withSamePath = byPath.get(`${match} ${path}`) ?? (match === 'regex' ? byRulePath.get(rulePath) : undefined)
     if (withSamePath !== undefined) return withSamePath
     const uri = match === 'regex' ? literalStart(path) || '/' : path
     // Locations are sorted longest path first, so the first match is the most specific.
     return locations.find(({ route }) => {
-      if (route.match === 'regex') return compilePattern(`^${route.path}`, true)?.test(uri)
+      if (route.match === 'regex') return compilePattern(`^${route.path}`, ignoresCase)?.test(uri)
       return route.match === 'prefix' && uri.startsWith(route.path)
     })
   }

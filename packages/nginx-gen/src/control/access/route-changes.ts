@@ -1,8 +1,10 @@
 // Compares the access checks that each match of an HTTPRoute or GRPCRoute should have with those that nginx applies
-// now. sync/pending-access.ts uses the result to decide which matches to deny while a reload fails.
+// now. sync/pending-access.ts uses the result to decide which matches to deny while a reload fails. "Running" is the
+// configuration that nginx has loaded, and "wanted" the one that the next reload would load.
 //
 // A rule's *targets* are its backends, each with its filters. A route gets the checks of Ingress annotations, such as
-// `auth-url`, through its ExtensionRef filters and its Gateway's policy. `features` holds their parsed values.
+// `auth-url`, through its ExtensionRef filters and through `policy`, the ConfigMap in its Gateway's
+// `parametersRef`. `features` holds their parsed values. `clientValidation` is the Gateway's client certificate check.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -123,10 +125,10 @@ function targetAccess(
   // `served.features` combines the ExtensionRef filters with the policy. A target with a `failure` answers an error.
   const served = serveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
-  const { externalAuth: filter, extensions } = target.filters
+  const { externalAuth: authFilter, extensions } = target.filters
   // An ExtensionRef filter that cannot be read may have been an access check, so count it as one.
   const isUnusable = served.target.failure !== undefined && extensions.length > 0
-  const external = filter && { ...filter, backend: gatewayBackendName(filter.backend) }
+  const external = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
   const checks = {
     ...access.checks,
     external: external ?? (isUnusable ? 'unusable' : access.checks.external),

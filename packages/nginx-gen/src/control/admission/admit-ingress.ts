@@ -2,6 +2,8 @@
 // the first failure is the answer. nginx is never run here, so it never sees configuration that has not been admitted
 // (CVE-2025-1974). A `COMPAT` comment marks behaviour that exists only to match ingress-nginx.
 //
+// To "translate" Ingresses is to convert them into a `Model`: the servers, locations and backends of nginx.conf.
+//
 // Source: ingress-nginx 1.15 internal/ingress/controller/controller.go, CheckIngress; reference: admission webhook.
 
 import {
@@ -76,7 +78,8 @@ export function admitAmong(
   const unsafeValue = inspect(ingress, options)
   if (unsafeValue !== undefined) return rejection(`${unsafeValue.path}: ${unsafeValue.message}`)
   const isWatched = watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')
-  if (!isWatched || !ownClass(snapshot, options)(ingress)) return allowed([])
+  const isForThisController = isWatched && ownClass(snapshot, options)(ingress)
+  if (!isForThisController) return allowed([])
   const settings = settingsOf(snapshot, options)
   for (const check of standaloneChecks) {
     const message = check({ ingress, options, settings })
@@ -97,7 +100,7 @@ function admitTranslated(
   settings: Settings,
 ): Admission {
   // COMPAT: the Ingress is checked as the newest one, whatever its age (CheckIngress appends it to the list).
-  const withNewIngress = withIngress(snapshot, {
+  const proposedSnapshot = withIngress(snapshot, {
     ...ingress,
     metadata: { ...ingress.metadata, creationTimestamp: newestTimestamp },
   })
@@ -106,7 +109,7 @@ function admitTranslated(
     value: model,
     problems,
     refused: skipped,
-  } = translateCluster(withNewIngress, { ...options, hostOwnership: false })
+  } = translateCluster(proposedSnapshot, { ...options, hostOwnership: false })
   const ownProblems = problems.filter(({ object }) => isRefTo(object, ingress))
   // An error about a missing object, such as a Secret (`NGX_ANNOTATION_REFERENCE`), does not reject the Ingress.
   const firstError = ownProblems.find(
@@ -117,7 +120,7 @@ function admitTranslated(
   // ingress-nginx).
   const isSkipped = skipped.some((object) => isRefTo(object, ingress))
   if (isSkipped && firstError !== undefined) return rejection(messageOf(firstError))
-  const overlap = findOverlap(model, withNewIngress, ingress, options)
+  const overlap = findOverlap(model, proposedSnapshot, ingress, options)
   if (overlap !== undefined) return rejection(overlap)
   // Render only the hosts of this Ingress, and check their directives against nginx's syntax rules.
   const servers = model.servers.filter(({ locations }) =>
@@ -127,6 +130,7 @@ function admitTranslated(
   const configBytes = printConfig(tree).length
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (configError !== undefined) return { ...rejection(messageOf(configError)), configBytes }
+  // With `strict-validate-path-type`, `standaloneChecks` has already rejected such a path. Without it, it is a warning.
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
@@ -194,18 +198,18 @@ export function strictPathError(ingress: Ingress): string | undefined {
  */
 function findOverlap(
   model: Model,
-  withNewIngress: ClusterSnapshot,
+  proposedSnapshot: ClusterSnapshot,
   ingress: Ingress,
   options: ControllerOptions,
 ): string | undefined {
   const canaryValue = canaryAnnotationOf(ingress, options)
   if (canaryValue === 'false') return undefined
   const isCanary = canaryValue === 'true'
-  const servedBy = isCanary ? canariesByPath(withNewIngress, ingress, options) : ingressesByPath(model)
+  const servedBy = isCanary ? canariesByPath(proposedSnapshot, ingress, options) : ingressesByPath(model)
   // A canary conflicts with another canary. Any other Ingress conflicts only with one that has no `canary` annotation.
   const conflicts = ({ namespace, name }: ObjectRef): boolean => {
     if (objectKey(namespace, name) === keyOf(ingress)) return false
-    return isCanary || canaryAnnotationOf(withNewIngress.ingresses.get(name, namespace), options) === 'absent'
+    return isCanary || canaryAnnotationOf(proposedSnapshot.ingresses.get(name, namespace), options) === 'absent'
   }
   for (const { host, path } of pathsOf(ingress)) {
     const other = servedBy.get(hostPathKey(host, path))?.find(conflicts)
@@ -240,12 +244,12 @@ function ingressesByPath(model: Model): IngressesByPath {
  * is ever used.
  */
 function canariesByPath(
-  withNewIngress: ClusterSnapshot,
+  proposedSnapshot: ClusterSnapshot,
   ingress: Ingress,
   options: ControllerOptions,
 ): IngressesByPath {
   const owners = new Map<string, ObjectRef[]>()
-  for (const other of selectIngresses(withNewIngress, options).value) {
+  for (const other of selectIngresses(proposedSnapshot, options).value) {
     if (keyOf(other) === keyOf(ingress) || canaryAnnotationOf(other, options) !== 'true') continue
     for (const { host, path } of pathsOf(other)) owners.set(hostPathKey(host, path), [refOf(other, 'Ingress')])
   }

@@ -23,7 +23,7 @@ import type { Model } from '../../read/model/model.ts'
 import { hostOf } from '../../read/translate/rule-parts.ts'
 
 /** The snippet annotations and ConfigMap keys that are checked, each with its enclosing blocks, outermost first. */
-const contexts: { readonly [key: string]: readonly string[] } = {
+const snippetContexts: { readonly [key: string]: readonly string[] } = {
   'http-snippet': ['http'],
   'server-snippet': ['http', 'server'],
   'location-snippet': ['http', 'server', 'location'],
@@ -43,9 +43,10 @@ export function predictSnippetFaults(
   snapshot: ClusterSnapshot,
   { value: model, accepted }: Translation,
 ): readonly Problem[] {
-  const renderModel = renderModelOf(model, defaultConfigPaths, undefined, /* hoists */ false)
+  // Render without hoisting (moving shared directives up to `http`), so that each location has all its directives.
+  const renderModel = renderModelOf(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
   const served = accepted.flatMap((ref) => snapshot.ingresses.get(ref.name, ref.namespace) ?? [])
-  const snippetProblems = Object.entries(contexts).flatMap(([key, context]) => [
+  const snippetProblems = Object.entries(snippetContexts).flatMap(([key, context]) => [
     ...checkConfigMapSnippet(key, context, served, model),
     ...checkSnippetAnnotations(key, context, served, renderModel),
   ])
@@ -73,7 +74,9 @@ function checkSnippetAnnotations(
   renderModel: RenderModel,
 ): readonly Problem[] {
   const { model } = renderModel
-  if (!model.settings['allow-snippet-annotations'] || !annotations.some(({ names }) => names.includes(key))) return []
+  // Some keys, such as `http-snippet`, exist only in the ConfigMap.
+  const isAnnotation = annotations.some(({ names }) => names.includes(key))
+  if (!model.settings['allow-snippet-annotations'] || !isAnnotation) return []
   const prefix = model.options.annotationsPrefix
   const annotation = `${prefix}/${key}`
   return served.flatMap((ingress) => {
@@ -83,6 +86,7 @@ function checkSnippetAnnotations(
     const servers = model.servers
       .filter(({ host }) => hosts.includes(host))
       .map((server) => renderServer(server, renderModel).server)
+    // The rendered server blocks already contain the snippet, along with the generated directives.
     const conflict = firstConflict(text, servers)
     const message = snippetError(text, context, served, model) ?? conflict
     return message === undefined ? [] : annotationProblem(ingress, annotation, message)
@@ -127,8 +131,10 @@ function variableError(
   served: readonly Ingress[],
   model: Pick<Model, 'settings' | 'options'>,
 ): string | undefined {
-  const names = (text.match(/\$(?:\{\w+\}|\w+)/g) ?? []).join(' ')
-  const unknown = unknownVariable(names, (one) => generatedVariables.test(one) || isDefinedVariable(one, model, served))
+  // Keep only the `$name` and `${name}` parts of the text.
+  const references = (text.match(/\$(?:\{\w+\}|\w+)/g) ?? []).join(' ')
+  const isDefined = (name: string): boolean => generatedVariables.test(name) || isDefinedVariable(name, model, served)
+  const unknown = unknownVariable(references, isDefined)
   return unknown && `no snippet defines the variable ${unknown}`
 }
 
@@ -178,7 +184,10 @@ function firstConflict(snippet: string, servers: ConfigTree): string | undefined
   return nestedDirectives(plainTree(servers)).flatMap((parent) => conflictsIn(parent, snippetIdentities))[0]
 }
 
-/** Returns a key that is equal for two directives which nginx considers duplicates. */
+/**
+ * Returns a key that is equal for two directives which nginx considers duplicates. `location ^~ /a` and `location /a`
+ * both give `location /a`, and `access_by_lua_block` and `access_by_lua_file` both give `access_by_lua`.
+ */
 function identityOf(node: PlainNode): string {
   return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
 }

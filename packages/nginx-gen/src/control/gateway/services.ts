@@ -1,9 +1,12 @@
 // Plans the objects that give a Gateway its own address: a Service without a selector, and EndpointSlices that point at
 // the controller's Pods. ingress-ts writes them to the API server.
 //
-// Each listener port gets a local port of nginx. These allocations are recorded in a ConfigMap in the controller's
-// namespace, where a Gateway's owner cannot change them. Each entry maps a local port to a listener *socket*, as in
-// `20000: shop/web:443`.
+// A listener's *socket* is its Gateway and port, written `shop/web:443`, with `/UDP` appended for UDP. Each socket gets
+// a *local port*, on which nginx listens in the controller's Pods. TLS listeners that share a port with HTTPS get a
+// second local port, for TLS passthrough, under the socket `shop/web:443/TLS`.
+//
+// The allocations are recorded in a ConfigMap in the controller's namespace, where a Gateway's owner cannot change
+// them. Each entry maps a local port to a socket, as in `20000: shop/web:443`.
 
 import {
   type ClusterSnapshot,
@@ -81,17 +84,14 @@ export interface ExposedPort {
  * to nginx's TLS passthrough port.
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
+  // Maps a local HTTPS port to the passthrough port in front of it. Only a Gateway with its own address has `own`.
   const passthroughPorts = new Map(
-    // `ownPorts` has the local ports of a Gateway with its own address: its HTTPS port, and the passthrough port in
-    // front of it.
-    passthrough.flatMap(({ own: ownPorts }) =>
-      ownPorts === undefined ? [] : [[ownPorts.httpsPort, ownPorts.localPort]],
-    ),
+    passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
   )
-  const exposed = ports.map((one) => ({
-    ...one,
-    protocol: one.scheme.toUpperCase(),
-    localPort: passthroughPorts.get(one.localPort ?? 0) ?? one.localPort,
+  const exposed = ports.map((httpPort) => ({
+    ...httpPort,
+    protocol: httpPort.scheme.toUpperCase(),
+    localPort: passthroughPorts.get(httpPort.localPort ?? 0) ?? httpPort.localPort,
   }))
   return [...exposed, ...streams]
 }
@@ -101,14 +101,13 @@ export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayM
  * Gateway whose ports nginx has opened, and delete obsolete Services.
  */
 export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
-  const {
-    gateway,
-    options: { gateway: options },
-  } = model
-  if (gateway === undefined || options?.serviceType === undefined) return []
+  const gatewayModel = model.gateway
+  const options = model.options.gateway
+  if (gatewayModel === undefined || options?.serviceType === undefined) return []
   const existing = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
-  const gateways = gateway.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
-  const portsOf = groupBy(exposedPorts(gateway), (port) => printRef(port.gateway))
+  // `resolution` has the GatewayClasses and Gateways of this controller, each with its API `object`.
+  const gateways = gatewayModel.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
+  const portsOf = groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
   const wanted = gateways.flatMap(({ ref, object }) => {
     const ports = portsOf.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
@@ -122,7 +121,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
   // become invalid.
-  const lastGood = gateway.resolution.classes
+  const lastGood = gatewayModel.resolution.classes
     .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
     .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
   return [
@@ -148,16 +147,15 @@ function isObsolete({ metadata }: Service, options: GatewayOptions, snapshot: Ga
 }
 
 /**
- * Allocates a local port for each listener socket (a Gateway's protocol and port), and returns the write to the
- * ConfigMap if its data has changed. Ports are allocated round-robin, so that a freed port is not reused while load
- * balancers may still send traffic to it.
+ * Allocates a local port for each socket, and returns the write to the ConfigMap if its data has changed. Ports are
+ * allocated round-robin, so that a freed port is not reused while load balancers may still send traffic to it.
  *
  * @param lastGood - further entries for the ConfigMap, with the last valid parameters of each GatewayClass
  */
 function planPorts(
   gateways: readonly ResolvedGateway[],
   services: readonly Service[],
-  { options, stream }: Model,
+  model: Model,
   portsConfigMap: ConfigMap | undefined,
   lastGood: Readonly<Record<string, string>>,
 ): readonly InfrastructureWrite[] {
@@ -166,17 +164,7 @@ function planPorts(
   const recorded = recordedPorts(portsConfigMap)
   const gatewaysByNamespace = groupBy(gateways, ({ ref }) => ref.namespace)
   const sockets = [...gatewaysByNamespace.values()].flatMap((ofNamespace) => socketsWithinBudget(ofNamespace, recorded))
-  const wanted = new Set(sockets)
-  const taken = new Set<unknown>([
-    ...recorded.values(),
-    // A Gateway's owner can edit its Service, so reserve a `targetPort` only if it belongs to one of the listeners.
-    ...services.flatMap((service) =>
-      (service.spec?.ports ?? []).flatMap((port) => (wanted.has(socketOf(service, port)) ? [port.targetPort] : [])),
-    ),
-    ...stream.map(({ port }) => port),
-    // The controller's own ports, such as `httpPort`.
-    ...Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : [])),
-  ])
+  const taken = new Set<unknown>([...recorded.values(), ...portsInUse(model, services, new Set(sockets))])
   // The key `allocated` stores the position at which the round-robin search continues.
   let cursor = Math.abs(Number.parseInt(portsConfigMap?.data?.['allocated'] ?? '', 10)) || 0
   const allocate = (): number | undefined => {
@@ -197,13 +185,29 @@ function planPorts(
   }
   const isUpToDate = portsConfigMap === undefined ? entries.length === 0 : deepEqual(portsConfigMap.data, data)
   if (isUpToDate) return []
-  const [namespace = '', name = ''] = (options.gateway?.portsConfigMap ?? '').split('/')
+  const [namespace = '', name = ''] = (model.options.gateway?.portsConfigMap ?? '').split('/')
   return [
     {
       verb: portsConfigMap === undefined ? 'create' : 'update',
       object: { apiVersion: 'v1', kind: 'ConfigMap', metadata: portsConfigMap?.metadata ?? { namespace, name }, data },
     },
   ]
+}
+
+/** Returns the ports that must not be allocated, even if the ConfigMap does not record them. */
+function portsInUse(
+  { options, stream }: Model,
+  services: readonly Service[],
+  sockets: ReadonlySet<string>,
+): readonly unknown[] {
+  // A Gateway's owner can edit its Service, so a `targetPort` counts only if it belongs to one of the listeners.
+  const targetPorts = services.flatMap((service) =>
+    (service.spec?.ports ?? []).flatMap((port) => (sockets.has(socketOf(service, port)) ? [port.targetPort] : [])),
+  )
+  const tcpAndUdpServicePorts = stream.map(({ port }) => port)
+  // The options that are ports, such as `httpPort`.
+  const controllerPorts = Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : []))
+  return [...targetPorts, ...tcpAndUdpServicePorts, ...controllerPorts]
 }
 
 /**
@@ -219,10 +223,7 @@ function socketsWithinBudget(
   return recordedFirst.filter((socket, index) => index < budgets.gatewayPortsPerNamespace || recorded.has(socket))
 }
 
-/**
- * Returns the listener socket of a port of a Gateway's Service, as the ConfigMap records it: `namespace/gateway:port`,
- * followed by `/UDP` for UDP.
- */
+/** Returns the socket of a port of a Gateway's Service. The Gateway is the Service's owner. */
 function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort): string {
   return ownSocket({ metadata: { ...metadata, name: metadata?.ownerReferences?.[0]?.name ?? '' } }, { port, protocol })
 }
@@ -231,19 +232,15 @@ function socketOf({ metadata }: Service, { port, protocol = 'TCP' }: ServicePort
 function serviceOf(
   { metadata, spec }: Gateway,
   ports: readonly ExposedPort[],
-  { controllerName, ...options }: GatewayOptions,
+  { controllerName, serviceType: defaultServiceType = '' }: GatewayOptions,
 ): Service {
-  const { serviceType = options.serviceType ?? '', ...parameters } = ports[0]?.parameters ?? {}
+  const parameters: GatewayParameters = ports[0]?.parameters ?? {}
+  const { serviceType = defaultServiceType, ipFamilies, sourceRanges } = parameters
   const requestedAddresses = (spec?.addresses ?? []).flatMap(({ value }) => value || [])
   const families = new Set(requestedAddresses.map((address) => (address.includes(':') ? 'IPv6' : 'IPv4')))
   // The policy `Local` preserves the client's address, which source ranges and rate limits need.
-  const {
-    externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined,
-    ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined,
-    ipFamilies,
-    sourceRanges,
-  } = parameters
-  const serviceParameters = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
+  const { externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined } = parameters
+  const { ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined } = parameters
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? requestedAddresses[0] : undefined
@@ -251,6 +248,11 @@ function serviceOf(
     [`${gatewayGroup}/gateway-name`]: name,
     [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
   }
+  // The hash covers the inputs that `comparedFields` does not compare directly. The default traffic policy is not among
+  // them, because it follows from the type.
+  const optionalInputs = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
+  const hashedInputs: unknown[] = [uid, gatewayLabels, spec?.infrastructure, loadBalancerIP]
+  if (optionalInputs.some(Boolean)) hashedInputs.push(...optionalInputs)
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -264,16 +266,7 @@ function serviceOf(
       annotations: {
         ...spec?.infrastructure?.annotations,
         [controllerAnnotation]: controllerName,
-        // The hash covers the inputs that `comparedFields` does not compare directly.
-        [hashAnnotation]: hashText(
-          JSON.stringify([
-            uid,
-            gatewayLabels,
-            spec?.infrastructure,
-            loadBalancerIP,
-            ...(serviceParameters.some(Boolean) ? serviceParameters : []),
-          ]),
-        ),
+        [hashAnnotation]: hashText(JSON.stringify(hashedInputs)),
       },
       ownerReferences: [{ apiVersion: `${gatewayGroup}/v1`, kind: 'Gateway', name, uid, controller: true }],
     },
@@ -354,13 +347,17 @@ function sliceOf(
     endpoints: sources.filter((slice) => slice.addressType === addressType).flatMap(({ endpoints }) => endpoints ?? []),
     // Take the port from the ConfigMap, not from `targetPort`, so that an edited Service cannot expose another port of
     // the controller.
-    ports: (spec?.ports ?? []).flatMap((one) => {
-      const socket = socketOf(service, one)
+    ports: (spec?.ports ?? []).flatMap((servicePort) => {
+      const socket = socketOf(service, servicePort)
       // Use the TLS passthrough port only once the Service targets it, which shows that nginx has opened it.
       const passthroughPort = recorded.get(passthroughSocket(socket))
       const port =
-        passthroughPort !== undefined && passthroughPort === one.targetPort ? passthroughPort : recorded.get(socket)
-      return port === undefined ? [] : { name: one.name ?? '', protocol: one.protocol === 'UDP' ? 'UDP' : 'TCP', port }
+        passthroughPort !== undefined && passthroughPort === servicePort.targetPort
+          ? passthroughPort
+          : recorded.get(socket)
+      return port === undefined
+        ? []
+        : { name: servicePort.name ?? '', protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }
     }),
   }
 }

@@ -52,7 +52,9 @@ export interface TableOptions<V> {
 export class Graph {
   readonly #stages: PipelineStage[] = []
   readonly #tables: PipelineTable<never>[] = []
+  /** The cells that have read each input. A whole table is named like `#3`, and one of its keys like `#3 shop/web`. */
   readonly #readers = new Map<string, Cell[]>()
+  /** The cell being computed. */
   #current: Cell | undefined
 
   /** Adds a stage. Its position in `stageOrder` decides when it runs. */
@@ -168,6 +170,7 @@ export class PipelineTable<V> {
     return this.#values.get(key) ?? []
   }
 
+  /** Returns one of the values of a key, for a table in which a key has only one. */
   get(key: string): V | undefined {
     return this.all(key)[0]
   }

@@ -1,6 +1,7 @@
 // The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that
 // backend. base-config-stages.ts adds them. A *stage* is one step of the computation, and a *cell* is its run for one
-// key. A cell runs again when something that it read changes; see ../graph/graph.ts.
+// key. A cell runs again when something that it read changes; see ../graph/graph.ts. Stages pass values to each other
+// in tables, most of which are in `outputs`. A table with a single value stores it under the key `''`.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
@@ -41,8 +42,10 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
     outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
+    // `data.backends` is the text that nginx's Lua balancer reads from shared memory.
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
       outputs.data.backends.put(key, text)
+    // Report the targets of an ExternalName Service that are addresses which backends may not use.
     outputs.putProblems(
       forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
     )

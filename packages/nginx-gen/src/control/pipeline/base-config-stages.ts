@@ -3,6 +3,11 @@
 //
 // These stages render the *base configuration*: nginx.conf without its settings classes. A settings class is a named
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
+//
+// Most hosts and routes are not in nginx.conf. They are in the *routing table*, which Lua reads from shared memory.
+// `form` says how much Lua holds, and so whether there is such a table (see read/flags/form.ts). A `Model` is the
+// translated cluster that is rendered: its servers, backends and Gateways. An `extension` is the user's `--extension`
+// module, whose `transform` may edit the tree of nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -56,7 +61,7 @@ export interface BaseConfigStages {
 /** Adds the stages `flag-services`, `backends`, `base-config` and `stream-nginx` to the graph. */
 export function addBaseConfigStages(
   parts: StageParts,
-  { ingress, gateway }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
+  { ingress, gateway: gatewayStages }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
   options: Pick<StateRendererOptions, 'paths' | 'filesDir' | 'fallbackCertificate'> & {
     readonly sharedDicts: () => DictionarySizes
     readonly streamNginx?: StreamNginxOptions | undefined
@@ -71,25 +76,25 @@ export function addBaseConfigStages(
     outputs.backends.values().toSorted((a, b) => compareText(a.name, b.name))
   const assembleModel = (
     hosts: TranslatedHosts,
-    gateways: GatewayModel | undefined,
+    gatewayModel: GatewayModel | undefined,
     backends: Model['backends'],
   ): Model => ({
     ...modelOf(settings(), hosts),
     backends,
-    ...(gateways && { gateway: { ...gateways, passthrough: gateway.passthrough.get('') ?? [] } }),
+    ...(gatewayModel && { gateway: { ...gatewayModel, passthrough: gatewayStages.passthrough.get('') ?? [] } }),
   })
   // Fills in the TCP and UDP ports: `stream` has those of the ConfigMaps, and `gateway.streams` those of Gateways.
   const withStreams = (model: Model): Model => ({
     ...model,
     stream: streams.get('') ?? [],
-    ...(model.gateway && { gateway: { ...model.gateway, streams: gateway.streams.get('') ?? [] } }),
+    ...(model.gateway && { gateway: { ...model.gateway, streams: gatewayStages.streams.get('') ?? [] } }),
   })
   // TCP and UDP ports go to a separate nginx. If an extension transforms the configuration tree, they stay in the main
   // nginx.conf, where the extension expects them.
   const usesStreamNginx = (): boolean =>
     options.streamNginx !== undefined && settings().extension?.transform === undefined
-  const withAllRoutes = (gateways: GatewayModel | undefined): GatewayModel | undefined =>
-    gateways && gateway.complete(gateways, gateway.routes.values(), /* isSorted */ true)
+  const withAllRoutes = (gatewayModel: GatewayModel | undefined): GatewayModel | undefined =>
+    gatewayModel && gatewayStages.complete(gatewayModel, gatewayStages.routes.values(), /* isSorted */ true)
   // If TLS passthrough needs the njs script, adds it to the files of the HTTP nginx and returns the paths with which
   // nginx.conf refers to it.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
@@ -104,9 +109,9 @@ export function addBaseConfigStages(
   // Assembles the model of what nginx.conf contains.
   const baseConfigModel = (): Model => {
     const { form, extension } = settings()
-    const withoutRoutes = gateway.gateways.get('')
+    const withoutRoutes = gatewayStages.gateways.get('')
     // `challenges` are the ACME challenges that routes answer on the hosts of Ingresses.
-    const gateways = withoutRoutes && { ...withoutRoutes, challenges: gateway.challenges.values() }
+    const gatewayModel = withoutRoutes && { ...withoutRoutes, challenges: gatewayStages.challenges.values() }
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
@@ -115,7 +120,7 @@ export function addBaseConfigStages(
     const includesRoutes = ingress.layout.get('')?.usesRoutingTable === false
     const model = assembleModel(
       hosts,
-      includesRoutes ? withAllRoutes(gateways) : gateways,
+      includesRoutes ? withAllRoutes(gatewayModel) : gatewayModel,
       hasBackends ? sortedBackends() : [],
     )
     return {
@@ -124,8 +129,29 @@ export function addBaseConfigStages(
       tableNames: outputs.tableNames.values(),
     }
   }
-  const baseConfigStage = graph.stage('base-config', () => {
+  // Renders nginx.conf, and publishes the routing table entries of the hosts in `model`.
+  const render = (model: Model, paths: ConfigPaths): WantedBaseConfig => {
     const { form, extension, model: settingsModel } = settings()
+    const baseConfig = hasRoutingTable(form)
+      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
+      : undefined
+    const usesSettingsClasses = baseConfig !== undefined && baseConfig.used.size > 0
+    if (!usesSettingsClasses) {
+      // Nothing is added later, so nginx.conf is complete, and its text serves as its ID.
+      const tree: ConfigTree = baseConfig?.treeWith([]) ?? staticRenderer.render(model, paths)
+      const text = printConfig(extension?.transform?.(tree, model) ?? tree)
+      return { id: text, textWith: () => text, model, routingTableHosts: new Set(), classes: [] }
+    }
+    outputs.putRoutes(baseConfig.table, baseConfig.used.values())
+    return {
+      id: baseConfig.hash,
+      textWith: (classes) => printConfig(withClasses(baseConfig, classes)),
+      model,
+      routingTableHosts: new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : []))),
+      classes: [...baseConfig.used.keys()],
+    }
+  }
+  const baseConfigStage = graph.stage('base-config', () => {
     const model = baseConfigModel()
     const certificate = defaultCertificateFile(model, options.fallbackCertificate)
     const { filesDir } = options
@@ -137,33 +163,15 @@ export function addBaseConfigStages(
     const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...putScript(model) }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
-    // `form` says how much of the configuration Lua holds (see read/flags/form.ts).
-    const baseConfig = hasRoutingTable(form)
-      ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
-      : undefined
-    // `used` has the settings classes that the routes use. If there are none, the code after this block prints the
-    // complete nginx.conf, and that text serves as its ID.
-    if (baseConfig !== undefined && baseConfig.used.size > 0) {
-      outputs.putRoutes(baseConfig.table, baseConfig.used.values())
-      const routingTableHosts = new Set(baseConfig.hosts.flatMap(({ kind, host }) => (kind === 'routed' ? host : [])))
-      const textWith: WantedBaseConfig['textWith'] = (classes) => printConfig(withClasses(baseConfig, classes))
-      return baseConfigs.put('', {
-        id: baseConfig.hash,
-        textWith,
-        model,
-        routingTableHosts,
-        classes: [...baseConfig.used.keys()],
-      })
-    }
-    const tree: ConfigTree = baseConfig?.treeWith([]) ?? staticRenderer.render(model, paths)
-    const text = printConfig(extension?.transform?.(tree, model) ?? tree)
-    baseConfigs.put('', { id: text, textWith: () => text, model, routingTableHosts: new Set(), classes: [] })
+    baseConfigs.put('', render(model, paths))
   })
   const streamNginxModel = (): Model => {
     const { model } = baseConfigs.get('') as WantedBaseConfig
     return usesStreamNginx() ? withStreams(model) : withoutStreams(model)
   }
-  const streamStage = addStreamStage(parts, streamNginxModel, () => baseConfigs.committed('')?.model, options)
+  // The committed value is the one that nginx has loaded.
+  const runningModel = (): Model | undefined => baseConfigs.committed('')?.model
+  const streamStage = addStreamStage(parts, streamNginxModel, runningModel, options)
   return {
     clusterWideStages: [flagStage, baseConfigStage, streamStage.stage],
     wantedStreams: streamStage.wanted,
@@ -171,7 +179,7 @@ export function addBaseConfigStages(
     baseConfigs,
     model: () => {
       const model = withStreams(
-        assembleModel(ingress.hosts('all'), withAllRoutes(gateway.gateways.get('')), sortedBackends()),
+        assembleModel(ingress.hosts('all'), withAllRoutes(gatewayStages.gateways.get('')), sortedBackends()),
       )
       const certificates = outputs.certificates.values().toSorted((a, b) => compareText(a.id, b.id))
       return { ...model, tls: { ...model.tls, certificates } }

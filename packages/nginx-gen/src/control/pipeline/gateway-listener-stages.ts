@@ -3,8 +3,15 @@
 // gateway-stages.ts adds them.
 //
 // Each `put…` function is one stage or part of one, and writes its result into tables that later stages read (see
-// ../graph/graph.ts). A table with a single value uses the key `''`. The *shared address* is that of the Ingresses,
-// which a Gateway without its own Service also uses.
+// ../graph/graph.ts). `tables` has those of the Gateway API stages, and `outputs` those of the whole pipeline. A table
+// with a single value uses the key `''`.
+//
+// - The *scope* has the options and indexes for resolving routes. It is absent if Gateway API is not served.
+// - A *parent* is what a route's `parentRefs` name: a Gateway or a ListenerSet.
+// - The *shared address* is that of the Ingresses, which a Gateway without its own Service also uses. There, objects
+//   compete for host names. A *claimant* is an object together with the names that it wants.
+// - A *socket* is the name of a listener's port in nginx: `http` or `https` on the shared address, or else a number.
+// - `reader` parses the annotations of an Ingress, with their defaults from the main ConfigMap.
 
 import { printRef } from '@kubewire/kube-model'
 import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -74,13 +81,14 @@ function putPorts(parts: GatewayStageParts): void {
   // Collects the certificates, files and policy values that the ports need.
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolution.gateways, context.snapshot, model.options.gateway, resources)
-  // `denied` is set if an access restriction in the main ConfigMap cannot be applied, and says why every route must
-  // then answer 503. `reader({})` parses an Ingress without annotations, so its result depends only on the ConfigMap.
-  const gateway = { resolution, ports, features: resources.features, denied: reader({}).denied, loaded: [] }
-  const withGateway = withGatewayParts(model, gateway, { ...resources, backends: [] })
+  // If an access restriction in the main ConfigMap cannot be applied, this says why every route must answer 503. It is
+  // read from an Ingress without annotations, which has only what it inherits from the ConfigMap.
+  const { denied } = reader({})
+  const gateway = { resolution, ports, features: resources.features, denied, loaded: [] }
+  const modelWithGateways = withGatewayParts(model, gateway, { ...resources, backends: [] })
   tables.gateways.put('', gateway)
-  outputs.putResources(withGateway)
-  reportErrors(parts, gatewayFaults(withGateway))
+  outputs.putResources(modelWithGateways)
+  reportErrors(parts, gatewayFaults(modelWithGateways))
   // An invalid listener is "closed": the hosts of its routes answer 503.
   for (const listener of closedListeners(gateway))
     tables.invalidListenerSockets.put(listenerId(listener), listener.socket)

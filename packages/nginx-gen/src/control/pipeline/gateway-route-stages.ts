@@ -3,7 +3,12 @@
 //
 // - `routes` attaches the route to its listeners and claims its host names.
 // - `served-routes` runs when the owners of all host names are known. It hands the route to the stages that compute its
-//   status and its entries in nginx's routing table.
+//   status and its entries in nginx's routing table, which Lua reads from shared memory.
+//
+// A route "claims" a host name by recording that it wants it. The `ownership` stage, which runs in between, decides
+// among the Ingresses and routes that want the same name. A listener's `socket` is the name of its port in the routing
+// table, such as `http`. Results are published with `put`, into `tables` (those of the Gateway API stages) or `outputs`
+// (those of the whole pipeline).
 
 import { printRef } from '@kubewire/kube-model'
 import {
@@ -82,7 +87,8 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   const options = resolveOptions(settings().context, settings().reader, extensions)
   const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
   claimHostnames(parts, key, attached)
-  // Record the listeners that lose their hostname to another object, and the regexes that nginx must compile.
+  // Record the listeners that lose their hostname to another object, and the regexes that nginx must compile. A
+  // regex's value names the Ingress that uses it, so it is empty for a route.
   for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
   for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
   // The status of a BackendTLSPolicy lists the Gateways whose routes use its Service.
@@ -121,10 +127,12 @@ function serveRoute(
   const listeners = attached.listeners.flatMap(({ id }) => tables.servedListeners.get(id) ?? [])
   const route = withAllowedHosts(parts, attached.route, listeners)
   for (const challenge of route.challenges ?? []) tables.challenges.put(`${challenge.host}${challenge.path}`, challenge)
+  // Collects the backends, files and filter values that the route needs.
   const resources = new Resources(context, reader, model)
   if (listeners.length > 0) resources.addRoute(route, attached.extensions)
   // `features` has the parsed values of the route's ExtensionRef filters.
   const { features } = resources
+  // The status starts again from `attached.route`, because it must report the host names that `route` no longer has.
   consumers.putStatus(key, {
     route: withHostAndConflictConditions(parts, attached, listeners, features),
     listeners,
@@ -172,14 +180,13 @@ function withHostAndConflictConditions(
   features: GatewayModel['features'],
 ): ResolvedRoute {
   const { outputs, settings, tables } = parts
-  const tlsListeners = attached.listeners.filter(
+  const sharedTlsListeners = attached.listeners.filter(
     ({ object, gateway }) => object.protocol === 'TLS' && tables.sharedGateways.get(printRef(gateway)),
   )
-  const route = withShadowedHost(
-    withAllowedHosts(parts, withLostHosts(attached.route, listeners), listeners),
-    [...listeners.filter(({ isShared }) => isShared), ...tlsListeners],
-    outputs.hosts,
-  )
+  const sharedListeners = [...listeners.filter(({ isShared }) => isShared), ...sharedTlsListeners]
+  const allowed = withAllowedHosts(parts, withLostHosts(attached.route, listeners), listeners)
+  // On the shared address, a host name is "shadowed" if an Ingress serves it (`outputs.hosts`).
+  const route = withShadowedHost(allowed, sharedListeners, outputs.hosts)
   return withAccessConflicts(route, listeners, features, settings().model.settings)
 }
 

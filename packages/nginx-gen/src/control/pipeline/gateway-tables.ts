@@ -1,6 +1,10 @@
 // The tables that the Gateway API stages of the controller's pipeline share. A stage is a computation that runs once
 // per key (such a run is a cell), and reruns when a table entry that it read changes; see ../graph/graph.ts.
 // gateway-stages.ts creates the tables. A table with a single value stores it under the key ''.
+//
+// To "resolve" a Gateway API object is to validate it and follow its references, which also gives its status
+// conditions. A table with `isEqual` does not rerun its readers for an equal value. One with `hasJournal` also
+// remembers the values that nginx last accepted, from which statuses are written.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -33,7 +37,9 @@ export interface ServedListener extends ParentListener {
   readonly isShared: boolean
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
+  /** The settings that the Gateway's `parametersRef` applies to all its routes. */
   readonly policy: GatewayPolicy | undefined
+  /** How the port verifies client certificates. */
   readonly clientValidation: GatewayPort['clientValidation']
 }
 
@@ -45,7 +51,7 @@ export interface ServedRoute {
 }
 
 export interface GatewayTables {
-  /** The options and indexes for resolving routes. Empty if Gateway API is not served. */
+  /** A single value: the options and indexes for resolving routes. Empty if Gateway API is not served. */
   readonly scopes: PipelineTable<RouteScope>
   /** The listeners of each Gateway or ListenerSet. */
   readonly parents: PipelineTable<readonly ParentListener[]>
@@ -53,7 +59,7 @@ export interface GatewayTables {
    * The Gateways on the shared address. `servesOthers` says whether the Gateway accepts routes from other namespaces.
    */
   readonly sharedGateways: PipelineTable<{ readonly servesOthers: boolean }>
-  /** The Gateways and their ports, without routes. */
+  /** A single value: all Gateways and their ports, without routes. */
   readonly gateways: PipelineTable<GatewayModel>
   /** The listeners that nginx serves, by `listenerId`. */
   readonly servedListeners: PipelineTable<ServedListener>
@@ -68,7 +74,7 @@ export interface GatewayTables {
    * namespace, one of its hostnames, and the parent's namespace (see `attachmentKeys`).
    */
   readonly crossNamespaceAttachments: PipelineTable<true>
-  /** The routes, with all their status conditions. */
+  /** The routes with all their status conditions, by `KIND namespace/name`. */
   readonly routes: PipelineTable<ResolvedRoute>
   /** The parsed values of the ExtensionRef filters of served routes, by `extensionKey`. */
   readonly features: PipelineTable<FeatureValues>
@@ -78,17 +84,18 @@ export interface GatewayTables {
   readonly challenges: PipelineTable<Challenge>
   /** For each Service, the Gateways whose routes use it, for the status of BackendTLSPolicies. */
   readonly policyUsers: PipelineTable<ObjectRef>
-  /** The BackendTLSPolicies with their status. */
+  /** A single value: the BackendTLSPolicies with their status. */
   readonly policies: PipelineTable<GatewayResolution['policies']>
-  /** The ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
+  /** A single value: the ports of TLS, TCP and UDP routes that the TCP/UDP nginx serves. */
   readonly streams: PipelineTable<readonly GatewayStream[]>
-  /** The TLS listeners that share a port with HTTPS, and their routes. */
+  /** A single value: the TLS listeners that share a port with HTTPS, and their routes. */
   readonly passthrough: PipelineTable<readonly GatewayPassthrough[]>
 }
 
 /** The dependencies of the functions that add Gateway API stages. */
 export interface GatewayStageParts extends StageParts {
   readonly tables: GatewayTables
+  /** Says whether routes go into the Lua routing table, and which server blocks could capture their hosts. */
   readonly layout: PipelineTable<HostLayout>
 }
 

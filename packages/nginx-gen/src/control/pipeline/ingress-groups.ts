@@ -4,6 +4,9 @@
 // Ingresses that share a host name are in the same group. A shared backend links two Ingresses in only two cases: its
 // name is ambiguous (the Services `shop/eu-api` and `shop-eu/api` give the same name), or one group modifies its
 // backends, with a canary, cookie affinity or the `default-backend` annotation.
+//
+// A backend's name has the form `NAMESPACE-SERVICE-PORT`. An Ingress's key is its `namespace/name`, and its `features`
+// are its parsed annotations.
 
 import { keyOf } from '@kubewire/kube-model'
 import { errorHandling, substitutePrefix } from '../../read/annotations/default-backend.ts'
@@ -17,14 +20,16 @@ import type { ParsedIngress } from '../../read/translate/drafts.ts'
 export class IngressGroups {
   /** The parsed Ingresses, by `namespace/name`. */
   readonly #parsedIngresses = new Map<string, ParsedIngress>()
+  /** The name of each Ingress's group. */
   readonly #groupOf = new Map<string, string>()
+  /** The keys of each group's Ingresses. */
   readonly #members = new Map<string, readonly string[]>()
   /** The Ingresses that use each host name. */
   readonly #hosts = new Map<string, string[]>()
   /** For each backend name, the Services that map to it, each with the Ingresses that use it. */
   readonly #backends = new Map<string, Map<string, string[]>>()
   /** For each backend name, the group that modifies that backend. */
-  readonly #changedBy = new Map<string, string>()
+  readonly #modifiedBy = new Map<string, string>()
   /**
    * Returns the host names that link an Ingress to others. A name that appears only under `spec.tls` does not count.
    */
@@ -74,7 +79,8 @@ export class IngressGroups {
       const group = this.#groupOf.get(key)
       if (group === undefined) return
       for (const parsed of this.members(group))
-        for (const { name } of backendsOf(parsed)) if (this.#changedBy.get(name) === group) this.#changedBy.delete(name)
+        for (const { name } of backendsOf(parsed))
+          if (this.#modifiedBy.get(name) === group) this.#modifiedBy.delete(name)
       for (const member of this.#members.get(group) ?? []) {
         this.#groupOf.delete(member)
         ungrouped.add(member)
@@ -98,10 +104,12 @@ export class IngressGroups {
   // of the first Ingress, and becomes the group's name.
   #collect(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
-    const hosts = new Set<string>()
-    const unfollowedBackends = new Set<string>()
+    // To "follow" a host or backend is to add all Ingresses that use it to the group.
+    const followedHosts = new Set<string>()
     const followedBackends = new Set<string>()
-    let changesBackends = false
+    // The members' other backends. They link no Ingresses, unless a later member turns out to modify its backends.
+    const unfollowedBackends = new Set<string>()
+    let modifiesBackends = false
     const absorb = (keys: readonly string[] = []): void => {
       for (const key of keys) {
         dissolve(key)
@@ -112,17 +120,17 @@ export class IngressGroups {
     for (const key of members) {
       const parsed = this.#parsedIngresses.get(key) as ParsedIngress
       for (const host of this.hostsOf(parsed)) {
-        if (hosts.has(host)) continue
-        hosts.add(host)
+        if (followedHosts.has(host)) continue
+        followedHosts.add(host)
         absorb(this.#hosts.get(host))
       }
       const newBackends = backendsOf(parsed).flatMap(({ name }) => (followedBackends.has(name) ? [] : name))
       for (const name of newBackends) unfollowedBackends.add(name)
-      changesBackends ||= changesItsBackends(parsed)
+      modifiesBackends ||= modifiesItsBackends(parsed)
       // Once a member modifies its backends, the backends of all earlier members must be followed too.
-      for (const name of changesBackends ? unfollowedBackends : newBackends) {
+      for (const name of modifiesBackends ? unfollowedBackends : newBackends) {
         const byService = this.#backends.get(name) ?? new Map<string, string[]>()
-        const isModified = changesBackends || this.#changedBy.has(name)
+        const isModified = modifiesBackends || this.#modifiedBy.has(name)
         const isAmbiguous = byService.size > 1
         if (!isModified && !isAmbiguous) continue
         unfollowedBackends.delete(name)
@@ -131,7 +139,7 @@ export class IngressGroups {
       }
     }
     for (const key of members) this.#groupOf.set(key, group)
-    if (changesBackends) for (const name of followedBackends) this.#changedBy.set(name, group)
+    if (modifiesBackends) for (const name of followedBackends) this.#modifiedBy.set(name, group)
     this.#members.set(group, [...members])
   }
 
@@ -183,6 +191,7 @@ function backendsOf({ backendRefs, namespace, features }: ParsedIngress): readon
   return backends
 }
 
-function changesItsBackends({ features }: ParsedIngress): boolean {
+/** Reports whether an annotation modifies the Ingress's backends. A family is a set of related annotations. */
+function modifiesItsBackends({ features }: ParsedIngress): boolean {
   return builtInFamilies.some((family) => family.changesBackends(featureOf(features, family)))
 }

@@ -47,9 +47,10 @@ export const needsListingTestOf: (layout: HostLayout) => (name: NamePattern) => 
   ({ patterns }: HostLayout) => createNeedsListing(patterns),
 )
 
+/** A translated group: its Ingresses, servers and `from-to-www-redirect` redirects. */
 interface Group extends TranslatedHosts {
   /** The servers whose own settings require a server block. */
-  readonly blocks: readonly Server[]
+  readonly serversNeedingBlocks: readonly Server[]
   /**
    * The group's routing table entries and the named locations that they use. `undefined` if the group itself needs the
    * base configuration, whatever the `HostLayout`.
@@ -89,13 +90,16 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
   // The Ingresses that have changed since `regroup` last ran. `undefined` means removed.
   const changed = new Map<string, ParsedIngress | undefined>()
-  // `translated` has all groups, `layoutGroups` those that influence the layout, and `inBaseConfig` those in the base
-  // configuration. Each is keyed by group.
+  // All groups, by group name.
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
+  // The groups that influence the layout. They have their own table, so that other groups do not rerun `layout`.
   const layoutGroups = graph.table<Group>()
+  // A single value, under the key `''`.
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })
+  // The groups that go into nginx.conf.
   const inBaseConfig = graph.table<Group>()
 
+  // Called when an Ingress to translate is added, changed or removed. Adding a key to `dirty` schedules that cell.
   outputs.onTranslated = (key, chosen) => {
     changed.set(key, chosen?.parsed)
     regroupStage.dirty.add('')
@@ -107,10 +111,11 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const groupStage = graph.stage('groups', (key) => {
     const members = groups.members(key)
     if (members.length === 0) return
+    // `catchAllHost` is the host of rules that name none.
     const hasCatchAll = members.some((member) => groups.hostsOf(member).includes(catchAllHost))
     const group = translateGroup(members, hasCatchAll, parts)
     translated.put(key, group)
-    if (group.blocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
+    if (group.serversNeedingBlocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
   })
   const layoutStage = graph.stage('layout', () => {
     const { model, form, routingOf } = settings()
@@ -118,7 +123,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
     // `inspectServer` gives a `reason` for a server that needs a server block.
     const blocks = [
       ...builtIn.filter((server) => routingOf(model).inspectServer(server).reason !== undefined),
-      ...layoutGroups.values().flatMap((group) => group.blocks),
+      ...layoutGroups.values().flatMap((group) => group.serversNeedingBlocks),
     ]
     layout.put('', {
       usesRoutingTable: hasRoutingTable(form) && whyNoRouter(model) === undefined,
@@ -129,10 +134,14 @@ export function addIngressStages(parts: StageParts): IngressStages {
   // Puts each group either into the base configuration or into the routing table.
   const placementStage = graph.stage('placement', (key) => {
     const [group] = translated.peek(key)
-    const currentLayout = group && layout.get('')
-    if (group === undefined || currentLayout === undefined) return
+    if (group === undefined) return
+    const currentLayout = layout.get('')
+    if (currentLayout === undefined) return
     const isEveryGroupInBaseConfig = !currentLayout.usesRoutingTable || currentLayout.hasWildcardPassthrough
-    if (isEveryGroupInBaseConfig || group.routes === undefined) return inBaseConfig.put(key, group)
+    if (isEveryGroupInBaseConfig || group.routes === undefined) {
+      inBaseConfig.put(key, group)
+      return
+    }
     outputs.putRoutes(group.routes.table, group.routes.used.values())
     const names = namesOfHosts(
       group.servers.map(({ server }) => server),
@@ -143,7 +152,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
 
   // Translating no Ingresses yields only the built-in catch-all server.
   const builtInHosts = (): TranslatedHosts =>
-    translateHosts([], settings(), { fallback: placeholderBackend, slicesOf: () => [] }, [])
+    translateHosts([], settings(), { fallback: placeholderBackend, slicesOf: () => [] }, /* problems */ [])
   const hosts = (which: 'all' | 'base-config'): TranslatedHosts => {
     const all = (which === 'all' ? translated : inBaseConfig).values()
     const servers = all.flatMap((group) => group.servers)
@@ -185,14 +194,10 @@ function translateGroup(
   )
   const problems: Problem[] = []
   const slicesOf = hasEndpoints ? base.slicesOf : () => []
-  const { backends, ingresses, redirects, ...all } = translateHosts(
-    members.toSorted(byAge),
-    base,
-    { fallback: placeholderBackend, slicesOf },
-    problems,
-  )
+  const hosts = translateHosts(members.toSorted(byAge), base, { fallback: placeholderBackend, slicesOf }, problems)
+  const { backends, ingresses, redirects } = hosts
   // Every translation yields a catch-all server. Keep it only in the group that has an Ingress without a host.
-  const servers = all.servers.filter(({ server }) => hasCatchAll || server.host !== catchAllHost)
+  const servers = hosts.servers.filter(({ server }) => hasCatchAll || server.host !== catchAllHost)
   const model = modelOf(base, { ingresses, servers, redirects })
   outputs.putProblems(problems)
   for (const member of ingresses) outputs.putDiagnostics(diagnosePorts(member, base.context))
@@ -207,18 +212,19 @@ function translateGroup(
       outputs.backendDefinitions.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
   }
   putHosts(model, outputs)
-  if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, blocks: [], routes: undefined }
+  if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, serversNeedingBlocks: [], routes: undefined }
   const routing = base.routingOf(model)
   // `reason` says why a server cannot be served from the routing table.
-  const blocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
-  const needsServerBlock = hasCatchAll || blocks.length > 0 || (wwwRedirectsNeedBlocks(model) && redirects.length > 0)
+  const serversNeedingBlocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
+  const needsServerBlock =
+    hasCatchAll || serversNeedingBlocks.length > 0 || (wwwRedirectsNeedBlocks(model) && redirects.length > 0)
   const needsStreamBlock = model.streamSnippets.length > 0 || model.servers.some(({ passthrough }) => passthrough)
   const isInBaseConfig = needsServerBlock || needsStreamBlock
   return {
     ingresses,
     servers,
     redirects,
-    blocks,
+    serversNeedingBlocks,
     routes: isInBaseConfig ? undefined : routesOf(model.servers, model.wwwRedirects, routing),
   }
 }

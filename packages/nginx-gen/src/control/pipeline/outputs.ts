@@ -1,6 +1,11 @@
-// The tables that the pipeline's stages share, and from which the synchronizer reads its results. A table with a
-// journal also tracks which changes have not yet been pushed to nginx or reported. ../graph/graph.ts explains tables
-// and journals.
+// The tables that the ingress controller's pipeline fills as it turns Kubernetes objects into nginx's configuration.
+// Later stages (steps) of the pipeline read them, and so does the synchronizer, which pushes the results to nginx.
+//
+// A table is a map from a string to one or more values (../graph/graph.ts). A *journaled* table also remembers each
+// key's value as it was last *committed*, that is, pushed to nginx or reported. Its pending changes are thus known.
+//
+// The *routing table* is not such a table. It is data in nginx's shared memory, from which Lua serves the hosts that
+// have no server block. To *translate* an Ingress is to convert it into servers and backends.
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
@@ -42,54 +47,87 @@ export interface PatternUse {
   readonly ingress?: { readonly key: string; readonly field: string }
 }
 
-/**
- * `wanted` is the Ingress as it is in the cluster. `ingress` is the version that is served, which may be an older one.
- */
+/** An Ingress whose requests are served. */
 export interface ServedIngress {
+  /** The version that is served. If the current one is unusable, it is the last one that nginx accepted. */
   readonly ingress: Ingress
+  /** The Ingress as it is in the cluster. */
   readonly wanted: Ingress
 }
 
-/**
- * An Ingress as it is in the cluster (`wanted`), the version that was chosen for translation, and that version in
- * parsed form.
- */
+/** An Ingress, with the version of it that is translated. */
 export interface ChosenIngress {
+  /** The Ingress as it is in the cluster. */
   readonly wanted: Ingress
+  /** Which version was chosen: `wanted`, the last one that nginx accepted, or a replacement whose paths answer 503. */
   readonly version: IngressVersion
+  /** The chosen version, with its annotations parsed. */
   readonly parsed: ParsedIngress
 }
 
 /** The shared tables. */
 export class Outputs {
-  /** The contents of nginx's shared dictionaries, as text by key. */
+  // What nginx receives
+
+  /**
+   * The contents of nginx's shared dictionaries (`lua_shared_dict`), as text by key. `backends` has the endpoints,
+   * `servers` the certificate ID of each host, `certificates` the PEM of each ID, and `routes` the routing table.
+   */
   readonly data: { readonly [K in keyof DynamicData]: PipelineTable<string> }
   /** The bytes that each kind of data takes in its shared dictionary. */
   readonly bytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
   /** The settings classes in use, by name. Each is a named location that all paths with equal settings share. */
   readonly classes: PipelineTable<SettingsClass>
+  /** The files that nginx reads from disk, such as CA bundles, by file name. */
   readonly files: PipelineTable<NamedFile>
-  readonly certificates: PipelineTable<Certificate>
-  /** The definitions of each backend, by backend name. */
-  readonly backendDefinitions: PipelineTable<BackendDefinition>
-  /** Called when the definitions of a backend have changed. */
-  onBackendDefinition: (name: string) => void = () => {}
-  readonly backends: PipelineTable<Backend>
-  /** The DNS names of ExternalName Services, which the daemon must resolve. */
-  readonly externalNames: PipelineTable<true>
-  /** The regexes in paths and matches, which nginx must compile before they are pushed. */
+  /** The regexes in paths and matches, as keys. nginx must compile them before they are pushed. */
   readonly patterns: PipelineTable<PatternUse>
+  /**
+   * The host names of the routing table that a `server_name` must list, because a wildcard or regex server block would
+   * otherwise take their requests.
+   */
+  readonly tableNames: PipelineTable<TableName>
+
+  // Ingresses, by `namespace/name`
+
   /** The Ingresses that are served in their current or last good version. */
   readonly served: PipelineTable<ServedIngress>
   /**
-   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes denials: the
-   * synthetic Ingresses that return 503 in place of rejected ones.
+   * The Ingresses to translate, without the host names that they may not use. Unlike `served`, it includes the
+   * replacements that answer 503 in place of rejected Ingresses.
    */
   readonly translated: PipelineTable<ChosenIngress>
-  /** Called when an entry of `translated` has changed. */
+  /** Called when an entry of `translated` has changed. ingress-stages.ts sets it. */
   onTranslated: (key: string, chosen: ChosenIngress | undefined) => void = () => {}
-  /** The routes and listeners that claim host names on the address that Gateways share with Ingresses. */
+
+  // The results of translation
+
+  /**
+   * The servers, by lower-case host. The last committed values of this table and of `attachments` show which access
+   * checks the running nginx applies.
+   */
+  readonly servers: PipelineTable<Server>
+  /** Each Gateway API route as it is attached to a listener, by routing table key and route. */
+  readonly attachments: PipelineTable<RouteAttachment>
+  /** The parsed certificates, by ID. `data.certificates` has the text that nginx gets for them. */
+  readonly certificates: PipelineTable<Certificate>
+  /** All definitions of each backend, by backend name. Several Ingresses and routes may use the same Service port. */
+  readonly backendDefinitions: PipelineTable<BackendDefinition>
+  /** Called when the definitions of a backend have changed. backend-stages.ts sets it. */
+  onBackendDefinition: (name: string) => void = () => {}
+  /** The chosen definition of each backend, with its endpoints. `data.backends` has the text that nginx gets for it. */
+  readonly backends: PipelineTable<Backend>
+  /** The DNS names of ExternalName Services, as keys. The daemon must resolve them. */
+  readonly externalNames: PipelineTable<true>
+
+  // The ownership of host names. An object "claims" the names that it wants, and loses those that belong to another.
+
+  /** The Ingress that serves each host name. */
+  readonly hosts: PipelineTable<IngressHost>
+  /** The claims of routes and listeners on the address that Gateways share with Ingresses, by object. */
   readonly gatewayClaimants: PipelineTable<Claimant>
+  /** The host names that each object may not use, by a reference such as `Ingress shop/web`. */
+  readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
   /** The listeners whose hostname belongs to another object, by `listenerId`. */
   readonly takenListeners: PipelineTable<TakenListener>
   /**
@@ -98,25 +136,16 @@ export class Outputs {
   readonly foreignHosts: PipelineTable<readonly string[]>
   /** With `--host-ownership`, the pending write to the ConfigMap that records the owners of host names. */
   readonly ownerRecord: PipelineTable<NonNullable<ReturnType<typeof planOwnerRecord>>>
-  /** The host names that each object may not use, by `printRef` of the object. */
-  readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
-  /** The host names in the Lua routing table whose requests a wildcard or regex server block could take instead. */
-  readonly tableNames: PipelineTable<TableName>
-  /** The Ingress that serves each host name. */
-  readonly hosts: PipelineTable<IngressHost>
+
+  // Reports, each by its printed text
+
+  /** The errors and warnings about the objects themselves, such as an invalid annotation. */
   readonly problems: PipelineTable<Problem>
   /**
-   * The warnings of diagnostics.ts. The daemon commits them (clears them from the journal) when it logs them, without
-   * waiting for a sync to succeed.
+   * The warnings about the live state of the cluster, such as a Service without endpoints (diagnostics.ts). The daemon
+   * commits them when it logs them, without waiting for a sync to succeed.
    */
   readonly diagnostics: PipelineTable<Problem>
-  /**
-   * The servers, by lower-case host. The last committed values of this table and of `attachments` show which access
-   * checks the running nginx applies.
-   */
-  readonly servers: PipelineTable<Server>
-  /** Each route as it is attached to a listener, by routing table key and route. */
-  readonly attachments: PipelineTable<RouteAttachment>
 
   constructor(graph: Graph) {
     const journaled = <V>(): PipelineTable<V> => graph.table<V>({ hasJournal: true })

@@ -10,6 +10,9 @@
 // - data for shared memory: routes, endpoints and certificates, which need no reload;
 // - *settings classes*: named locations, each shared by all paths with equal settings;
 // - the *base configuration*: the rest of nginx.conf.
+//
+// An Ingress or setting that nginx rejects is *quarantined*: it is replaced by its *last good* version, the last one
+// that nginx accepted, until it or its inputs change.
 
 import { deepEqual, type Ingress, keyOf, type ObjectKey, type Problem, type WithProblems } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -47,7 +50,7 @@ import type { SessionRules } from '../sessions/session-rules.ts'
 import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './base-config-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
-import { Outputs } from './outputs.ts'
+import { type ChosenIngress, Outputs } from './outputs.ts'
 import { createSessionRules } from './session-rules.ts'
 import type { PipelineSettings } from './stage-parts.ts'
 import type { WantedStreams } from './stream-stage.ts'
@@ -66,12 +69,15 @@ export class Pipeline {
   readonly quarantine: Quarantine
   readonly gateway: GatewayStages
   readonly view: ClusterView
+  /** The file paths, and in `options.options` the controller's flags. */
   options: PipelineOptions
+  /** The user's `--extension` module, which may add annotations (`families`) or edit nginx.conf (`transform`). */
   extension: NamedExtension | undefined
   /** The configuration that the TCP/UDP nginx has confirmed. The daemon sets it. */
   acceptedStreams: WantedStreams | undefined
   readonly #graph = new Graph()
   readonly #settingStage: PipelineStage
+  /** The stages that choose which version of each Ingress is translated. */
   readonly #versions: VersionStages
   readonly #ingress: IngressStages
   readonly #baseConfigStages: BaseConfigStages
@@ -83,6 +89,7 @@ export class Pipeline {
   #settingsInputs: unknown
   /** The sizes to which nginx's shared dictionaries (`lua_shared_dict`) have grown. */
   #sharedDicts: DictionarySizes = {}
+  /** The cached result of `model`. */
   #model: Model | undefined
   /** The cached result of `sessionRules`, which decides whether open connections, such as WebSockets, may stay open. */
   #sessionRules: SessionRules | undefined
@@ -94,6 +101,7 @@ export class Pipeline {
     this.view = view
     this.options = options
     this.outputs = new Outputs(graph)
+    // When a quarantine entry changes, recompute the Ingress or the settings that it is about.
     this.quarantine = new Quarantine(graph, ({ kind, key }) =>
       kind === 'ingress' ? this.#versions.ingresses.dirty.add(key) : this.#settingStage.dirty.add(''),
     )
@@ -141,7 +149,10 @@ export class Pipeline {
     return isObjectRead || isKindRead || hasOwnCell || kind === 'kinds'
   }
 
-  /** Changes controller options or the extension. The next `update` then recomputes every cell. */
+  /**
+   * Changes controller options or the extension. Without a second argument, the extension stays. The next `update` then
+   * recomputes every cell.
+   */
   configure(options: Partial<ControllerOptions> = {}, { extension }: Pick<Pipeline, 'extension'> = this): void {
     this.options = { ...this.options, options: { ...this.options.options, ...options } }
     this.extension = extension
@@ -193,46 +204,51 @@ export class Pipeline {
    */
   quarantineEntryBuilder(): (key: string, reason: string) => readonly Quarantined[] {
     const translated = new Map(this.outputs.translated.entries())
-    return (key, reason) => {
-      const chosen = translated.get(key)
-      if (chosen === undefined) return []
-      const { quarantine } = this
-      const { reader, context } = this.settings
-      // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
-      // good version, or a denial (a replacement Ingress whose paths answer 503).
-      const { wanted, version, parsed } = chosen
-      const earlierEntry = quarantine
-        .list('ingress')
-        .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
-      const rejected = [...(earlierEntry?.rejected ?? []), { version, parsed }]
-      const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
-      let servesLastGood = false
-      if (lastGood !== undefined) {
-        // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
-        // too. Otherwise it is served, unless the new version adds an access check that it lacks.
-        if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
-        else servesLastGood = !gainsProtection(reader(lastGood, /* isLastGood */ true), parsed, context)
-      }
-      // The other Ingresses on the same hosts. A change to one of them releases the entry.
-      const neighbours = this.#ingress.groups
-        .neighboursOf(parsed)
-        .flatMap((other) => translated.get(other)?.wanted ?? [])
-      // `prefix-denial`, a denial without regex paths, is the last version to try. If nginx has rejected that too,
-      // nothing answers 503.
-      const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
-      return [
-        {
-          kind: 'ingress',
-          key,
-          reason: earlierEntry?.reason ?? reason,
-          ingress: wanted,
-          rejected,
-          neighbours,
-          servesLastGood,
-          isDenied,
-        },
-      ]
+    return (key, reason) => this.#quarantineEntry(translated, key, reason)
+  }
+
+  /** Returns the entry as a list of one, or an empty list if the Ingress is not in `translated`. */
+  #quarantineEntry(
+    translated: ReadonlyMap<string, ChosenIngress>,
+    key: string,
+    reason: string,
+  ): readonly Quarantined[] {
+    const chosen = translated.get(key)
+    if (chosen === undefined) return []
+    const { quarantine } = this
+    const { reader, context } = this.settings
+    // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
+    // good version, or a denial (a replacement Ingress whose paths answer 503).
+    const { wanted, version, parsed } = chosen
+    const earlierEntry = quarantine
+      .list('ingress')
+      .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
+    const rejected = [...(earlierEntry?.rejected ?? []), { version, parsed }]
+    const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
+    let servesLastGood = false
+    if (lastGood !== undefined) {
+      // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
+      // too. Otherwise it is served, unless the new version adds an access check that it lacks.
+      if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
+      else servesLastGood = !gainsProtection(reader(lastGood, /* isLastGood */ true), parsed, context)
     }
+    // The other Ingresses on the same hosts. A change to one of them releases the entry.
+    const neighbours = this.#ingress.groups.neighboursOf(parsed).flatMap((other) => translated.get(other)?.wanted ?? [])
+    // `prefix-denial`, a denial without regex paths, is the last version to try. If nginx has rejected that too,
+    // nothing answers 503.
+    const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
+    return [
+      {
+        kind: 'ingress',
+        key,
+        reason: earlierEntry?.reason ?? reason,
+        ingress: wanted,
+        rejected,
+        neighbours,
+        servesLastGood,
+        isDenied,
+      },
+    ]
   }
 
   /** Reports whether any cell depends on an object. */
@@ -306,8 +322,9 @@ export class Pipeline {
     if (hasStreamNginx && streamModel === undefined) return undefined
     const keys = routeKeys ?? routes.entries().map(([key]) => key)
     const acceptedRoutes = [...keys].flatMap((key) => routes.committed(key) ?? [])
-    // Merge the TCP and UDP ports of the HTTP nginx and of the TCP/UDP nginx.
     const { model, classes, routingTableHosts } = baseConfig
+    // Merge the TCP and UDP ports of the HTTP nginx and of the TCP/UDP nginx. `stream` has the ports of the TCP and UDP
+    // ConfigMaps, and `streams` those of Gateways.
     const stream = [...model.stream, ...(streamModel?.stream ?? [])]
     const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
     const passthrough = model.gateway?.passthrough ?? []
@@ -329,6 +346,7 @@ export class Pipeline {
       extraFamilies: extension?.families ?? [],
       ...(extension && { hasExtension: true }),
     }
+    // A view of the cluster that records each read as a dependency of the running cell.
     const recorded = recordedInputs(this.view, this.#graph)
     const report = (problem: Problem): void => this.outputs.putProblems([problem])
     // A Secret whose certificate and key have become unusable is replaced with its last good pair.
@@ -346,6 +364,7 @@ export class Pipeline {
     const settingsInputs = [settingTexts, model.global, model.tls, ingressClasses]
     if (deepEqual(settingsInputs, this.#settingsInputs)) return
     const { filesDir } = this.options
+    // Only the file's name is needed here, so the fallback certificate's content is left empty.
     const defaultCertificate = `${filesDir}/${defaultCertificateFile(model, '').name}`
     const paths = { ...defaultConfigPaths, ...this.options.paths, filesDir, defaultCertificate }
     // The last result of `routingOf`, whose caches the next call reuses.

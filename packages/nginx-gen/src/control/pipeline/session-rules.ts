@@ -1,7 +1,7 @@
 // Implements `SessionRules` (../sessions/session-rules.ts) on top of the tables of the pipeline, which translates the
 // cluster's objects incrementally. When the configuration changes, the controller uses these lookups to re-authorize
 // open sessions, such as WebSockets and TCP connections. A table's `peek` returns a key's values without recording a
-// dependency.
+// dependency. `oncePerObject` caches a function's result for each argument.
 
 import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-entry.ts'
@@ -37,6 +37,7 @@ export function createSessionRules(
   return {
     ...entriesOf(asRouteTable(outputs.data.routes)),
     settings: () => baseModel.settings,
+    // Whether a port of nginx belongs to the address of the Ingresses, rather than to a Gateway with its own.
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
       // A group is a set of Ingresses that are translated together. All Ingresses with the same host are in one group.
@@ -48,7 +49,8 @@ export function createSessionRules(
       patternAliases(baseModel).flatMap(({ pattern, server }) => {
         // A regex that JavaScript cannot compile may still match in nginx, so its server is returned as uncertain.
         // `slice(1)` drops the `~`.
-        const isCertain = pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), true) !== undefined
+        const isCertain =
+          pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), /* ignoresCase */ true) !== undefined
         return !isCertain || matchesHost(pattern, host) ? { server: toSessionServer(server), isCertain } : []
       }),
     canaryOf: (backend) => {
@@ -60,9 +62,11 @@ export function createSessionRules(
     port: (listener) => portsByListener(baseModel).get(listener),
     rulesOf: (route) => gateway.routes.peek(route)[0]?.rules ?? [],
     features: gateway.featuresOf,
+    // Whether all routes answer 503, because an access restriction in the main ConfigMap cannot be applied.
     deniesRoutes: () => baseModel.gateway?.denied !== undefined,
+    // An `origin` is a session's route (`owner`) and its Services, printed as one string. A route is permitted to use a
+    // Service of another namespace only with a ReferenceGrant.
     permits: (origin) => {
-      // `origin` is a route and its Services, printed as one string.
       const { owner, services } = parseOrigin(origin)
       return owner !== undefined && services.some((service) => gateway.permits(owner, service))
     },
@@ -145,6 +149,7 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
     }
   }
   for (const listener of model.gateway?.streams ?? []) add(listener, listener.localPort)
+  // Only a Gateway with its own address has `own`. The others pass TLS through on the HTTPS port of the Ingresses.
   for (const listener of model.gateway?.passthrough ?? [])
     add(listener, listener.own?.localPort ?? model.options.httpsPort)
   return byKey

@@ -1,6 +1,9 @@
 // The last stage of the pipeline (../graph/graph.ts explains stages). TCP and UDP streams run in a second nginx, so
 // that HTTP reloads do not end their sessions. This stage renders its configuration and its *stream tables*: files of
 // targets that an njs script reads for each session, so that endpoints change without a reload.
+//
+// A `Model` has two lists of streams: `stream` has the ports of the TCP and UDP ConfigMaps, and `gateway.streams` the
+// TLS, TCP and UDP listeners of Gateways. A listener's `localPort` is the port on which nginx listens for it.
 
 import type { ObjectRef, Problem, WithProblems } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -51,6 +54,7 @@ export function addStreamStage(
     const { value: model, problems } = withoutBusyPorts(modelOf(), (port) => view.isPortBusy?.(port) ?? false)
     outputs.putProblems(problems)
     const hasStreams = model.stream.length + (model.gateway?.streams?.length ?? 0) > 0
+    // Returns the known addresses of a DNS name, and registers it so that the daemon keeps resolving it.
     const resolve = (name: string): readonly string[] => {
       outputs.externalNames.put(name, true)
       return settings().resolve(name)
@@ -59,8 +63,8 @@ export function addStreamStage(
     const textOf = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
     const streams = model.gateway?.streams ?? []
-    // Keep the old text if the only changes are removed listeners or backends. A reload would end every UDP session,
-    // and a port without a stream table closes its connections anyway.
+    // Keep the old text if the only changes are removed listeners or backends, that is, if putting them back gives that
+    // text. A reload would end every UDP session, and the script closes the connections of a port without a table.
     const previous = hasStreams && script !== undefined ? lastRendered : undefined
     const keepsText =
       previous !== undefined && textOf(withRemovedStreamsRestored(model, previous.streams)) === previous.text

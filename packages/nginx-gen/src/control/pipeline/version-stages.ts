@@ -5,6 +5,8 @@
 // If the current version is invalid or quarantined (rejected by nginx), the last good version is used. Failing that, an
 // Ingress with access rules is replaced by a *denial*, whose paths answer 503 instead of falling through to another
 // Ingress.
+//
+// Throughout, `wanted` is the Ingress as it is in the cluster, and `reader` parses and validates a version of it.
 
 import { deepEqual, type Ingress, keyOf, objectKey, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { keepsLastGood } from '../../generate/translate-cluster.ts'
@@ -61,6 +63,8 @@ export function addVersionStages(parts: StageParts): VersionStages {
   const ownership = graph.stage('ownership', () => {
     const { snapshot, options } = settings().context
     if (!options.hostOwnership && claimants.values().length === 0) return
+    // `rejected` has the names that each object loses, and `owners` the winners, which a ConfigMap records.
+    // `foreignHosts` has, by namespace, the names whose requests its routes without hostnames must not receive.
     const { rejected, owners, foreignHosts } = options.hostOwnership
       ? decideOwnership(allClaimants(), recordedOwners(snapshot, options))
       : decideAliases(allClaimants())
@@ -97,14 +101,15 @@ export function addVersionStages(parts: StageParts): VersionStages {
 /**
  * Chooses the first usable version of an Ingress: the current one, the last good one, or a denial.
  *
- * `wanted` is the Ingress as it currently is in the cluster. It is absent if the Ingress does not exist or is not this
- * controller's. `chosen` is absent if no version is usable.
+ * `wanted` is absent if the Ingress does not exist or is not this controller's. `chosen` is absent if no version is
+ * usable.
  */
 function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chosen?: ChosenIngress } {
   const { view, quarantine, outputs } = parts
   const settings = parts.settings()
   const { context, reader, isSelected } = settings
   const wanted = objectOf(view.snapshot().ingresses, key)
+  // This also releases the Ingress from quarantine if it is deleted or changed, or if its inputs have changed.
   const quarantined = quarantine.ofIngress(key, wanted, (entry) => hasSameInputs(entry, settings))
   const problems: Problem[] = []
   if (wanted === undefined) return {}
@@ -119,21 +124,22 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   // may be served.
   const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
   // With `isLastGood`, a version is exempt from the ConfigMap's annotation risk level and word blocklist.
-  const parse = (ingress: Ingress | undefined): ParsedIngress | undefined =>
+  const parseFallback = (ingress: Ingress | undefined): ParsedIngress | undefined =>
     ingress && reader(ingress, /* isLastGood */ true)
   const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
     wanted: () => (isWaitingForSecret ? undefined : current),
     'last-good': () => {
+      // `keepsLastGood` is false only for a catch-all Ingress that `--disable-catch-all` forbids.
       const lastGood = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
-      const parsed = lastGood && isSelected(lastGood, []) ? parse(lastGood) : undefined
+      const parsed = lastGood && isSelected(lastGood, /* problems */ []) ? parseFallback(lastGood) : undefined
       // Do not fall back to a version that lacks an access check which the quarantined version adds.
       if (quarantined === undefined || parsed === undefined || current === undefined) return parsed
       return gainsProtection(parsed, current, context) ? undefined : parsed
     },
-    denial: () => (isWaitingForSecret ? undefined : parse(denialOf(wanted, context))),
+    denial: () => (isWaitingForSecret ? undefined : parseFallback(denialOf(wanted, context))),
     // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
     // it.
-    'prefix-denial': () => (isWaitingForSecret ? undefined : parse(denialOf(wanted, context, 'prefixes'))),
+    'prefix-denial': () => (isWaitingForSecret ? undefined : parseFallback(denialOf(wanted, context, 'prefixes'))),
   }
   for (const version of ['wanted', 'last-good', 'denial', 'prefix-denial'] as const) {
     if (quarantined?.rejected.some((rejected) => rejected.version === version)) continue
