@@ -53,9 +53,9 @@ export const Endpoints: Resource<Endpoints> = core('endpoints', 'Endpoints')
 /** core/v1 Pod. */
 export const Pods: Resource<Pod> = core('pods', 'Pod')
 /** core/v1 Node. */
-export const Nodes: Resource<Node> = core('nodes', 'Node', false)
+export const Nodes: Resource<Node> = core('nodes', 'Node', { isNamespaced: false })
 /** core/v1 Namespace. */
-export const Namespaces: Resource<Namespace> = core('namespaces', 'Namespace', false)
+export const Namespaces: Resource<Namespace> = core('namespaces', 'Namespace', { isNamespaced: false })
 /** core/v1 Secret. */
 export const Secrets: Resource<Secret> = core('secrets', 'Secret')
 /** core/v1 ConfigMap. */
@@ -71,10 +71,12 @@ export const IngressClasses: Resource<IngressClass> = inGroup(
   'networking.k8s.io/v1',
   'ingressclasses',
   'IngressClass',
-  false,
+  { isNamespaced: false },
 )
 /** networking.k8s.io/v1 ServiceCIDR. */
-export const ServiceCidrs: Resource<ServiceCidr> = inGroup('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', false)
+export const ServiceCidrs: Resource<ServiceCidr> = inGroup('networking.k8s.io/v1', 'servicecidrs', 'ServiceCIDR', {
+  isNamespaced: false,
+})
 /** coordination.k8s.io/v1 Lease. */
 export const Leases: Resource<Lease> = inGroup('coordination.k8s.io/v1', 'leases', 'Lease')
 /** multicluster.x-k8s.io/v1alpha1 ServiceImport (KEP-1645). */
@@ -89,10 +91,11 @@ export const ServiceImports: Resource<ServiceImport> = inGroup(
  * serves.
  */
 export function gatewayResource<T extends KubeObject>(kind: GatewayKind, version = 'v1'): Resource<T> {
-  return inGroup(`${gatewayGroup}/${version}`, gatewayKinds[kind].toLowerCase(), kind, kind !== 'GatewayClass')
+  const plural = gatewayKinds[kind].toLowerCase()
+  return inGroup(`${gatewayGroup}/${version}`, plural, kind, { isNamespaced: kind !== 'GatewayClass' })
 }
 
-function core<T extends KubeObject>(plural: string, kind: string, isNamespaced = true): Resource<T> {
+function core<T extends KubeObject>(plural: string, kind: string, { isNamespaced = true } = {}): Resource<T> {
   return defineResource<T>({ group: '', version: 'v1', plural, kind, isNamespaced })
 }
 
@@ -100,7 +103,7 @@ function inGroup<T extends KubeObject>(
   groupVersion: string,
   plural: string,
   kind: string,
-  isNamespaced = true,
+  { isNamespaced = true } = {},
 ): Resource<T> {
   const [group = '', version = ''] = groupVersion.split('/')
   return defineResource<T>({ group, version, plural, kind, isNamespaced })

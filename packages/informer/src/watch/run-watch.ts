@@ -3,7 +3,11 @@
 // a watch are here. It never fails, and runs until it is closed.
 //
 // A `WatchSignal` is an input of the state machine, and is called `input` here. `signal` is always an `AbortSignal`. A
-// frame is one event of a watch response.
+// frame is one event of a watch response, and a streamed list is a watch with `sendInitialEvents`.
+//
+// The objects of a list go straight to the sink as `initApply` events, since they need no decision. The state machine
+// learns only which of them changed last (the "landmark"). After an outage, it lists just that object (a "probe") to
+// check that the server has not lost history.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
@@ -65,15 +69,16 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   readonly #lifetime = new AbortController()
   #currentRequest = new AbortController()
   #state = initialWatchState
-  // The most recently changed object that the current list has returned so far. After an outage, a list request for
-  // just this object (a "probe") checks that the server has not lost history (see landmark.ts).
+  // The most recently changed object that the current request has listed so far.
   #landmark: Landmark | undefined
   // The requests and timers that `close` must wait for.
   readonly #pending = new Set<Promise<void>>()
   // `#wake` interrupts the sleep of `#tickAtDeadlines`, which would otherwise last until `#asleepUntilMs`.
   #wake = new AbortController()
   #asleepUntilMs = Number.POSITIVE_INFINITY
-  #reportedAliveAtMs = Number.NEGATIVE_INFINITY
+  // When an object of the current streamed list last went through the state machine.
+  #lastKeepAliveAtMs = Number.NEGATIVE_INFINITY
+  // The most recent backoff delay.
   #lastDelayMs = 0
   // Whether the current request has received successful response headers.
   #hasResponse = false
@@ -104,16 +109,14 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const context = { settings: this.#settings, nowMs: this.#clock.nowMs(), random: this.#random }
     const { state, commands } = watchStep(before, input, context)
     this.#state = state
-    if (before.phase === 'watching' && state.phase !== 'watching') this.#resetBackoffIfHealthy(before, context.nowMs)
-    // Reset the backoff after a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
-    // long as the previous one.
-    const isRetriedPage = input.kind === 'page' && Boolean(before.listing?.repeats)
-    if (isRetriedPage) this.#delays.reset()
     if (input.kind === 'opened') this.#hasResponse = true
-    // A request that failed before it got a successful response may be retried quickly, without backoff (see
-    // retry-delay.ts).
-    const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
-    const delayMs = this.#nextDelayMs(commands, requestError)
+
+    const hasWatchEnded = before.phase === 'watching' && state.phase !== 'watching'
+    if (hasWatchEnded) this.#resetBackoffIfHealthy(before, context.nowMs)
+    // Without this reset, each throttled page of a long list would wait twice as long as the previous one.
+    const pageRetries = before.listing?.repeats ?? 0
+    if (input.kind === 'page' && pageRetries > 0) this.#delays.reset()
+    const delayMs = this.#nextDelayMs(input, commands)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
     // If the deadline moved earlier, the timer must be set again.
@@ -137,17 +140,19 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
         this.#track(this.#wait(delayMs ?? 0))
         break
       case 'list':
-        this.#track(this.#read('list', (signal) => this.#readList(command.options, command.isProbe, signal)))
+        this.#track(this.#runRequest('list', (signal) => this.#readList(command.options, command.isProbe, signal)))
         break
       case 'watch':
-        this.#track(this.#read('watch', (signal) => this.#readWatch(command.options, signal)))
+        this.#track(this.#runRequest('watch', (signal) => this.#readWatch(command.options, signal)))
     }
   }
 
   /** If the commands include `wait`, advances the backoff and returns its delay, which a reported error also states. */
-  #nextDelayMs(commands: readonly WatchCommand<T>[], requestError: WatchError | undefined): number | undefined {
+  #nextDelayMs(input: WatchSignal<T>, commands: readonly WatchCommand<T>[]): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
+    // A request that failed before it got a successful response may be retried quickly, without backoff.
+    const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
     this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
     return this.#lastDelayMs
   }
@@ -165,15 +170,15 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#dispatch({ kind: 'elapsed' })
   }
 
-  /** Aborts the previous request and runs `read` as the current one. Its failure becomes a `failed` signal. */
-  async #read(step: WatchStep, read: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  /** Aborts the previous request and runs `request` as the current one. Its failure becomes a `failed` input. */
+  async #runRequest(step: WatchStep, request: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.#currentRequest.abort()
     this.#currentRequest = new AbortController()
     this.#hasResponse = false
     const { signal } = this.#currentRequest
     if (this.#lifetime.signal.aborted) return
     try {
-      await read(signal)
+      await request(signal)
     } catch (thrown) {
       // After an abort the state machine has moved on, so errors of the old request are ignored.
       if (!signal.aborted) this.#dispatch({ kind: 'failed', error: asWatchError(thrown, step) })
@@ -185,7 +190,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const page = await this.#source.list(options, signal)
     if (signal.aborted) return
     this.#dispatch({ kind: 'opened' })
-    if (options.continue === undefined) this.#landmark = undefined
+    const isFirstPage = options.continue === undefined
+    if (isFirstPage) this.#landmark = undefined
     const timeSlice = createTimeSlice(this.#clock)
     for await (const object of page.items) {
       if (signal.aborted) return
@@ -207,7 +213,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const frames = await this.#source.watch(options, signal)
     if (signal.aborted) return
     this.#landmark = undefined
-    this.#reportedAliveAtMs = Number.NEGATIVE_INFINITY
+    this.#lastKeepAliveAtMs = Number.NEGATIVE_INFINITY
     this.#dispatch({ kind: 'opened' })
     const timeSlice = createTimeSlice(this.#clock)
     for await (const frame of frames) {
@@ -229,11 +235,11 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #emitInitialObject(object: T): void {
     this.#landmark = laterLandmark(this.#landmark, object)
     const nowMs = this.#clock.nowMs()
-    if (nowMs - this.#reportedAliveAtMs < keepAliveIntervalMs) {
+    if (nowMs - this.#lastKeepAliveAtMs < keepAliveIntervalMs) {
       this.#sink.event({ type: 'initApply', object })
       return
     }
-    this.#reportedAliveAtMs = nowMs
+    this.#lastKeepAliveAtMs = nowMs
     this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
   }
 

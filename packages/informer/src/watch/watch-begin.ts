@@ -31,7 +31,7 @@ export function streamingIdleMs({ settings }: WatchContext): number {
 export function beginFullSync<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
-  // `hasWaited` lets one list start without a further backoff delay. This list uses that up.
+  // `hasWaited` records a backoff delay that no list has followed yet. Clear it, so that the next relist waits again.
   const next: WatchState = { ...state, hasWaited: false }
   return canStream ? beginStreaming(next, context) : beginList(next, context)
 }
@@ -62,7 +62,8 @@ export function beginList<T>(
   // (client-go `Reflector.list`). It is still paged if the caller set `pageSize` or the server paginates cached lists
   // anyway.
   const isSpecificVersion = version !== '' && version !== '0'
-  const isAlwaysPaged = settings.isPageSizeExplicit || state.isPaginated
+  const serverPaginatesCache = state.isPaginated
+  const isAlwaysPaged = settings.isPageSizeExplicit || serverPaginatesCache
   const isPaged = !isFull && (isAlwaysPaged || !isSpecificVersion)
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),

@@ -2,11 +2,17 @@
 // commands. run-watch.ts executes the commands, and watch-recovery.ts handles failures. It follows client-go 1.36
 // `tools/cache/reflector.go` and kube-rs `watcher.rs`, and also detects stalled watches and etcd restores.
 //
-// To detect a restore, it remembers a landmark: the object that changed last. Before an interrupted watch resumes, a
-// probe lists that object, and the machine relists if the result shows that the server lost history.
-//
 // A frame is one event of a watch response. A streamed list is a watch with `sendInitialEvents`. Either kind of list is
 // emitted as `init`, one `initApply` for each object, and `initDone`. `stay` returns a state without commands.
+//
+// After an etcd restore, a resumed watch could miss changes without any error. To detect such lost history:
+//
+// 1. The state keeps the last resourceVersion (`lastVersion`) and the object that changed last (the "landmark").
+// 2. Before an interrupted watch resumes, a "probe" lists only the landmark.
+// 3. If the server's versions have gone back, the machine sets `isVersionUnavailable`, which makes the next list
+//    request the most recent state, and relists.
+// 4. If the landmark is missing, it was either deleted or lost. The machine sets `awaitedDeletion` and resumes the
+//    watch. It relists unless that watch delivers the landmark's DELETED event.
 //
 //   idle ─start─▶ streaming ─end bookmark──────────▶ watching ─ended─▶ probing ─▶ connecting ─▶ watching
 //           └───▶ listing ──last page──▶ connecting ─opened─▶ ┘                └─ versions went back ─▶ listing
@@ -56,7 +62,7 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
     case 'opened':
       return onOpened(state, context)
     case 'page':
-      return onPage(state, signal, context)
+      return onPageRead(state, signal, context)
     case 'frame':
       return onFrame(state, signal, context)
     case 'ended':
@@ -68,23 +74,24 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
   }
 }
 
-/**
- * Continues after a backoff delay. A failed list page is retried. Otherwise `resumeWith` decides: the value `'state'`
- * relists, `'probe'` probes, and `'watch'` reopens the watch.
- */
+/** Continues after a backoff delay. */
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  // `listing` outlasts a failure only if the failed page is to be retried.
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
-  if (state.resumeWith === 'state') return beginFullSync(state, context)
+  const mustRelist = state.resumeWith === 'state'
+  if (mustRelist) return beginFullSync(state, context)
+  // With `hasWaited`, a relist that turns out to be necessary starts without a second delay.
   const waited: WatchState = { ...state, hasWaited: true }
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
 
+/** Handles the response headers of a request. Only a watch keeps a deadline while its body is read. */
 function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { phase, connection, listing } = state
   if (phase === 'probing') return stay({ ...state, deadlineMs: undefined })
   if (phase === 'listing') {
-    const isFirst = listing?.page === 1
-    const commands: readonly WatchCommand<T>[] = isFirst ? [{ kind: 'emit', event: initEvent(state) }] : []
+    const isFirstPage = listing?.page === 1
+    const commands: readonly WatchCommand<T>[] = isFirstPage ? [{ kind: 'emit', event: initEvent(state) }] : []
     return {
       // The objects of this page are about to be emitted, so it can no longer be retried. Clearing the `continue` token
       // records that.
@@ -113,9 +120,9 @@ function initEvent<T>(state: WatchState): ResourceEvent<T> {
 function withWatchDeadline(state: WatchState, { nowMs, settings }: WatchContext): WatchState {
   const { connection } = state
   if (!connection) return state
-  const untilEndMs = connection.openedAtMs + connection.timeoutSeconds * 1000 + timeoutGraceMs
+  const watchEndMs = connection.openedAtMs + connection.timeoutSeconds * 1000 + timeoutGraceMs
   const idleMs = state.awaitedDeletion ? Math.min(replayIdleMs, settings.idleTimeoutMs) : settings.idleTimeoutMs
-  return { ...state, deadlineMs: Math.min(nowMs + idleMs, untilEndMs) }
+  return { ...state, deadlineMs: Math.min(nowMs + idleMs, watchEndMs) }
 }
 
 // Records that a frame arrived. Unless other fields change too, the time is updated at most once a second, so that a
@@ -142,7 +149,7 @@ function recordActivity(
     : withWatchDeadline(alive, context)
 }
 
-function onPage<T>(
+function onPageRead<T>(
   state: WatchState,
   page: Extract<WatchSignal<T>, { readonly kind: 'page' }>,
   context: WatchContext,
@@ -203,14 +210,16 @@ function onProbeResult<T>(
   context: WatchContext,
 ): WatchTransition<T> {
   const { landmark, lastVersion } = state
+  // The object that the probe returned, if any.
   const probed = page.landmark
-  // Every change up to `lastVersion` was seen. If the probed object differs from the landmark but is not newer than
-  // `lastVersion`, the server's history must have been rewritten.
-  const isRewritten = differsFromLandmark(probed, landmark) && !isOlder(lastVersion, probed?.version)
-  if (isRewritten || isOlder(page.resourceVersion, lastVersion))
-    return beginFullSync({ ...state, isVersionUnavailable: true }, context)
-  if (landmark === undefined || landmark.uid === probed?.uid)
-    return beginWatch({ ...state, listing: undefined }, context)
+  // Every change up to `lastVersion` was seen, so a legitimate change of the landmark must be newer than that.
+  const hasNewerVersion = isOlder(lastVersion, probed?.version)
+  const isHistoryRewritten = differsFromLandmark(probed, landmark) && !hasNewerVersion
+  const isServerBehind = isOlder(page.resourceVersion, lastVersion)
+  if (isHistoryRewritten || isServerBehind) return beginFullSync({ ...state, isVersionUnavailable: true }, context)
+
+  const isLandmarkMissing = landmark !== undefined && landmark.uid !== probed?.uid
+  if (!isLandmarkMissing) return beginWatch({ ...state, listing: undefined }, context)
   // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
   // `lastVersion`. If it was deleted, the resumed watch will deliver that event.
   const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
@@ -243,19 +252,21 @@ function onFrame<T>(
   const isPeriodicBookmark = phase === 'watching' && frame.type === 'BOOKMARK'
   const active = recordActivity(state, connection, isPeriodicBookmark, context)
   if (phase === 'streaming') return onInitialFrame(active, frame, landmark, context)
-  const step = onWatchFrame(active, frame)
-  // If the probe did not find the landmark, the watch must deliver its deletion. If the watch reaches the probe's
-  // version without doing so, the server has lost history.
+  const transition = onWatchFrame(active, frame)
   const { awaitedDeletion } = state
-  if (awaitedDeletion === undefined) return step
+  if (awaitedDeletion === undefined) return transition
+
+  // The probe did not find the landmark. Its DELETED event proves that no history was lost.
   if (frame.type === 'DELETED' && isSameObject(awaitedDeletion.landmark, frame.object as KubeObject)) {
-    const confirmed: WatchState = { ...step.state, isLandmarkGone: false, awaitedDeletion: undefined }
-    return { ...step, state: withWatchDeadline(confirmed, context) }
+    const confirmed: WatchState = { ...transition.state, isLandmarkGone: false, awaitedDeletion: undefined }
+    return { ...transition, state: withWatchDeadline(confirmed, context) }
   }
-  const mayStillArrive = isOlder(step.state.lastVersion, awaitedDeletion.byVersion)
-  return mayStillArrive ? step : relistAfterLostHistory(active, context)
+  // That event must arrive before the watch reaches the resourceVersion of the probe's response (`byVersion`).
+  const mayStillArrive = isOlder(transition.state.lastVersion, awaitedDeletion.byVersion)
+  return mayStillArrive ? transition : relistAfterLostHistory(active, context)
 }
 
+/** A frame that does not end the watch. `INVALID` is one that could not be read, and is reported and skipped. */
 type UsableFrame<T> = Exclude<WatchFrame<T>, { readonly type: 'ERROR' }>
 
 /** Handles a frame of a streamed list. `landmark` is the most recently changed object of that list so far. */
@@ -278,7 +289,7 @@ function onInitialFrame<T>(
 }
 
 function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransition<T> {
-  const next = followVersion(state, frame)
+  const next = advanceVersion(state, frame)
   switch (frame.type) {
     case 'INVALID':
       return { state: next, commands: [{ kind: 'report', error: frame.error }] }
@@ -295,7 +306,7 @@ function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransit
 }
 
 /** Advances `lastVersion` and the landmark for one watch event. */
-function followVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState {
+function advanceVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState {
   if (frame.type === 'BOOKMARK' || frame.type === 'INVALID') {
     const lastVersion = newerVersion(state.lastVersion, frame.resourceVersion)
     return lastVersion === state.lastVersion ? state : { ...state, lastVersion }
@@ -309,6 +320,7 @@ function followVersion<T>(state: WatchState, frame: UsableFrame<T>): WatchState 
   return { ...state, lastVersion: newerVersion(state.lastVersion, changed.version), landmark }
 }
 
+/** `isHidden` means that the object still exists, but the informer's transform has filtered it out. */
 function deleteEvent<T>(frame: { readonly object: T; readonly isHidden?: true }): ResourceEvent<T> {
   return { type: 'delete', object: frame.object, ...(frame.isHidden ? { isHidden: true } : {}) }
 }

@@ -1,11 +1,15 @@
 // The failure handling of the watch state machine (watch-machine.ts). When a request fails, ends or times out, these
 // pure functions decide which error to report, whether to wait, and whether to resume the watch or to relist.
 //
-// The "landmark" is the object that changed last. A "probe" is a small list request before a watch resumes. It checks
-// that the server still has the landmark, and so has not lost history.
+// Before an interrupted watch resumes, a "probe" checks that the server has not lost history, as in an etcd restore. It
+// lists only the object that changed last, the "landmark". A streamed list is a watch with `sendInitialEvents`.
+// `INF_EXPIRED` is the API server's 410 Gone, and `stay` returns a state without commands.
 //
-// A streamed list is a watch with `sendInitialEvents`. Setting `isVersionUnavailable` makes the next list request the
-// most recent state instead of `lastVersion`. `INF_EXPIRED` is the API server's 410 Gone.
+// These fields of the state affect the decisions:
+//
+// - `awaitedDeletion`: the probe did not find the landmark. Unless the watch delivers its deletion, history was lost.
+// - `hasWaited`: a backoff delay has just elapsed, so a relist needs no second one.
+// - `isVersionUnavailable`: the next list requests the most recent state instead of `lastVersion`.
 //
 // Source: client-go 1.36 `reflector.go` (list, watch, handleAnyWatch).
 
@@ -36,31 +40,27 @@ const maxFailedResumes = 3
 /** Returns the transition after a request has ended, failed or timed out, in any phase. */
 export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
   if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
-    const isResumed = state.phase === 'connecting' || state.phase === 'watching'
-    // `awaitedDeletion` means that the probe did not find the landmark, so the watch was expected to deliver its
-    // deletion. It no longer can, because those events have expired.
-    if (isResumed && state.awaitedDeletion) return relistAfterLostHistory(state, context)
+    const isWatch = state.phase === 'connecting' || state.phase === 'watching'
+    // The events have expired, so the watch can no longer deliver the landmark's deletion.
+    if (isWatch && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return relistWithoutBackoff(state, ending.error, context)
   }
   switch (state.phase) {
     case 'listing':
-      return ending.kind === 'ended'
-        ? stay(state)
-        : listFailed(dropVersionAfterTimeout(state, ending), errorOf(state, ending), context)
+      // Only a watch request can have `ended`, so that is ignored here and during a probe.
+      if (ending.kind === 'ended') return stay(state)
+      return listFailed(dropVersionAfterTimeout(state, ending), errorOf(state, ending), context)
     case 'probing':
-      return ending.kind === 'ended' ? stay(state) : resumeFailed(state, errorOf(state, ending))
+      if (ending.kind === 'ended') return stay(state)
+      return resumeFailed(state, errorOf(state, ending))
     case 'streaming':
       return streamingFailed(dropVersionAfterTimeout(state, ending), ending, context)
     case 'connecting':
       return resumeFailed(state, errorOf(state, ending))
     case 'watching':
       if (ending.kind === 'ended') return watchEnded(state, context)
-      if (ending.kind === 'silent' && state.awaitedDeletion) return relistAfterLostHistory(state, context)
-      // An idle server may send no bookmarks, so silence is an error only if this watch has received one. Otherwise
-      // reconnect without reporting anything.
-      if (ending.kind === 'silent' && !state.connection?.hasBookmark)
-        return withDisconnect(beginProbe({ ...state, failedResumes: 0 }, context))
-      return watchBroke(state, errorOf(state, ending), context)
+      if (ending.kind === 'silent') return watchTimedOut(state, context)
+      return watchBroke(state, ending.error, context)
     default:
       return stay(state)
   }
@@ -106,13 +106,13 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
     // The version is too old or too new. Retry immediately, once, at the most recent version.
     if (listing.version !== '') return withDisconnect(beginList({ ...state, isVersionUnavailable: true }, context))
   }
-  const delayedRelist = relistAfterBackoff<T>(state, error)
+  const backoff = relistAfterBackoff<T>(state, error)
   const retries = (listing?.repeats ?? 0) + 1
-  // After a transient error, retry the same page instead of the whole list. That needs its continue token, which is
-  // cleared once the response starts.
-  if (listing?.continue === undefined) return delayedRelist
-  if (!isTransient(error) || retries > maxPageRetries) return delayedRelist
-  return { ...delayedRelist, state: { ...delayedRelist.state, listing: { ...listing, repeats: retries } } }
+  // A page can be retried only with its continue token, which is cleared once the response starts.
+  const canRetryPage = listing?.continue !== undefined && isTransient(error) && retries <= maxPageRetries
+  if (!canRetryPage) return backoff
+  // If the state still has a `listing` after the delay, that page is requested again instead of the whole list.
+  return { ...backoff, state: { ...backoff.state, listing: { ...listing, repeats: retries } } }
 }
 
 function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
@@ -120,36 +120,38 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
   const canFallBack = initialList === 'auto'
   if (ending.kind !== 'failed') {
     // The request ended or timed out before the end of the initial events, as with an old server or some proxies.
-    return canFallBack ? fallBackToPages(state, context, pagedForMs) : relistAfterBackoff(state, errorOf(state, ending))
+    return canFallBack ? disableStreaming(state, context) : relistAfterBackoff(state, errorOf(state, ending))
   }
   const { error } = ending
   switch (error.code) {
     case 'INF_EXPIRED':
     case 'INF_TOO_LARGE_VERSION':
-      if (!state.isVersionUnavailable)
-        return withDisconnect(beginFullSync({ ...state, isVersionUnavailable: true }, context))
-      return relistAfterBackoff(state, error)
+      // The version is too old or too new. Retry immediately, once, at the most recent version.
+      if (state.isVersionUnavailable) return relistAfterBackoff(state, error)
+      return withDisconnect(beginFullSync({ ...state, isVersionUnavailable: true }, context))
     case 'INF_SERVER': {
-      const code = error.status?.code ?? 500
-      // A status below 500, such as 422, is taken to mean that streaming is unsupported. After a 5xx, only the current
-      // list falls back to pages.
-      return canFallBack
-        ? fallBackToPages(state, context, code < 500 ? pagedForMs : 0)
-        : relistAfterBackoff(state, error)
+      if (!canFallBack) return relistAfterBackoff(state, error)
+      // A status below 500, such as 422, is taken to mean that streaming is unsupported.
+      const isUnsupported = (error.status?.code ?? 500) < 500
+      return isUnsupported ? disableStreaming(state, context) : listInPages(state, context)
     }
     case 'INF_FORBIDDEN':
     case 'INF_NOT_FOUND':
     case 'INF_BAD_FRAME':
-      return canFallBack ? fallBackToPages(state, context, 0) : relistAfterBackoff(state, error)
+      return canFallBack ? listInPages(state, context) : relistAfterBackoff(state, error)
     default:
       return relistAfterBackoff(state, error)
   }
 }
 
-/** Switches to a paged list, and keeps using pages for `forMs`. With 0, only this list is affected. */
-function fallBackToPages<T>(state: WatchState, context: WatchContext, forMs: number): WatchTransition<T> {
-  const pagedUntilMs = forMs > 0 ? context.nowMs + forMs : state.pagedUntilMs
-  return withDisconnect(beginList({ ...state, pagedUntilMs }, context))
+/** Replaces the current streamed list with a paged one. */
+function listInPages<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  return withDisconnect(beginList(state, context))
+}
+
+/** Like `listInPages`, but later lists are paged too, for `pagedForMs`. */
+function disableStreaming<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  return listInPages({ ...state, pagedUntilMs: context.nowMs + pagedForMs }, context)
 }
 
 // Handles a watch that the server closed. There are three cases: it closed immediately and without events, at its
@@ -165,6 +167,14 @@ function watchEnded<T>(state: WatchState, context: WatchContext): WatchTransitio
   if (lastedMs >= connection.timeoutSeconds * 1000 - timeoutSlackMs) return withDisconnect(beginWatch(state, context))
   // The watch ended early. The server may have restarted with older data, so probe before resuming.
   return withDisconnect(beginProbe(state, context))
+}
+
+/** Handles an open watch that has been silent until its deadline. */
+function watchTimedOut<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
+  if (state.awaitedDeletion) return relistAfterLostHistory(state, context)
+  // An idle server may send no bookmarks, so silence is an error only if this watch has received one.
+  if (state.connection?.hasBookmark) return watchBroke(state, errorOf(state, { kind: 'silent' }), context)
+  return withDisconnect(beginProbe({ ...state, failedResumes: 0 }, context))
 }
 
 /**
