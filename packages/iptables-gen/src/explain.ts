@@ -3,6 +3,9 @@
 //
 // A trace has one `Outcome` for each path that the packet can take. Paths fork at a random choice, and at a match that
 // the simulator cannot evaluate. In the second case, each path records what it assumed.
+//
+// An `Explanation` is one line of the tree, with its children in `steps`. `where` names the rule, `what` its action and
+// `why` its conditions, as in "nat PREROUTING rule 1", a jump to KUBE-SERVICES, and the rule's comment.
 
 import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -40,10 +43,12 @@ function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
   const assumptionsByResult = groupAssumptions(outcomes)
   const descriptions = [...assumptionsByResult].map(([result, { common, fewest }]) => {
     if (common.length > 0) return `${result}, assuming ${common.join(' and ')}`
+    // These paths share no assumption. If other results are possible, show one set of assumptions that leads here.
     const needsExample = fewest.length > 0 && assumptionsByResult.size > 1
     return needsExample ? `${result}, assuming for example ${fewest.join(' and ')}` : result
   })
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
+  // The assumptions about such targets start with the text `unmodelledTarget`.
   const stated = new Set([...assumptionsByResult.values()].flatMap(({ common }) => common))
   const unstatedTargets = outcomes
     .flatMap(({ assumptions }) => assumptions)
@@ -124,17 +129,21 @@ function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
   })
 }
 
-// Nests each chain's rules under the jump to that chain. It consumes `lines` from the front while `belongs` is true, so
-// a recursive call takes the lines of the target chain, and leaves the rest to its caller.
-function nestUnderJumps(lines: Line[], belongs: (step: TraceStep | undefined) => boolean = () => true): Explanation[] {
+/**
+ * Nests each chain's rules under the jump to that chain. It removes the lines that it uses from the front of `lines`.
+ *
+ * @param onlyChain - stops at the first line of another chain, and leaves the rest to the caller
+ */
+function nestUnderJumps(lines: Line[], onlyChain?: string): Explanation[] {
   const nested: Explanation[] = []
-  for (let line = lines[0]; line !== undefined && belongs(line.step); line = lines[0]) {
+  while (lines[0] !== undefined) {
+    const { step, explanation } = lines[0]
+    if (onlyChain !== undefined && step?.chain !== onlyChain) break
     lines.shift()
-    const { step, explanation } = line
     const target = step?.rule?.target
     // A line that already has steps is a fork, whose subtree contains the rules of the target chain.
     const entersChain = target?.kind === 'jump' && explanation.steps === undefined
-    const steps = entersChain ? nestUnderJumps(lines, (next) => next?.chain === target.chain) : []
+    const steps = entersChain ? nestUnderJumps(lines, target.chain) : []
     nested.push(steps.length === 0 ? explanation : { ...explanation, steps })
   }
   return nested

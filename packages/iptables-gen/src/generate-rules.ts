@@ -2,6 +2,7 @@
 // iptables-restore or nft can load, with the same builders and planners that kube-proxy-ts uses.
 
 import {
+  type Cidr,
   type ClusterSnapshot,
   deepEqual,
   type IpFamily,
@@ -94,7 +95,16 @@ const previousState = new WeakMap<GeneratedRules, { readonly input: ReadObjects;
  * ```
  */
 export function generateRules(objects: ObjectSource, options: GenerateRulesOptions = {}): GeneratedRules {
-  const { mode = 'iptables', clusterCidr, installed = '', family = 4, nodeName = '', previous, ...rest } = options
+  // `otherOptions` has the proxy's other settings, and `isPreview`, which `readObjects` reads from `options`.
+  const {
+    mode = 'iptables',
+    clusterCidr,
+    installed = '',
+    family = 4,
+    nodeName = '',
+    previous,
+    ...otherOptions
+  } = options
   if (mode !== 'iptables' && mode !== 'nftables')
     throw new Error(`expected iptables or nftables as mode, got ${quoteFound(mode)}`)
   if (family !== 4 && family !== 6) throw new Error(`expected the number 4 or 6 as family, got ${quoteFound(family)}`)
@@ -102,18 +112,15 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     family,
     nodeName,
     ...(clusterCidr && { detector: podNetwork(clusterCidr, family) }),
-    ...copyKnownOptions(rest, optionNames),
+    ...copyKnownOptions(otherOptions, optionNames),
   })
   const reusable = previous && previousState.get(previous)
   // `findProtections` lets `readObjects` detect a field that restricts access but would be lost, here a misspelt or
   // misplaced `loadBalancerSourceRanges`.
   const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, reusable?.input)
   const snapshot = indexObjects(input.objects)
-  const serviceCidrs = [...snapshot.serviceCidrs]
-    .flatMap(({ spec }) => spec?.cidrs ?? [])
-    .flatMap((text) => parseCidr(String(text)) ?? [])
-    .filter((cidr) => cidr.family === family)
-  const engineOptions = { ...proxy, serviceCidrs }
+  const engineOptions = { ...proxy, serviceCidrs: serviceCidrsOf(snapshot, family) }
+  // An engine builds and prints the rules, and caches them for one set of options.
   const engine =
     reusable && deepEqual(reusable.engine.options, engineOptions) ? reusable.engine : createRulesEngine(engineOptions)
   const built = engine.build(snapshot)
@@ -130,6 +137,13 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   const result = { ...printed, problems }
   previousState.set(result, { input, engine })
   return result
+}
+
+function serviceCidrsOf({ serviceCidrs }: ClusterSnapshot, family: IpFamily): Cidr[] {
+  return [...serviceCidrs]
+    .flatMap(({ spec }) => spec?.cidrs ?? [])
+    .flatMap((text) => parseCidr(String(text)) ?? [])
+    .filter((cidr) => cidr.family === family)
 }
 
 function forIptables(engine: RulesEngine, built: BuiltRuleset, installed: string): GeneratedRules {
@@ -155,13 +169,15 @@ function findSourceRangeProblems(decoded: DecodedFields, given: Service): Protec
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
   const isProtected = service.spec?.[key] !== undefined
-  // A key without a value means that the user left the list blank, but only in a plain object without a UID. Instances
-  // of @kubernetes/client-node's classes, and copies of them, have every key whether or not it was set.
-  const isWrittenByUser = given.spec?.constructor === Object && key in given.spec && service.metadata?.uid === undefined
-  // `misfits` are the fields that the decoder could not use. If there are any, they explain the missing value instead.
-  const hasNoValue = !isProtected && decoded.misfits.length === 0
-  const isBlank = isWrittenByUser && hasNoValue && service.spec?.type === 'LoadBalancer'
+  // A blank list is a key without a value. But instances of @kubernetes/client-node's classes, and copies of them, have
+  // every key whether or not it was set. So the key counts only in a plain object that did not come from a cluster.
+  const isHandwritten = given.spec?.constructor === Object && service.metadata?.uid === undefined
+  const hasKeyWithoutValue = isHandwritten && key in (given.spec ?? {}) && !isProtected
+  // A value of the wrong type (`misfits`) may be the cause instead.
+  const hasTypeErrors = decoded.misfits.length > 0
+  const isBlank = hasKeyWithoutValue && !hasTypeErrors && service.spec?.type === 'LoadBalancer'
   const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []
+  // `lostProtections` finds the key if it is misspelt, or anywhere other than directly under `spec`.
   return { isProtected, misplaced: lostProtections(decoded, ['spec'], [key]), warnings }
 }
 

@@ -1,6 +1,7 @@
 // Combines the ruleset builder and planners of kube-proxy-ts for `generateRules`, and adds caches. kube-proxy-ts prints
 // only differences and so does not keep generated rules. `generateRules` may have to print everything in each call, so
-// here a Service's rules and their text are cached until the Service changes.
+// here a Service's rules and their text are cached until the Service changes. `oncePer` is the cache: it memoizes a
+// function by the identity of its argument.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
@@ -8,11 +9,12 @@ import type { NftOptions } from './nftables/nft-options.ts'
 import { createCachingLoadPrinter } from './nftables/plan-load.ts'
 import { planNftReload } from './nftables/plan-reload.ts'
 import { oncePer } from './once-per.ts'
-import { planRestore } from './plan/plan.ts'
+import { planRestore, type TableEdit } from './plan/plan.ts'
 import { printEdit } from './plan/print-step.ts'
 import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './proxy/build-ruleset.ts'
 import type { Chain } from './ruleset/chain.ts'
-import { type PartMaker, PartTable, type TablePart } from './ruleset/part-table.ts'
+import { type PartGenerator, PartTable, type TablePart } from './ruleset/part-table.ts'
+import type { Ruleset } from './ruleset/ruleset.ts'
 import { parseSave } from './text/parse-save.ts'
 import { printRestoreArguments } from './text/print-rule.ts'
 import { unprintedTables } from './text/unprinted-tables.ts'
@@ -21,7 +23,9 @@ import { unprintedTables } from './text/unprinted-tables.ts'
 export interface RulesEngine {
   readonly options: NftOptions
   build(snapshot: ProxySnapshot): BuiltRuleset
+  /** Prints the input for iptables-restore. `installed` is the output of iptables-save, or empty. */
   printIptables(built: BuiltRuleset, installed: string): WithProblems<string>
+  /** Prints the input for `nft -f`. `installed` is the output of `nft list ruleset`, or empty. */
   printNftables(built: BuiltRuleset, installed: string): string
 }
 
@@ -35,15 +39,28 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
-  // A `PartMaker` generates a Service's own chains (`own`), and its rules in the chains that all Services use, such as
-  // KUBE-SERVICES (`shared`). This wrapper caches both.
-  const cachingMaker = oncePer((maker: PartMaker<TablePart>) => ({
-    ...maker,
-    own: oncePer(maker.own),
-    shared: oncePer(maker.shared),
+  // A generated table (`PartTable`) stores no rules. Its generator creates them for one Service at a time.
+  const withCache = oncePer((generator: PartGenerator<TablePart>) => ({
+    ...generator,
+    ownChains: oncePer(generator.ownChains),
+    sharedRules: oncePer(generator.sharedRules),
   }))
-  // Whether the previous build was above `largeClusterEndpoints`, where rules lose their comments. Initially
-  // `undefined`.
+  const withCachedRules = (ruleset: Ruleset): Ruleset => {
+    const tables = Object.entries(ruleset.tables).map(([name, table]) => [
+      name,
+      table instanceof PartTable ? new PartTable(withCache(table.generator), table.staticChains, table.parts) : table,
+    ])
+    return { family, tables: Object.fromEntries(tables) }
+  }
+  const printTableEdit = (edit: TableEdit): string => {
+    const maxRulesPerChunk = Number.POSITIVE_INFINITY
+    let text = ''
+    for (const chunk of printEdit(edit, family, maxRulesPerChunk, printChain)) text += chunk.text
+    // The planner only estimates how many rules a new chain has, so it may plan an edit that prints nothing.
+    return text === `*${edit.table}\nCOMMIT\n` ? '' : text
+  }
+  // Whether the previous build, if any, had more than `largeClusterEndpoints` endpoints. Per-endpoint rules then have
+  // no comments.
   let wasLarge: boolean | undefined
   return {
     options,
@@ -60,19 +77,9 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
       if (unprinted !== undefined)
         throw new Error(`installed lacks the table ${unprinted}: iptables-save cannot print it`)
       const saved = parseSave(installed, { family })
-      const tables = Object.entries(ruleset.tables).map(([name, table]) => [
-        name,
-        table instanceof PartTable ? new PartTable(cachingMaker(table.maker), table.staticChains, table.parts) : table,
-      ])
       // The plan for iptables-legacy is a single transaction, which iptables-nft can load too.
-      const [step] = planRestore(saved.value, { family, tables: Object.fromEntries(tables) }, { backend: 'legacy' })
-      const texts = (step?.edits ?? []).map((edit) => {
-        let text = ''
-        for (const part of printEdit(edit, family, Number.POSITIVE_INFINITY, printChain)) text += part.text
-        // The planner only estimates how many rules a new chain has, so it may plan an edit that prints nothing.
-        return text === `*${edit.table}\nCOMMIT\n` ? '' : text
-      })
-      return { value: texts.join(''), problems: saved.problems }
+      const [transaction] = planRestore(saved.value, withCachedRules(ruleset), { backend: 'legacy' })
+      return { value: (transaction?.edits ?? []).map(printTableEdit).join(''), problems: saved.problems }
     },
     printNftables: ({ ports }, installed) => planNftReload(installed, tableOf(ports), printLoad),
   }

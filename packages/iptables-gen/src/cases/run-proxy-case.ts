@@ -1,6 +1,12 @@
-// Runs one proxy scenario through a driver (this library, kube-proxy-ts or upstream kube-proxy), and checks the
-// expectations that the driver supports. Each check is called a probe, and is named after its path in the scenario
-// file, such as `steps[1].flows[0]`. Like `differ`, a probe returns `undefined` if it passes, and otherwise a message.
+// Runs one proxy test scenario (a "case"): a file with Kubernetes objects, steps that change them, and the expected
+// rules and connection results. A driver wraps the implementation under test: this library, kube-proxy-ts or upstream
+// kube-proxy. Expectations that need a method which the driver lacks are not checked.
+//
+// Each check is called a probe, and is named after its path in the scenario file, such as `steps[1].flows[0]`. A probe
+// returns `undefined` if it passes, and otherwise a message, as `differ(expected, found)` does.
+//
+// In a scenario, `saved` is rules in the form that iptables-save prints, `tables` is the nftables equivalent, and
+// `flows` are new connections with their expected results.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -98,7 +104,9 @@ async function checkHealth(
 }
 
 interface StepContext {
+  /** The step's path in the scenario file, such as `steps[1]`. */
   readonly name: string
+  /** The scenario's `saved` and `tables`, with the changes of this step and all earlier ones applied. */
   readonly expectedRules: SavedState | undefined
   readonly expectedTables: NftTables | undefined
   readonly probes: Probes
@@ -107,8 +115,11 @@ interface StepContext {
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
   const { name, expectedRules, expectedTables, probes } = context
   // Scenario files have two formats for the conntrack entries that exist before a step.
-  const flows = [...(step.seed ?? []).map(fromSeedEntry), ...(step.conntrackTable ?? []).map(fromConntrackTableEntry)]
-  if (flows.length > 0) await driver.seed(flows)
+  const conntrackEntries = [
+    ...(step.seed ?? []).map(fromSeedEntry),
+    ...(step.conntrackTable ?? []).map(fromConntrackTableEntry),
+  ]
+  if (conntrackEntries.length > 0) await driver.seed(conntrackEntries)
   await driver.step(step)
   await checkRules(driver, step, `${name}.`, probes)
   if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, name, probes)
@@ -119,48 +130,53 @@ async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, 
   if (expectedTables !== undefined && step.tableChanges !== undefined)
     await checkTables(driver, expectedTables, `${name}.tableChanges`, probes)
   if (step.tables !== undefined) await checkTables(driver, step.tables, `${name}.tables`, probes)
-  await checkSync(driver, step, scenario, context)
-  await checkHealth(driver, step, `${name}.`, probes)
-}
-
-async function checkSync(
-  driver: CaseDriver,
-  step: CaseStep,
-  scenario: ProxyCase,
-  { name, probes }: StepContext,
-): Promise<void> {
-  for (const family of familiesOf(scenario.config)) {
-    const expected = family === 4 ? step.sync : step.sync6
-    const key = family === 4 ? 'sync' : 'sync6'
-    if (expected?.rulesTotal !== undefined)
-      await probes.check(`${name}.${key}.rulesTotal`, async () =>
-        differ(expected.rulesTotal, await driver.rulesTotal(family)),
-      )
-    if (driver.sync === undefined || expected === undefined) continue
-    // The remaining expectations describe what a sync writes, and apply only to upstream kube-proxy. kube-proxy-ts
-    // plans its writes differently, so only its resulting state is checked.
-    const found = await driver.sync(family)
-    for (const part of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
-      if (expected[part] !== undefined)
-        await probes.check(`${name}.${key}.${part}`, () => differ(expected[part], found[part]))
-    if (expected.chainsWrittenCount !== undefined)
-      await probes.check(`${name}.${key}.chainsWrittenCount`, () =>
-        differ(expected.chainsWrittenCount, found.chainsWritten?.length),
-      )
-  }
-  if (driver.sync !== undefined) {
-    const { restoreText } = await driver.sync(4)
-    for (const text of step.restoreContains ?? [])
-      await probes.check(`${name}.restoreContains`, () => (restoreText.includes(text) ? undefined : `no ${text}`))
-    for (const text of step.restoreLacks ?? [])
-      await probes.check(`${name}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
-  }
+  for (const family of familiesOf(scenario.config)) await checkSync(driver, step, family, context)
+  await checkRestoreInput(driver, step, context)
   if (step.largeClusterMode !== undefined && driver.isLargeCluster !== undefined)
     await probes.check(`${name}.largeClusterMode`, async () =>
       differ(step.largeClusterMode, await driver.isLargeCluster?.()),
     )
+  await checkHealth(driver, step, `${name}.`, probes)
 }
 
+/** Checks the statistics of the step's sync in one IP family: `sync` for IPv4, and `sync6` for IPv6. */
+async function checkSync(
+  driver: CaseDriver,
+  step: CaseStep,
+  family: 4 | 6,
+  { name, probes }: StepContext,
+): Promise<void> {
+  const key = family === 4 ? 'sync' : 'sync6'
+  const expected = step[key]
+  if (!expected) return
+  if (expected.rulesTotal !== undefined)
+    await probes.check(`${name}.${key}.rulesTotal`, async () =>
+      differ(expected.rulesTotal, await driver.rulesTotal(family)),
+    )
+  // The remaining expectations describe what a sync writes. Only the driver for upstream kube-proxy reports that,
+  // because kube-proxy-ts plans its writes differently.
+  if (driver.sync === undefined) return
+  const found = await driver.sync(family)
+  for (const field of ['mode', 'chainsWritten', 'chainsDeleted', 'rulesLastSync'] as const)
+    if (expected[field] !== undefined)
+      await probes.check(`${name}.${key}.${field}`, () => differ(expected[field], found[field]))
+  if (expected.chainsWrittenCount !== undefined)
+    await probes.check(`${name}.${key}.chainsWrittenCount`, () =>
+      differ(expected.chainsWrittenCount, found.chainsWritten?.length),
+    )
+}
+
+/** Checks the text that upstream kube-proxy passed to iptables-restore for IPv4. */
+async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { name, probes }: StepContext): Promise<void> {
+  if (driver.sync === undefined) return
+  const { restoreText } = await driver.sync(4)
+  for (const text of step.restoreContains ?? [])
+    await probes.check(`${name}.restoreContains`, () => (restoreText.includes(text) ? undefined : `no ${text}`))
+  for (const text of step.restoreLacks ?? [])
+    await probes.check(`${name}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
+}
+
+/** Checks single chains and rules. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`. */
 async function checkRules(
   driver: CaseDriver,
   scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
@@ -199,19 +215,20 @@ async function checkRules(
 }
 
 // Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the
-// installed ones. Both missing and extra chains count. It ignores KUBE-PROXY-CANARY and the kubelet's chains. It also
-// ignores an empty KUBE-FIREWALL that `ruleset` omits, because that chain is created separately, together with the jump
-// rules to it.
+// installed ones. Both missing and extra chains count.
 function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
   const differences: string[] = []
   for (const table of ['filter', 'nat']) {
     const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
     for (const chain of chains) {
       const rules = found.get(table)?.get(chain)
-      const isIgnored = !chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])
+      // `isListedChain` excludes KUBE-PROXY-CANARY and the kubelet's chains.
+      if (!chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])) continue
+      const expectedRules = expected.get(table)?.get(chain)
+      // An empty KUBE-FIREWALL may be absent from `ruleset`, because it is created separately, with the jumps to it.
       const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
-      if (isIgnored || (isEmptyFirewall && expected.get(table)?.get(chain) === undefined)) continue
-      const difference = chainDifference(table, chain, expected.get(table)?.get(chain), rules)
+      if (isEmptyFirewall && expectedRules === undefined) continue
+      const difference = chainDifference(table, chain, expectedRules, rules)
       if (difference !== undefined) differences.push(difference)
     }
   }
@@ -347,18 +364,15 @@ function fromConntrackTableEntry(entry: CaseTrackedFlow): CaseTracked {
 
 /** Applies a step's `savedChanges` to a copy of the expected rules. `null` deletes a chain. */
 function applySavedChanges(expectedRules: SavedState, changes: SavedState): SavedState {
-  const next: Record<string, Record<string, Record<string, readonly string[] | null>>> = structuredClone(
-    expectedRules,
-  ) as never
+  type RulesByChain = Record<string, readonly string[] | null>
+  const next = structuredClone(expectedRules) as Record<string, Record<string, RulesByChain>>
   for (const [family, tables] of Object.entries(changes))
-    for (const [table, chains] of Object.entries(tables)) {
-      const inFamily = next[family] ?? {}
-      next[family] = inFamily
-      const target = inFamily[table] ?? {}
-      inFamily[table] = target
-      for (const [chain, rules] of Object.entries(chains)) {
-        if (rules === null) delete target[chain]
-        else target[chain] = rules
+    for (const [table, changedChains] of Object.entries(tables)) {
+      const chains = next[family]?.[table] ?? {}
+      next[family] = { ...next[family], [table]: chains }
+      for (const [chain, rules] of Object.entries(changedChains)) {
+        if (rules === null) delete chains[chain]
+        else chains[chain] = rules
       }
     }
   return next

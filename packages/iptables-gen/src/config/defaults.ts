@@ -74,20 +74,12 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
     const selectsDefault = field.zeroIsDefault && isZero
     values.set(field.path, value === undefined || selectsDefault ? field.default : value)
   }
-  const text = (path: string): string => String(values.get(path) ?? '')
-  // An IPv6 `bindAddress` selects IPv6 defaults for the health and metrics servers, but only if it comes from a file.
-  const usesIpv6Defaults = !isOfFlags && text('bindAddress').includes(':')
-  const completeAddress = (path: string, defaultIp: string, defaultPort: number): void => {
-    if (text(path) === '') values.set(path, withPort(defaultIp, defaultPort))
-    // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
-    else if (!isOfFlags) values.set(path, withPort(text(path), defaultPort))
-  }
-  completeAddress('healthzBindAddress', usesIpv6Defaults ? '::' : '0.0.0.0', 10256)
-  completeAddress('metricsBindAddress', usesIpv6Defaults ? '::1' : '127.0.0.1', 10249)
-  const isModeDefaulted = text('mode') === '' || given.get('mode') === undefined
-  if (text('mode') === '') values.set('mode', 'iptables')
-  const mode = text('mode')
-  moveSettingsToActiveMode(mode, values, given, isOfFlags)
+  completeServerAddresses(values, { isOfFlags })
+  const configuredMode = textAt(values, 'mode')
+  const isModeDefaulted = configuredMode === '' || given.get('mode') === undefined
+  if (configuredMode === '') values.set('mode', 'iptables')
+  const mode = textAt(values, 'mode')
+  moveSettingsToActiveMode(mode, values, given, { isOfFlags })
   // In nftables mode, NodePorts are by default served only on the node's primary addresses.
   const addressList = (given.get('nodePortAddresses') ?? []) as readonly string[]
   if (mode === 'nftables' && addressList.length === 0) values.set('nodePortAddresses', ['primary'])
@@ -96,31 +88,52 @@ export function withDefaults(given: GivenValues, { isOfFlags = false }: Defaults
   return configurationOf(values, isModeDefaulted)
 }
 
+function textAt(values: GivenValues, path: string): string {
+  return String(values.get(path) ?? '')
+}
+
+/** Fills in the default IPs and ports of the health and metrics servers. */
+function completeServerAddresses(values: Map<string, FieldValue>, { isOfFlags }: Required<DefaultsOptions>): void {
+  // An IPv6 `bindAddress` selects IPv6 defaults, but only if it comes from a file.
+  const isIpv6 = !isOfFlags && textAt(values, 'bindAddress').includes(':')
+  const servers = [
+    { path: 'healthzBindAddress', defaultIp: isIpv6 ? '::' : '0.0.0.0', defaultPort: 10256 },
+    { path: 'metricsBindAddress', defaultIp: isIpv6 ? '::1' : '127.0.0.1', defaultPort: 10249 },
+  ]
+  for (const { path, defaultIp, defaultPort } of servers) {
+    const address = textAt(values, path)
+    if (address === '') values.set(path, withPort(defaultIp, defaultPort))
+    // An address from a flag gets its port later, in load.ts, from `--healthz-port` or `--metrics-port`.
+    else if (!isOfFlags) values.set(path, withPort(address, defaultPort))
+  }
+}
+
 // COMPAT: internally kube-proxy has only one `syncPeriod`, `minSyncPeriod` and `masqueradeAll`. It reads them from the
 // section of the active mode, and prints them only in that section.
 function moveSettingsToActiveMode(
   mode: string,
   values: Map<string, FieldValue>,
   given: GivenValues,
-  isOfFlags: boolean,
+  { isOfFlags }: Required<DefaultsOptions>,
 ): void {
-  const active = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
+  const activeSection = mode === 'nftables' || mode === 'ipvs' ? mode : 'iptables'
   // There are no flags for the `nftables` section, so with flags nftables mode reads the `iptables` section.
-  const source = isOfFlags && active === 'nftables' ? 'iptables' : active
+  const sourceSection = isOfFlags && activeSection === 'nftables' ? 'iptables' : activeSection
+  // Sets a period in the active mode's section, and zeroes it in the other two.
   const setPeriod = (name: string, defaultMs: number): void => {
-    const value = given.get(`${source}.${name}`)
+    const value = given.get(`${sourceSection}.${name}`)
     const isUnset = value === undefined || (value === 0 && !isOfFlags)
     for (const section of ['iptables', 'ipvs', 'nftables']) values.set(`${section}.${name}`, 0)
-    values.set(`${active}.${name}`, isUnset ? defaultMs : value)
+    values.set(`${activeSection}.${name}`, isUnset ? defaultMs : value)
   }
   setPeriod('syncPeriod', 30_000)
   // In a configuration file, `minSyncPeriod` has no default in IPVS mode.
-  setPeriod('minSyncPeriod', active === 'ipvs' && !isOfFlags ? 0 : 1000)
+  setPeriod('minSyncPeriod', activeSection === 'ipvs' && !isOfFlags ? 0 : 1000)
   // The `ipvs` section has no `masqueradeAll`, so IPVS mode uses that of `iptables`.
-  const masqueradeSource = source === 'nftables' ? 'nftables' : 'iptables'
-  const masqueradesAll = values.get(`${masqueradeSource}.masqueradeAll`) === true
-  values.set('iptables.masqueradeAll', masqueradesAll && active !== 'nftables')
-  values.set('nftables.masqueradeAll', masqueradesAll && active === 'nftables')
+  const masqueradeSection = sourceSection === 'nftables' ? 'nftables' : 'iptables'
+  const masqueradesAll = values.get(`${masqueradeSection}.masqueradeAll`) === true
+  values.set('iptables.masqueradeAll', masqueradesAll && activeSection !== 'nftables')
+  values.set('nftables.masqueradeAll', masqueradesAll && activeSection === 'nftables')
 }
 
 /** Appends the port to a bare IP address. Any other text is returned unchanged. */
@@ -131,7 +144,7 @@ export function withPort(address: string, port: number): string {
 }
 
 function configurationOf(values: ReadonlyMap<string, FieldValue>, isModeDefaulted: boolean): ProxyConfiguration {
-  const text = (path: string): string => String(values.get(path) ?? '')
+  const text = (path: string): string => textAt(values, path)
   const number = (path: string): number => Number(values.get(path) ?? 0)
   const flag = (path: string): boolean => values.get(path) === true
   const mode = text('mode')

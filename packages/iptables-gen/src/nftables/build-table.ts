@@ -4,8 +4,12 @@
 // A built table stores only the ports, and creates its chains and elements on first access. The builder also derives
 // the changes since its previous table, in time proportional to the changed Services.
 //
-// A "container" is a set or a map. A table has a shared part (the static chains, and the containers to which all ports
-// add elements), and the "own parts" of each port: its chains and affinity sets. A `TableLayout` generates both.
+// A "container" is a set or a map. A table has two kinds of content, which a `TableLayout` generates according to
+// `--nftables-layout`:
+//
+// - The shared part: the static chains, and the containers to which all ports add elements, such as `service-ips`. A
+//   port's elements for one address and port form an `ElementGroup`.
+// - The "own parts" of each port: its chains, such as `service-…`, and its session affinity sets.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -66,8 +70,8 @@ interface Build {
 }
 
 /** The previous table of a builder, and the changes since then. */
-interface TableLink {
-  readonly from: NftTable
+interface Predecessor {
+  readonly table: NftTable
   readonly changes: NftChanges
 }
 
@@ -76,25 +80,25 @@ export function createNftTableBuilder(): NftTableBuilder {
   let lastBuild: Build | undefined
   // Records which ports need each element of the shared sets and maps. It is created when first needed, and then
   // updated by each build.
-  let content: SharedContent | undefined
-  const sharedContentOf = ({ built, options }: Build): SharedContent => {
-    content ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
-    return content
+  let elementIndex: SharedContent | undefined
+  const elementIndexOf = ({ built, options }: Build): SharedContent => {
+    elementIndex ??= new SharedContent(built.ports, (port) => layoutOf(options).elementGroups(port, options))
+    return elementIndex
   }
   return {
     prepare() {
-      if (lastBuild !== undefined) sharedContentOf(lastBuild)
+      if (lastBuild !== undefined) elementIndexOf(lastBuild)
     },
     build(built, options) {
-      let link: TableLink | undefined
+      let predecessor: Predecessor | undefined
       if (lastBuild !== undefined && deepEqual(lastBuild.options, options)) {
-        const changes = computeTableChanges(changedPorts(lastBuild.built, built), sharedContentOf(lastBuild), options)
-        link = { from: lastBuild.table, changes }
+        const changes = computeTableChanges(changedPorts(lastBuild.built, built), elementIndexOf(lastBuild), options)
+        predecessor = { table: lastBuild.table, changes }
       } else {
         // With different options nothing can be reused, so the table is built as if it were the first.
-        content = undefined
+        elementIndex = undefined
       }
-      const table = tableOf(() => built.ports, options, link)
+      const table = createLazyTable(() => built.ports, options, predecessor)
       lastBuild = { built, options, table }
       return table
     },
@@ -111,7 +115,7 @@ export function createNftTableBuilder(): NftTableBuilder {
  * buildNftTable(buildRuleset(snapshot, options).ports, options)
  */
 export function buildNftTable(ports: readonly PortView[], options: ProxyOptions & Partial<NftOptions>): BuiltNftTable {
-  return tableOf(() => ports, { serviceCidrs: [], ...definedOptions(options) })
+  return createLazyTable(() => ports, { serviceCidrs: [], ...definedOptions(options) })
 }
 
 /**
@@ -129,13 +133,17 @@ export function createCachingTableBuilder(options: NftOptions): (ports: readonly
 }
 
 /** Creates a table whose contents are computed lazily. */
-function tableOf(portsOf: () => readonly PortView[], options: NftOptions, link?: TableLink): BuiltNftTable {
+function createLazyTable(
+  portsOf: () => readonly PortView[],
+  options: NftOptions,
+  predecessor?: Predecessor,
+): BuiltNftTable {
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
   const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
   const fullTable = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
-  // No closure may capture `link`, or each table would keep all earlier tables alive.
-  const from = link && new WeakRef(link.from)
-  const changes = link?.changes
+  // No closure may capture `predecessor`, or each table would keep all earlier tables alive.
+  const previousTable = predecessor && new WeakRef(predecessor.table)
+  const changes = predecessor?.changes
   return {
     family: options.family,
     get chains() {
@@ -158,7 +166,7 @@ function tableOf(portsOf: () => readonly PortView[], options: NftOptions, link?:
         .filter(layoutOf(options).hasOwnParts)
         .map((port) => lazyOwnParts([port], options))
     },
-    changesSince: (before) => (from?.deref() === before ? changes : undefined),
+    changesSince: (before) => (previousTable?.deref() === before ? changes : undefined),
   }
 }
 
@@ -190,6 +198,7 @@ function buildSharedPart(
   for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
   const elementsByContainer = new Map<string, AnyElement[]>()
   for (const group of groups.values()) groupByContainer(group.entries(), elementsByContainer)
+  // The members of the sets `cluster-ips` and `hairpin-connections`. Ports may repeat them, so sets are deduplicated.
   for (const port of ports) groupByContainer(membersOf(port), elementsByContainer)
   const containers = layout.containers(options).map((container) => {
     const elements = elementsByContainer.get(container.name) ?? container.elements
@@ -209,17 +218,17 @@ function buildSharedPart(
   }
 }
 
-/** Groups elements by the name of their set or map, appending to `content`. */
+/** Groups elements by the name of their set or map. Pass `groups` to append to an earlier result. */
 function groupByContainer(
   entries: readonly ContainerEntry[],
-  content = new Map<string, AnyElement[]>(),
+  groups = new Map<string, AnyElement[]>(),
 ): Map<string, AnyElement[]> {
   for (const [name, element] of entries) {
-    const elements = content.get(name)
-    if (elements === undefined) content.set(name, [element])
+    const elements = groups.get(name)
+    if (elements === undefined) groups.set(name, [element])
     else elements.push(element)
   }
-  return content
+  return groups
 }
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
@@ -251,51 +260,22 @@ function lazyOwnParts(ports: readonly PortView[], options: NftOptions): () => Ne
   return () => buildOwnParts(ports, options)
 }
 
-// Computes the table changes for the changed Services. Chains and affinity sets belong to a single port, so each
-// Service is compared only with its own previous version.
+// Computes the table changes for the changed Services, and updates `elementIndex`. Chains and affinity sets belong to a
+// single port, so each Service is compared only with its own previous version.
 function computeTableChanges(
   services: readonly PortsChange[],
-  content: SharedContent,
+  elementIndex: SharedContent,
   options: NftOptions,
 ): NftChanges {
-  // One function for each new Service, which generates its chains and sets.
+  // A new Service has nothing to compare with, so its chains and sets are generated only when they are printed.
   const newServiceParts: (() => NewParts)[] = []
-  const draft = {
-    containers: new Map<string, NftSet>(),
-    chains: [] as { readonly chain: NftChain; readonly isNew: boolean }[],
-    removedChains: [] as string[],
-    removedSets: [] as string[],
-  }
+  const draft: OwnPartChanges = { containers: new Map(), chains: [], removedChains: [], removedSets: [] }
   for (const { before, after } of services) {
-    // A new Service has nothing to compare with, so its chains are generated only when they are printed.
-    if (before.length === 0) {
-      if (after.some(layoutOf(options).hasOwnParts)) newServiceParts.push(lazyOwnParts(after, options))
-      continue
-    }
-    const oldParts = buildOwnParts(before, options)
-    const newParts = buildOwnParts(after, options)
-    const oldChains = new Map(byName(oldParts.chains))
-    const oldSets = new Map(byName(oldParts.sets))
-    let hasChangedChain = false
-    for (const chain of newParts.chains) {
-      const old = oldChains.get(chain.name)
-      oldChains.delete(chain.name)
-      if (old !== undefined && deepEqual(old, chain)) continue
-      draft.chains.push({ chain, isNew: old === undefined })
-      hasChangedChain = true
-    }
-    for (const set of newParts.sets) {
-      // A transaction also declares the sets that its rules refer to. So if a chain has changed, all the Service's sets
-      // are included, even unchanged ones.
-      if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
-      oldSets.delete(set.name)
-    }
-    // What remains in these maps is no longer needed.
-    draft.removedChains.push(...oldChains.keys())
-    draft.removedSets.push(...oldSets.keys())
+    if (before.length > 0) diffOwnParts(buildOwnParts(before, options), buildOwnParts(after, options), draft)
+    else if (after.some(layoutOf(options).hasOwnParts)) newServiceParts.push(lazyOwnParts(after, options))
   }
-  // Update the index of shared elements. It returns the old and new versions of the affected ones.
-  const changed = content.replace(
+  // `replace` returns the old and new versions of the affected elements.
+  const changedElements = elementIndex.replace(
     services.flatMap((service) => service.before),
     services.flatMap((service) => service.after),
   )
@@ -304,8 +284,39 @@ function computeTableChanges(
     ...draft,
     containers: [...draft.containers.values()],
     fresh: newServiceParts,
-    elements: elementChanges(changed, options),
+    elements: elementChanges(changedElements, options),
   }
+}
+
+interface OwnPartChanges {
+  /** The affinity sets to declare, by name. */
+  readonly containers: Map<string, NftSet>
+  readonly chains: { readonly chain: NftChain; readonly isNew: boolean }[]
+  readonly removedChains: string[]
+  readonly removedSets: string[]
+}
+
+/** Compares the old and new chains and sets of one Service, and adds the differences to `draft`. */
+function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges): void {
+  const oldChains = new Map(byName(before.chains))
+  const oldSets = new Map(byName(before.sets))
+  let hasChangedChain = false
+  for (const chain of after.chains) {
+    const old = oldChains.get(chain.name)
+    oldChains.delete(chain.name)
+    if (old !== undefined && deepEqual(old, chain)) continue
+    draft.chains.push({ chain, isNew: old === undefined })
+    hasChangedChain = true
+  }
+  for (const set of after.sets) {
+    // A transaction also declares the sets that its rules refer to. So if a chain has changed, all the Service's sets
+    // are included, even unchanged ones.
+    if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
+    oldSets.delete(set.name)
+  }
+  // What remains in these maps is no longer needed.
+  draft.removedChains.push(...oldChains.keys())
+  draft.removedSets.push(...oldSets.keys())
 }
 
 function elementChanges(change: ContentChange, options: NftOptions): readonly ElementChange[] {

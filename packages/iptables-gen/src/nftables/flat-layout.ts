@@ -5,6 +5,14 @@
 // The exception is a port with session affinity. It keeps kube-proxy's per-port chains, in which deleting an endpoint's
 // affinity set releases all its clients atomically.
 //
+// A "destination" is an IP and port, or a NodePort. For example, the cluster IP 10.96.0.1:80 with two endpoints gets
+// two numbered "slots" in the map `flat/endpoints-ips-tcp`, of which a static rule picks one at random:
+//
+//   10.96.0.1 . 80 . 0 : 10.244.1.5 . 8080
+//   10.96.0.1 . 80 . 1 : 10.244.2.7 . 8080
+//
+// An external destination is also added to a set that selects its traffic policy (`traitSet`).
+//
 // `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `ContainerEntry` is the name
 // of a set or map, and one element for it.
 
@@ -48,12 +56,13 @@ export const flatLayout: TableLayout = {
 
 /** An IP address and port, or a NodePort, at which clients reach a Service port. */
 interface Destination {
+  /** `ips` or `nodeports`, each of which has its own sets and maps. */
   readonly addressing: Addressing
   readonly protocol: string
   /** The lookup key in nft syntax, such as `10.96.0.1 . tcp . 80`, or `tcp . 30080` for a NodePort. */
   readonly key: string
   /** The key without the protocol, for sets and maps that exist once per protocol. */
-  readonly shortKey: string
+  readonly keyWithoutProtocol: string
 }
 
 function ipDestination({ facts: portInfo }: PortView, ip: string): Destination {
@@ -62,7 +71,7 @@ function ipDestination({ facts: portInfo }: PortView, ip: string): Destination {
     addressing: 'ips',
     protocol,
     key: `${ip} . ${protocol} . ${portInfo.port}`,
-    shortKey: `${ip} . ${portInfo.port}`,
+    keyWithoutProtocol: `${ip} . ${portInfo.port}`,
   }
 }
 
@@ -71,7 +80,10 @@ function externalDestinations(port: PortView): readonly Destination[] {
   const ips = [...externalIps, ...vips].map((ip) => ipDestination(port, ip.text))
   if (nodePort === undefined) return ips
   const protocol = port.facts.protocol.toLowerCase()
-  return [...ips, { addressing: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, shortKey: String(nodePort) }]
+  return [
+    ...ips,
+    { addressing: 'nodeports', protocol, key: `${protocol} . ${nodePort}`, keyWithoutProtocol: String(nodePort) },
+  ]
 }
 
 function hasAffinity({ facts: portInfo }: PortView): boolean {
@@ -126,7 +138,10 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
 function slotsOf(destination: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, destination.addressing, destination.protocol)
   const entries = inSlotOrder(endpoints).map(
-    ({ ip, port }, slot): ContainerEntry => [map, { key: `${destination.shortKey} . ${slot}`, address: ip.text, port }],
+    ({ ip, port }, slot): ContainerEntry => [
+      map,
+      { key: `${destination.keyWithoutProtocol} . ${slot}`, address: ip.text, port },
+    ],
   )
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass === undefined) return entries
@@ -145,18 +160,18 @@ function noEndpointElements(port: PortView): readonly ElementGroup[] {
   return noEndpointEntries(port).map((mapEntry) => {
     const { key, verdict } = mapEntry.element
     const set = traitSet('rejected', mapEntry.map === 'no-endpoint-nodeports' ? 'nodeports' : 'ips')
-    return verdict.kind === 'drop'
-      ? elementGroupOf(mapEntry)
-      : { ...elementGroupOf(mapEntry), entries: () => [[set, key]] }
+    const group = elementGroupOf(mapEntry)
+    return verdict.kind === 'drop' ? group : { ...group, entries: () => [[set, key]] }
   })
 }
 
+/** Returns the elements that mark each load balancer IP as restricted, and list its allowed source ranges. */
 function sourceRangeElements(port: PortView, options: NftOptions): readonly ElementGroup[] {
   const sources = allowedSources(port, options)
   if (sources.length === 0) return []
   return port.facts.vips.map((ip) => {
-    const { key, shortKey, protocol } = ipDestination(port, ip.text)
-    const entry = (prefix: string): ContainerEntry => [sourceRangeSet(protocol), `${shortKey} . ${prefix}`]
+    const { key, keyWithoutProtocol, protocol } = ipDestination(port, ip.text)
+    const entry = (prefix: string): ContainerEntry => [sourceRangeSet(protocol), `${keyWithoutProtocol} . ${prefix}`]
     return {
       id: `firewall-ips ${key}`,
       entries: () => [[restrictedSet, key], ...listDisjointPrefixes(sources).map(entry)],

@@ -1,9 +1,15 @@
 // The static chains, sets and maps of the flat nftables layout, in which a Service port without session affinity has no
 // chains of its own, only set and map elements. flat-layout.ts generates those elements.
 //
-// A destination is an address and port, or a NodePort. Its endpoints occupy numbered slots in a map, and a sequence of
-// rules (a "ladder") draws random slots until one is filled. Destinations with similar numbers of endpoints form a
-// "size class" and share a ladder; see flat-ladder.ts.
+// A destination is an address and port, or a NodePort. Its N endpoints occupy the slots 0 to N-1 of a shared map. A
+// static rule does not know N, so a sequence of rules (a "ladder") draws random slots until it hits a filled one. For
+// example, the ladder [4, 3, 2, 1] draws from 4 slots, after a miss from 3, and so on. To keep misses rare, each range
+// of N (a "size class") has its own ladder: class 0 is 5 to 16 endpoints, and each further class doubles the limit.
+//
+// A packet passes through these chains:
+//
+//   services ─▶ flat/cluster-policy-… or flat/local-policy-… (external traffic only)
+//            ─▶ flat/pick-POOL-ADDRESSING ─▶ …-PROTOCOL ─▶ …-PROTOCOL-CLASS (only with more than 4 endpoints)
 //
 // The layout extends kube-proxy's table, so either program can take over the other's table in one transaction. The
 // added chains have a slash in their names, because kube-proxy deletes such chains when it does not need them.
@@ -165,34 +171,35 @@ function pickChainName(pool: Pool, addressing: Addressing): string {
  */
 function pickChains(pool: Pool, addressing: Addressing): readonly NftChain[] {
   const name = pickChainName(pool, addressing)
-  const hasSize = (bit?: number): NftCondition => ({
-    kind: 'in-set',
-    fields: keyFields[addressing],
-    set: sizeSet(pool, addressing, bit),
-  })
-  const ladders = protocols.flatMap((protocol) => {
-    const map = endpointMap(pool, addressing, protocol)
-    // A ladder is a list with one number for each rule: the rule draws a slot below that number.
-    const draw = (slots: number): NftRule => ({
-      when: [],
-      action: { kind: 'draw', protocol, fields: slotFields[addressing], slots, map },
-    })
-    const chainOf = (sizeClass: number): string => `${name}-${protocol}-${sizeClass}`
-    return [
-      { name: `${name}-${protocol}`, rules: [gotoRule(chainOf(0), hasSize()), ...smallLadder.map(draw)] },
-      // A packet finds its class by testing the bits of the class number, highest first. It starts in the chain of
-      // class 0, and each set bit moves it to another chain: class 10 is reached through the chains 0, 8 and 10.
-      ...sizeClasses.map((sizeClass) => ({
-        name: chainOf(sizeClass),
-        rules: [
-          ...bitsBelow(sizeClass).map((bit) => gotoRule(chainOf(sizeClass + bit), hasSize(bit))),
-          ...classLadder(sizeClass).map(draw),
-        ],
-      })),
-    ]
-  })
   return [
     { name, rules: protocols.map((protocol) => gotoRule(`${name}-${protocol}`, { kind: 'protocol', protocol })) },
-    ...ladders,
+    ...protocols.flatMap((protocol) => ladderChains(pool, addressing, protocol)),
+  ]
+}
+
+/** Returns one protocol's entry chain, with the ladder for up to four endpoints, and a chain for each size class. */
+function ladderChains(pool: Pool, addressing: Addressing, protocol: string): readonly NftChain[] {
+  const name = `${pickChainName(pool, addressing)}-${protocol}`
+  const map = endpointMap(pool, addressing, protocol)
+  const classChain = (sizeClass: number): string => `${name}-${sizeClass}`
+  const inSet = (set: string): NftCondition => ({ kind: 'in-set', fields: keyFields[addressing], set })
+  const drawFrom = (slots: number): NftRule => ({
+    when: [],
+    action: { kind: 'draw', protocol, fields: slotFields[addressing], slots, map },
+  })
+  const hasSizeClass = inSet(sizeSet(pool, addressing))
+  const hasClassBit = (bit: number): NftCondition => inSet(sizeSet(pool, addressing, bit))
+  return [
+    { name, rules: [gotoRule(classChain(0), hasSizeClass), ...smallLadder.map(drawFrom)] },
+    // A packet finds its class by testing the bits of the class number, highest first. It starts in the chain of class
+    // 0, and each set bit moves it to another chain: class 10 is reached through the chains 0, 8 and 10. `bitsBelow`
+    // returns the bits that remain to be tested in a chain.
+    ...sizeClasses.map((sizeClass) => ({
+      name: classChain(sizeClass),
+      rules: [
+        ...bitsBelow(sizeClass).map((bit) => gotoRule(classChain(sizeClass + bit), hasClassBit(bit))),
+        ...classLadder(sizeClass).map(drawFrom),
+      ],
+    })),
   ]
 }

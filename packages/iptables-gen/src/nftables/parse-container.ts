@@ -1,4 +1,9 @@
-// Parses one set or map from the output of `nft list`, for parse-ruleset.ts.
+// Parses one set or map from the output of `nft list`, for parse-ruleset.ts. The lines of a body look like this:
+//
+//   type ipv4_addr . inet_proto . inet_service : verdict
+//   elements = { 10.96.0.1 . tcp . 443 : goto service-X, 10.96.0.10 . udp . 53 : goto service-Y }
+//
+// ` . ` joins the fields of a key. `allDefined` returns a list only if none of its items is `undefined`.
 
 import { parseIp } from '@kubewire/kube-model'
 import type { NftContainer } from './changes.ts'
@@ -66,9 +71,9 @@ interface Element {
 
 function parseElement(text: string, types: readonly string[], hasRanges: boolean): Element | undefined {
   const [key = '', value = ''] = text.replaceAll(annotations, '').split(' : ')
-  const parts = allDefined(
-    key.split(' . ').map((part, i) => keyPart(part, types[i] ?? '', hasRanges && i === types.length - 1)),
-  )
+  // In an interval set, a range is supported only in the last field of the key.
+  const rangeIndex = hasRanges ? types.length - 1 : undefined
+  const parts = allDefined(key.split(' . ').map((part, i) => keyPart(part, types[i] ?? '', i === rangeIndex)))
   if (parts?.length !== types.length) return undefined
   const comment = / comment "([^"]*)"/.exec(text)?.[1]
   return { key: parts.join(' . '), value, ...(comment === undefined ? {} : { comment }) }
@@ -76,6 +81,7 @@ function parseElement(text: string, types: readonly string[], hasRanges: boolean
 
 /** Validates and normalizes one field of an element's key. Returns `undefined` if its form is unsupported. */
 function keyPart(text: string, type: string, mayBeRange: boolean): string | undefined {
+  // `type` is a type name such as `ipv4_addr` or `inet_proto`, or an expression such as `ip daddr` or `meta l4proto`.
   if (type.endsWith('addr')) {
     if (!mayBeRange) return parseIp(text)?.text
     return parseRange(text) === undefined ? undefined : text

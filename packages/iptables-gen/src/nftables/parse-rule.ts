@@ -108,12 +108,15 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
   // nft lists a test of the highest bit as a prefix: `0x00000000/1` means that the bit is clear, and `!=` that it is
   // set.
   [/^meta mark (!= )?0x0+\/1 /, ([notEquals]) => negatedIf(notEquals === undefined, { kind: 'marked', mark: 2 ** 31 })],
+  // The lookbehind leaves `meta l4proto vmap @MAP` to `statements`.
   [/^meta l4proto (\w+) (?<!vmap )/, ([name = '']) => ({ kind: 'protocol', protocol: protocolName(name) })],
   [/^(tcp|udp|sctp) dport (\d+) /, ([protocol = '', port]) => ({ kind: 'port', protocol, port: Number(port) })],
+  // ip daddr . tcp dport . ip saddr != @SET, the flat layout's check of source ranges
   [
     /^ip6? daddr \. (tcp|udp|sctp) dport \. ip6? saddr != @(\S+) /,
     ([protocol = '', set = ''], { sets }) => sets.get(set) && { kind: 'source-not-in', protocol, set },
   ],
+  // ip daddr @cluster-ips. The set must have been parsed, and must not be an interval set.
   [
     new RegExp(`^${keyPattern} (!= )?@(\\S+) `),
     ([fields = '', notEquals, set = ''], { sets }) =>
@@ -121,6 +124,7 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
         ? negatedIf(notEquals !== undefined, { kind: 'in-set', fields: parseFields(fields), set })
         : undefined,
   ],
+  // ip saddr != { 10.0.0.0/8, 192.0.2.1 }, or a single address or range without braces
   [
     /^ip6? ([sd]addr) (!= )?(?:\{ ([^}]+) \}|(\S+)) /,
     ([name, notEquals, list, single = '']) => {
@@ -130,31 +134,36 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
   ],
 ]
 
-// The actions that can end a rule. `remember` adds the source address to a session affinity set, and `pick` goes to a
-// random chain. `translate` DNATs to a random one of the listed targets, and `draw` to a random entry of a named map.
+// The actions that can end a rule.
 const statements: readonly Syntax<TraceableStatement>[] = [
+  // No action, or one that does not affect the packet
   [/^(?:continue|meta nftrace set 1|log(?: prefix "[^"]*")?)?$/, () => ({ kind: 'continue' })],
   [/^return$/, () => ({ kind: 'return' })],
   [/^accept$/, () => ({ kind: 'accept' })],
   [/^reject(?: with .*)?$/, () => ({ kind: 'reject' })],
+  // Adds the source address to a session affinity set
   [/^update @(\S+) \{ ip6? saddr \}$/, ([set = '']) => ({ kind: 'remember', set })],
   [
     /^meta mark set meta mark ([|^]) (0x[\da-f]+)$/,
     ([operator, mark]) => ({ kind: operator === '|' ? 'mark' : 'toggle-mark', mark: Number(mark) }),
   ],
+  // meta mark set meta mark ^ 0x4000 masquerade fully-random, which first clears the masquerade mark
   [
     /^(?:meta mark set meta mark \^ (0x[\da-f]+) )?masquerade(?: (?:fully-)?random)?$/,
     ([mark = '0']) => ({ kind: 'masquerade', clears: Number(mark) }),
   ],
+  // ip daddr . meta l4proto . th dport vmap @service-ips
   [
     new RegExp(`^${keyPattern} vmap @(\\S+)$`),
     ([fields = '', map = ''], { maps }) => maps.get(map) && { kind: 'vmap', fields: parseFields(fields), map },
   ],
+  // dnat ip to ip daddr . tcp dport . numgen random mod 4 map @MAP, which draws one of 4 slots of a flat layout map
   [
     /^dnat ip6? (?:addr \. port )?to ((?:ip6? daddr \. )?(tcp|udp|sctp) dport) \. numgen random mod ([1-9]\d*) map @(\S+)$/,
     ([fields = '', protocol = '', slots, map = ''], { endpointMaps }) =>
       endpointMaps?.get(map) && { kind: 'draw', protocol, fields: parseFields(fields), slots: Number(slots), map },
   ],
+  // dnat ip to numgen random mod 2 map { 0 : 10.0.0.1 . 80, 1 : 10.0.0.2 . 80 }, or dnat to 10.0.0.1:80
   [
     /^dnat (?:ip6? )?(?:addr \. port )?to (?:numgen random mod (\d+) map \{ (.+) \}|(\S+))$/,
     ([count = '1', list, single]) => {
@@ -163,6 +172,7 @@ const statements: readonly Syntax<TraceableStatement>[] = [
       return to && { kind: 'translate', to }
     },
   ],
+  // numgen random mod 2 vmap { 0 : goto A, 1 : goto B }
   [
     /^numgen random mod (\d+) vmap \{ (.+) \}$/,
     ([count, list = '']) => {
@@ -170,6 +180,7 @@ const statements: readonly Syntax<TraceableStatement>[] = [
       return chains && { kind: 'pick', chains }
     },
   ],
+  // drop, jump CHAIN or goto CHAIN
   [
     /^(.+)$/,
     ([text = '']) => {

@@ -50,34 +50,31 @@ export interface NftPlanOptions {
  * differs and `replaces` is not set.
  */
 export function planNft(changes: NftChanges, options: NftPlanOptions): readonly NftStep[] {
-  const { fresh: newPartGroups, isNewTable } = changes
-  const {
-    takesRulesInChains,
-    batchPorts = takesRulesInChains ? 500 : 2500,
-    replaces = false,
-    keepsChains = false,
-  } = options
+  const { fresh: newPorts, isNewTable } = changes
+  const { replaces = false, keepsChains = false } = options
+  const { batchPorts = options.takesRulesInChains ? 500 : 2500 } = options
   const printer = createPrinter(options)
   const tableCommands = isNewTable || replaces ? printer.newTable({ replaces }) : ''
   if (tableCommands === '' && isEmpty(changes)) return []
   // If the new chains do not fit into one batch, they are created before the final transaction.
-  const createsChainsEarly = !replaces && newPartGroups.length > batchPorts
+  const createsChainsEarly = !replaces && newPorts.length > batchPorts
   // The large endpoint maps of a new table are filled in earlier batches. That is safe because no packet reaches them
   // before the last transaction.
   const fillsMapsEarly = isNewTable && !replaces
   const isFilledEarly = ({ container, added }: ElementChange): boolean =>
     fillsMapsEarly && isEndpointMap(container) && added.length > maxElementsPerBatch
 
+  // Each transaction is a function that prints it, so that only one text is in memory at a time.
   const transactions: (() => string)[] = []
   if (createsChainsEarly)
-    for (const batch of inBatches(newPartGroups, batchPorts))
-      transactions.push(() => batch.map((make) => printer.newParts(make())).join(''))
+    for (const batch of inBatches(newPorts, batchPorts))
+      transactions.push(() => batch.map((generate) => printer.createParts(generate())).join(''))
   for (const { container, added } of changes.elements.filter(isFilledEarly))
     for (const batch of inBatches(added, maxElementsPerBatch))
-      transactions.push(() => printer.container(container) + printer.elements(container, batch))
+      transactions.push(() => printer.declareContainer(container) + printer.addElements(container, batch))
   const finalChanges = {
     ...changes,
-    fresh: createsChainsEarly ? [] : newPartGroups,
+    fresh: createsChainsEarly ? [] : newPorts,
     elements: changes.elements.filter((change) => !isFilledEarly(change)),
   }
   transactions.push(() => printSwitch(finalChanges, printer, { keepsChains }))
@@ -114,7 +111,7 @@ export function planNftLoad(installed: NftTable | undefined, wanted: NftTable): 
  */
 export function createCachingLoadPrinter(family: NftTable['family']): (wanted: NftTable) => string {
   const basePrinter = createPrinter({ family, takesRulesInChains: false })
-  const printer = { ...basePrinter, rules: oncePer(basePrinter.rules) }
+  const printer = { ...basePrinter, addRules: oncePer(basePrinter.addRules) }
   return (wanted) => printer.newTable({ replaces: true }) + printSwitch(diffNftTables(undefined, wanted), printer)
 }
 
@@ -131,14 +128,18 @@ function inBatches<T>(list: readonly T[], size: number): readonly (readonly T[])
 // Prints the final transaction. Sets, maps and chains are declared first, because rules and elements may refer to any
 // of them.
 function printSwitch(changes: NftChanges, printer: Printer, { keepsChains = false } = {}): string {
-  const { fresh, containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
+  const { fresh: newPorts, containers, chains, elements, removedChains, removedSets, removedMaps = [] } = changes
   return [
-    ...containers.map(printer.container),
-    ...chains.filter(({ isNew }) => isNew).map(({ chain }) => printer.chain(chain)),
-    ...fresh.map((make) => printer.newParts(make())),
-    ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flush(chain.name)) + printer.rules(chain)),
-    ...elements.flatMap(({ container, gone }) => gone.map((key) => printer.deletion('element', container.name, key))),
-    ...elements.map(({ container, added }) => printer.elements(container, added)),
+    ...containers.map(printer.declareContainer),
+    ...chains.filter(({ isNew }) => isNew).map(({ chain }) => printer.declareChain(chain)),
+    ...newPorts.map((generate) => printer.createParts(generate())),
+    ...chains.map(({ chain, isNew }) => (isNew ? '' : printer.flush(chain.name)) + printer.addRules(chain)),
+    // An element whose value changed is in both lists, so deletions come first.
+    ...elements.flatMap(({ container, gone: deletedKeys }) =>
+      deletedKeys.map((key) => printer.deletion('element', container.name, key)),
+    ),
+    ...elements.map(({ container, added }) => printer.addElements(container, added)),
+    // An object can be deleted only when nothing refers to it: rules refer to maps and sets, and maps to chains.
     ...removedChains.map(printer.flush),
     ...removedMaps.map((name) => printer.deletion('map', name)),
     ...(keepsChains ? [] : removedChains.map((name) => printer.deletion('chain', name))),
@@ -148,7 +149,7 @@ function printSwitch(changes: NftChanges, printer: Printer, { keepsChains = fals
 
 type Printer = ReturnType<typeof createPrinter>
 
-/** Returns functions that print nft commands. `container` and `chain` only declare an object, without its contents. */
+/** Returns functions that print nft commands. */
 function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
   const hookOf = ({ hook }: NftChain): string =>
@@ -167,6 +168,7 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
   const declareContainer = (container: NftContainer, content = ''): string => {
     const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
     const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
+    // An endpoint map holds the DNAT targets of `--nftables-layout flat`. nft has no type name for a part of its key.
     const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printContainerType(container, family)}`
     const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
     return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${content} }\n`
@@ -182,15 +184,16 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
       const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
       return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`
     },
-    container: (container: NftContainer): string => declareContainer(container),
-    chain: declareChain,
-    rules: (chain: NftChain): string => addRules(chain),
-    newParts: ({ sets, chains }: NewParts): string =>
+    declareContainer: (container: NftContainer): string => declareContainer(container),
+    declareChain,
+    addRules: (chain: NftChain): string => addRules(chain),
+    // Creates the sets and chains of a new Service or port, with their rules.
+    createParts: ({ sets, chains }: NewParts): string =>
       sets.map((set) => declareContainer(set)).join('') + chains.map(newChain).join(''),
     flush: (name: string): string => `flush chain ${table} ${name}\n`,
     // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
     // all sets first.
-    elements: (container: NftContainer, added: readonly string[]): string => {
+    addElements: (container: NftContainer, added: readonly string[]): string => {
       if (!takesRulesInChains)
         return added.map((text) => `add element ${table} ${container.name} { ${text} }\n`).join('')
       return added.length === 0 ? '' : declareContainer(container, ` elements = { ${added.join(', ')} };`)

@@ -1,6 +1,9 @@
 // Evaluates one nftables chain, and the chains that it jumps to, against a packet. Each random choice forks the path,
 // so that all outcomes are found. Called by simulate.ts for each base chain. Where a rule cannot be evaluated, the path
 // continues under an assumption, which is recorded as text for the user.
+//
+// An `NftBranch` is one path so far. Each of its `steps` describes a rule: `where` is its position, such as
+// `services rule 2`, and `what` its text.
 
 import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -102,6 +105,7 @@ function runRule(
   const { table } = walk
   const { packet } = start
   const isInterfaceUnknown = packet.inInterface === undefined && packet.hook !== 'OUTPUT'
+  // An unknown input interface is assumed to match no name.
   let branch = start
   for (const condition of rule.when) {
     if (condition.kind === 'in-interface' && isInterfaceUnknown)
@@ -120,19 +124,21 @@ function runRule(
   )
 }
 
-/** Applies a rule's action. Its results continue from `branch`, which records `step`, or from `before` to omit it. */
+/** Applies a rule's action to the path `before`. `step` describes the rule. */
 function runAction(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
-  const branch = withStep(before, step)
-  const { packet } = branch
-  const changed = (changes: Partial<PacketState>): NftBranch => ({ ...branch, packet: { ...packet, ...changes } })
+  // The path with the rule recorded. An action continues from `before` instead if it records a more detailed step or
+  // has no effect.
+  const recorded = withStep(before, step)
+  const { packet } = recorded
+  const changed = (changes: Partial<PacketState>): NftBranch => ({ ...recorded, packet: { ...packet, ...changes } })
   switch (action.kind) {
     case 'verdict':
-      return follow(action.verdict, branch, walk)
+      return follow(action.verdict, recorded, walk)
     case 'reject':
     case 'accept':
-      return [{ branch, end: action.kind }]
+      return [{ branch: recorded, end: action.kind }]
     case 'return':
-      return [{ branch, end: 'returned' }]
+      return [{ branch: recorded, end: 'returned' }]
     case 'vmap': {
       const key = keyOf(action.fields, packet)
       const element = elementsByKey(walk.table.maps.get(action.map)?.elements ?? []).get(key)?.[0]
@@ -141,8 +147,8 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
     }
     // `pick` goes to a random chain, and `translate` DNATs to a random address. Each choice becomes its own path.
     case 'pick': {
-      const probability = branch.probability / action.chains.length
-      return action.chains.flatMap((chain) => follow({ kind: 'goto', chain }, { ...branch, probability }, walk))
+      const probability = recorded.probability / action.chains.length
+      return action.chains.flatMap((chain) => follow({ kind: 'goto', chain }, { ...recorded, probability }, walk))
     }
     case 'translate':
       return action.to.map((to) => translate(to, action.to.length, step.where, before))
@@ -196,6 +202,7 @@ function draw(
   table: TraceableTable,
 ): readonly Result[] {
   if (branch.packet.protocol !== protocol) return [fallThrough(branch)]
+  // The key of an element is the destination and then the slot number, as in `10.96.0.1 . 80 . 3`.
   const keyPrefix = `${keyOf(fields, branch.packet)} . `
   const hits = (table.endpointMaps?.get(map)?.elements ?? [])
     .filter(({ key }) => key.startsWith(keyPrefix) && Number(key.slice(keyPrefix.length)) < slots)

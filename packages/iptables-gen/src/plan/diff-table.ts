@@ -1,13 +1,14 @@
 // Computes the difference between an installed and a desired iptables table, for `planRestore`.
 //
-// A plain `Table`, such as one read from the kernel, maps names to chains. A generated table is a `PartTable`: it has
-// static chains and one part for each Service, and creates its rules only on demand. Two such tables are compared part
-// by part, and the rules of new chains are not generated until their transaction is printed.
+// A table has one of two forms. A plain `Table`, such as one read from the kernel, maps names to chains. A generated
+// table (`PartTable`) creates its rules only on demand, and consists of:
 //
-// Dispatch chains are the shared chains, such as KUBE-SERVICES, to which every Service adds rules. For a part,
-// `maker.shared` returns those rules, `ownChains` its other chains (KUBE-SVC-… and so on), and `maker.estimate` the
-// approximate number of rules in them. `staticChains` and `plainChain` omit the Services' rules, while the
-// `generateStatic…` methods include them.
+// - Static chains, which exist without any Service. Those to which Services add rules, such as KUBE-SERVICES, are
+//   called dispatch chains.
+// - One "part" for each Service. It has its own chains, whose names end in a hash (KUBE-SVC-…, KUBE-SEP-…), and shared
+//   rules, which go into the dispatch chains.
+//
+// Where possible, a diff contains a `make` function instead of rules, so that they are generated only when printed.
 
 import { deepEqual, type IpFamily } from '@kubewire/kube-model'
 import { isDispatchChain, isHashedChain } from '../proxy/chain-names.ts'
@@ -72,8 +73,8 @@ export function diffTable(
   const draft: Draft = { creates: [], rewrites: [], ensures: [], inserts: [], deletes: [], removes: [] }
   const context: Context = { ...options, table, draft }
   if (!(wanted instanceof PartTable)) diffPlainTables(installed ?? new Map(), wanted, context)
-  else if (installed instanceof PartTable) diffParts(installed, wanted, context)
-  else diffPartsWithKernelTable(installed ?? new Map(), wanted, context)
+  else if (installed instanceof PartTable) diffGeneratedTables(installed, wanted, context)
+  else diffPlainWithGenerated(installed ?? new Map(), wanted, context)
   const isEmpty = Object.values(draft).every((list) => list.length === 0)
   return isEmpty ? undefined : { table, ...draft }
 }
@@ -84,59 +85,65 @@ interface Context extends DiffOptions {
 }
 
 // Compares two generated tables. Unchanged Services have identical part objects, so only the others are examined.
-function diffParts<P extends TablePart>(installed: PartTable<P>, wanted: PartTable<P>, context: Context): void {
-  const { draft } = context
-  // The old and new rules that the changed Services have in each dispatch chain.
-  const rulesByChain = new Map<string, RuleLists>()
-  for (const { before, after } of wanted.changesSince(installed)) {
-    if (before !== undefined)
-      for (const { name, rules } of installed.maker.shared(before)) listsOf(rulesByChain, name).old.push(...rules)
-    if (after !== undefined)
-      for (const { name, rules } of wanted.maker.shared(after)) listsOf(rulesByChain, name).current.push(...rules)
-    if (before === undefined && after !== undefined) {
-      pushNewPart(after, wanted, draft)
-      continue
-    }
-    // The Service's installed chains. Those that remain in this map after the loop are removed.
-    const unmatched = new Map((before ? installed.ownChains(before) : []).map((chain) => [chain.name, chain]))
-    const newChains: Chain[] = []
-    for (const chain of after ? wanted.ownChains(after) : []) {
-      const old = unmatched.get(chain.name)
-      unmatched.delete(chain.name)
-      if (old === undefined) newChains.push(chain)
-      else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(rewritten(chain))
-    }
-    if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
-    draft.removes.push(...unmatched.keys())
+function diffGeneratedTables<P extends TablePart>(
+  installed: PartTable<P>,
+  wanted: PartTable<P>,
+  context: Context,
+): void {
+  const changes = wanted.changesSince(installed)
+  for (const { before, after } of changes) {
+    if (before === undefined && after !== undefined) createOwnChains(after, wanted, context.draft)
+    else diffServiceChains(before ? installed.ownChains(before) : [], after ? wanted.ownChains(after) : [], context)
   }
+
+  // The rules that the changed Services had, and now have, in each dispatch chain.
+  const oldRules = new Map<string, Rule[]>()
+  const newRules = new Map<string, Rule[]>()
+  for (const { before, after } of changes) {
+    if (before !== undefined) appendByChain(oldRules, installed.generator.sharedRules(before))
+    if (after !== undefined) appendByChain(newRules, wanted.generator.sharedRules(after))
+  }
+  // `staticChains` omits the Services' rules, and `generateStaticChain` includes them.
   for (const [name, staticChain] of wanted.staticChains) {
-    const { old, current } = rulesByChain.get(name) ?? { old: [], current: [] }
-    // If the chain's static rules changed, compare the whole chain. Otherwise only the Services' rules can differ.
-    if (!deepEqual(installed.staticChains.get(name), staticChain)) {
+    if (deepEqual(installed.staticChains.get(name), staticChain)) {
+      const edits = diffRules(oldRules.get(name) ?? [], newRules.get(name) ?? [], context.family)
+      editDispatchChain(name, edits, wanted, context)
+    } else {
       const chain = wanted.generateStaticChain(name)
       if (chain !== undefined) diffChain(installed.generateStaticChain(name), chain, context)
-    } else editDispatchChain(name, diffRules(old, current, context.family), wanted, context)
+    }
   }
 }
 
-function pushNewPart<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
-  const ruleCount = wanted.maker.estimate(part)
+function createOwnChains<P extends TablePart>(part: P, wanted: PartTable<P>, draft: Draft): void {
+  const ruleCount = wanted.generator.estimateOwnRules(part)
   if (ruleCount > 0) draft.creates.push({ ruleCount, make: () => wanted.ownChains(part) })
 }
 
-interface RuleLists {
-  readonly old: Rule[]
-  readonly current: Rule[]
+/** Compares the old and new versions of one Service's own chains. */
+function diffServiceChains(before: readonly Chain[], after: readonly Chain[], { draft }: Context): void {
+  const unmatched = new Map(before.map((chain) => [chain.name, chain]))
+  const newChains: Chain[] = []
+  for (const chain of after) {
+    const old = unmatched.get(chain.name)
+    unmatched.delete(chain.name)
+    if (old === undefined) newChains.push(chain)
+    else if (!deepEqual(old.rules, chain.rules)) draft.rewrites.push(rewritten(chain))
+  }
+  if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
+  draft.removes.push(...unmatched.keys())
 }
 
-function listsOf(rulesByChain: Map<string, RuleLists>, name: string): RuleLists {
-  const lists = rulesByChain.get(name) ?? { old: [], current: [] }
-  rulesByChain.set(name, lists)
-  return lists
+function appendByChain(rulesByChain: Map<string, Rule[]>, chains: readonly Chain[]): void {
+  for (const { name, rules } of chains) {
+    const list = rulesByChain.get(name) ?? []
+    list.push(...rules)
+    rulesByChain.set(name, list)
+  }
 }
 
 // Compares a generated table with one that was read from the kernel, or with an empty table.
-function diffPartsWithKernelTable(installed: Table, wanted: PartTable, context: Context): void {
+function diffPlainWithGenerated(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   diffStaticChains(installed, wanted, context)
   // `stale` starts with all installed per-Service chains, which have a hash in their name. If there are none, all of
@@ -147,14 +154,15 @@ function diffPartsWithKernelTable(installed: Table, wanted: PartTable, context: 
   removeStale(stale, installed, wanted.staticChains, draft)
 }
 
-// The kernel does not delete a chain that another program's rule jumps to, so such a chain is only flushed.
+// Removes the chains that are no longer needed. The kernel does not delete a chain that another program's rule jumps
+// to, so such a chain is only flushed.
 function removeStale(
   stale: Iterable<string>,
   installed: Table,
-  wanted: ReadonlyMap<string, unknown>,
+  wantedChains: ReadonlyMap<string, unknown>,
   draft: Draft,
 ): void {
-  const isProxyOwned = ({ name }: Chain): boolean => isHashedChain(name) || wanted.has(name)
+  const isProxyOwned = ({ name }: Chain): boolean => isHashedChain(name) || wantedChains.has(name)
   // Only built-in chains have a policy.
   const foreign = [...installed.values()].filter((chain) => chain.policy !== undefined || !isProxyOwned(chain))
   const stillReferenced = new Set(
@@ -186,8 +194,9 @@ function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, 
 // generate.
 const groupRules = 100
 
+/** Creates the own chains of all Services, in groups of consecutive Services. */
 function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft): void {
-  const { parts, maker } = wanted
+  const { parts, generator } = wanted
   const add = (from: number, to: number, ruleCount: number): void => {
     if (ruleCount === 0) return
     draft.creates.push({ ruleCount, make: () => parts.slice(from, to).flatMap((part) => wanted.ownChains(part)) })
@@ -195,7 +204,7 @@ function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft)
   let from = 0
   let count = 0
   for (let i = 0; i < parts.length; i++) {
-    count += maker.estimate(parts[i] as P)
+    count += generator.estimateOwnRules(parts[i] as P)
     if (count < groupRules) continue
     add(from, i + 1, count)
     from = i + 1
@@ -212,7 +221,7 @@ function diffStaticChains(installed: Table, wanted: PartTable, context: Context)
   const existingDispatch = new Set<string>()
   for (const name of wanted.staticChains.keys()) {
     const before = installed.get(name)
-    if (!isDispatchChain(table, name)) diffChain(before, wanted.plainChain(name), context)
+    if (!isDispatchChain(table, name)) diffChain(before, wanted.staticChainWithoutParts(name), context)
     else if (before === undefined) missingDispatch.add(name)
     else existingDispatch.add(name)
   }
@@ -231,13 +240,10 @@ function rewritten(chain: Chain): RewrittenChains {
 function diffPlainTables(installed: Table, wanted: Table, context: Context): void {
   const { draft, table } = context
   for (const chain of sortTargetsFirst([...wanted.values()])) diffChain(installed.get(chain.name), chain, context)
+  // Per-Service chains exist only in the nat table.
   if (table !== 'nat') return
-  removeStale(
-    [...installed.keys()].filter((name) => isHashedChain(name) && !wanted.has(name)),
-    installed,
-    wanted,
-    draft,
-  )
+  const stale = [...installed.keys()].filter((name) => isHashedChain(name) && !wanted.has(name))
+  removeStale(stale, installed, wanted, draft)
 }
 
 function diffChain(before: Chain | undefined, chain: Chain, context: Context): void {
@@ -263,7 +269,7 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Conte
   const edits = diffRules(before.rules, chain.rules, family)
   const changedRules = [...edits.added, ...edits.removed]
   if (changedRules.length === 0) return
-  // A rule without an `origin` belongs to no Service.
+  // A rule without an `origin` is a static rule, or was read from the kernel.
   const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
   if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
   else draft.rewrites.push(rewritten(chain))

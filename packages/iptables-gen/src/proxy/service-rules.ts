@@ -5,7 +5,7 @@
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
-import type { PartMaker, TablePart } from '../ruleset/part-table.ts'
+import type { PartGenerator, TablePart } from '../ruleset/part-table.ts'
 import { categorizeEndpoints } from './categorize-endpoints.ts'
 import { endpointNamer, servicePortHash } from './chain-names.ts'
 import type { EndpointInfo } from './endpoint.ts'
@@ -79,15 +79,15 @@ export function haveSameSlices(a: readonly EndpointSlice[], b: readonly Endpoint
  * Returns the functions that generate a Service's part of one iptables table: its own chains, its rules in the shared
  * chains, and an estimate of its size.
  */
-export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOptions): PartMaker<ServiceRules> {
+export function serviceRuleGenerators(table: 'filter' | 'nat', options: ProxyOptions): PartGenerator<ServiceRules> {
   const mark = 2 ** options.masqueradeBit
   const withComments: SectionContext = { options, mark, isLargeCluster: false }
   const withoutComments: SectionContext = { options, mark, isLargeCluster: true }
   const contextOf = (service: ServiceRules): SectionContext => (service.isLargeCluster ? withoutComments : withComments)
   return {
-    own: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
-    shared: (service) => sharedRules(service, table, contextOf(service)),
-    estimate: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
+    ownChains: (service) => (table === 'nat' ? ownChains(service, contextOf(service)) : []),
+    sharedRules: (service) => sharedRules(service, table, contextOf(service)),
+    estimateOwnRules: (service) => (table === 'nat' ? estimateOwnRuleCount(service) : 0),
   }
 }
 

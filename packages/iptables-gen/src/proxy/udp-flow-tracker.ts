@@ -90,29 +90,41 @@ export function createUdpFlowTracker(): UdpFlowTracker {
         const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
         if (currentFrontEnds.length > 0)
           return repliesFromEndpoint(flow, currentFrontEnds) ? undefined : currentFrontEnds[0]?.servicePort
-        // The rest handles destinations that the installed rules lack. An entry whose replies come from its original
-        // destination was never translated, so it is not stale.
-        const destination = joinHostPort(flow.destination, flow.destinationPort)
-        if (flow.protocol !== 'udp' || joinHostPort(flow.replySource, flow.replySourcePort) === destination)
-          return undefined
-        const byAddress = removedDestinations.get(destination)
-        if (byAddress !== undefined) return byAddress[0]?.servicePort
-        // As in kube-proxy, keep the entries of a NodePort that still exists but has lost its endpoints.
-        if (nodePorts.has(flow.destinationPort)) return undefined
-        // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
-        const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
-        return byNodePort.find((frontEnd) => repliesFromEndpoint(flow, [frontEnd]))?.servicePort
+        if (flow.protocol !== 'udp') return undefined
+        return removedServicePort(flow, removedDestinations, nodePorts, isNodePortAddress)
       }
     },
     beginCleanUp() {
       const removedAtStart = [...removedDestinations]
       return () => {
-        // Keep a destination that was removed again during the cleanup.
+        // A destination that was removed again during the cleanup has a new list of front ends, and is kept.
         for (const [key, frontEnds] of removedAtStart)
           if (removedDestinations.get(key) === frontEnds) removedDestinations.delete(key)
       }
     },
   }
+}
+
+/**
+ * Checks a UDP entry whose destination has no front end in the installed rules. Returns the name of the Service port
+ * that used to be there if the entry is stale.
+ */
+function removedServicePort(
+  flow: TrackedFlow,
+  removedDestinations: ReadonlyMap<Destination, readonly UdpFrontEnd[]>,
+  currentNodePorts: ReadonlySet<number | undefined>,
+  isNodePortAddress: AddressTest,
+): string | undefined {
+  const destination = joinHostPort(flow.destination, flow.destinationPort)
+  const wasTranslated = joinHostPort(flow.replySource, flow.replySourcePort) !== destination
+  if (!wasTranslated) return undefined
+  const byAddress = removedDestinations.get(destination)
+  if (byAddress !== undefined) return byAddress[0]?.servicePort
+  // As in kube-proxy, keep the entries of a NodePort that still exists but has lost its endpoints.
+  if (currentNodePorts.has(flow.destinationPort)) return undefined
+  // Another program may DNAT the same port number, so delete only entries that point to a former endpoint.
+  const byNodePort = frontEndsAt(flow, removedDestinations, isNodePortAddress)
+  return byNodePort.find((frontEnd) => repliesFromEndpoint(flow, [frontEnd]))?.servicePort
 }
 
 function isUdp({ facts: portInfo }: PortView): boolean {

@@ -1,6 +1,6 @@
 // `PartTable`, the lazy representation of an iptables table that the ruleset builder produces. It consists of the
 // static chains, such as KUBE-SERVICES, which exist without any Service, and a sorted list of "parts", one for each
-// Service.
+// Service. A part has chains of its own, such as KUBE-SVC-…, and adds rules to the static chains.
 //
 // A part's rules are generated on demand and normally not stored, so 160,000 rules take no more memory than the Service
 // data behind them. The planner compares two tables part by part. The class implements `ReadonlyMap`, so other code can
@@ -21,13 +21,13 @@ export interface TablePart {
 }
 
 /** Generates the rules of a part. */
-export interface PartMaker<P extends TablePart> {
+export interface PartGenerator<P extends TablePart> {
   /** Returns the chains that belong to the part alone. */
-  own(part: P): readonly Chain[]
+  ownChains(part: P): readonly Chain[]
   /** Returns the rules that the part adds to the static chains, in order. A chain may appear more than once. */
-  shared(part: P): readonly Chain[]
-  /** Estimates the number of rules that `own` returns, without generating them. Returns 0 only if there are none. */
-  estimate(part: P): number
+  sharedRules(part: P): readonly Chain[]
+  /** Estimates the number of rules in `ownChains`, without generating them. Returns 0 only if there are none. */
+  estimateOwnRules(part: P): number
 }
 
 /** A static chain. The rules that parts add to it go between `first` and `last`. */
@@ -56,21 +56,21 @@ const identityTokenOf = oncePer((_: readonly TablePart[]) => Symbol())
 
 /** An immutable map from chain name to chain, generated from the static chains and the parts. */
 export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<string, Chain> {
-  readonly maker: PartMaker<P>
+  readonly generator: PartGenerator<P>
   readonly staticChains: StaticChains
   readonly parts: readonly P[]
   // The number of rules in each part's own chains, recorded when they are generated so that counting need not generate
   // them again.
-  #ownCounts = new WeakMap<P, number>()
+  #ownRuleCounts = new WeakMap<P, number>()
   #ruleCount: number | undefined
   /** The number of rules in each static chain, recorded when it is generated. */
-  readonly #staticCounts = new Map<string, number>()
+  readonly #staticRuleCounts = new Map<string, number>()
   #chains: ReadonlyMap<string, Chain> | undefined
   /** Set by `with`: the changes from the previous table, and the identity token of that table's list of parts. */
   #sincePrevious: { readonly partsToken: symbol; readonly changes: readonly PartChange<P>[] } | undefined
 
-  constructor(maker: PartMaker<P>, staticChains: StaticChains, parts: readonly P[]) {
-    this.maker = maker
+  constructor(generator: PartGenerator<P>, staticChains: StaticChains, parts: readonly P[]) {
+    this.generator = generator
     this.staticChains = staticChains
     this.parts = parts
   }
@@ -80,8 +80,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
    * the two lists of parts.
    */
   with(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
-    const next = new PartTable(this.maker, staticChains, parts)
-    next.#ownCounts = this.#ownCounts
+    const next = new PartTable(this.generator, staticChains, parts)
+    next.#ownRuleCounts = this.#ownRuleCounts
     next.#sincePrevious = { partsToken: identityTokenOf(this.parts), changes }
     // If this table's rules have been counted, derive the new count from the changes. Otherwise count on demand.
     if (this.#ruleCount === undefined) return next
@@ -106,18 +106,18 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   get ruleCount(): number {
     if (this.#ruleCount !== undefined) return this.#ruleCount
     const names = [...this.staticChains.values()].filter(({ policy }) => policy === undefined).map(({ name }) => name)
-    const missing = new Set(names.filter((name) => !this.#staticCounts.has(name)))
+    const missing = new Set(names.filter((name) => !this.#staticRuleCounts.has(name)))
     // Called for its side effect: generating the chains records their rule counts.
     if (missing.size > 0) this.generateStaticChains(missing)
-    const staticCount = names.reduce((sum, name) => sum + (this.#staticCounts.get(name) ?? 0), 0)
+    const staticCount = names.reduce((sum, name) => sum + (this.#staticRuleCounts.get(name) ?? 0), 0)
     this.#ruleCount = this.parts.reduce((sum, part) => sum + this.#countOwnChainRules(part), staticCount)
     return this.#ruleCount
   }
 
   /** Generates the chains of one part. The result is not cached. */
   ownChains(part: P): readonly Chain[] {
-    const chains = this.maker.own(part)
-    this.#ownCounts.set(part, countRulesOf(chains))
+    const chains = this.generator.ownChains(part)
+    this.#ownRuleCounts.set(part, countRulesOf(chains))
     return chains
   }
 
@@ -155,7 +155,7 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
       if (first.length > 0) yield { name, rules: first }
     }
     for (const part of this.parts)
-      for (const piece of this.maker.shared(part)) {
+      for (const piece of this.generator.sharedRules(part)) {
         const count = counts.get(piece.name)
         if (count === undefined) continue
         counts.set(piece.name, count + piece.rules.length)
@@ -163,18 +163,18 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
       }
     for (const [name, count] of counts) {
       const { last } = this.staticChains.get(name) as StaticChain
-      this.#staticCounts.set(name, count + last.length)
+      this.#staticRuleCounts.set(name, count + last.length)
       if (last.length > 0) yield { name, rules: last }
     }
   }
 
   /** Returns a static chain to which no part adds rules, without visiting the parts. */
-  plainChain(name: string): Chain {
+  staticChainWithoutParts(name: string): Chain {
     const chain = this.staticChains.get(name)
     if (chain === undefined) throw new Error(`${name} is no chain of the frame`)
     const { policy, first, last } = chain
     const rules = [...first, ...last]
-    this.#staticCounts.set(name, rules.length)
+    this.#staticRuleCounts.set(name, rules.length)
     return policy === undefined ? { name, rules } : { name, rules, policy }
   }
 
@@ -213,14 +213,14 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   #countOwnChainRules(part: P): number {
-    return this.#ownCounts.get(part) ?? countRulesOf(this.ownChains(part))
+    return this.#ownRuleCounts.get(part) ?? countRulesOf(this.ownChains(part))
   }
 
   // Counts the rules in the part's own chains and those that it adds to the static chains. Unlike `ruleCount`, it does
   // not exclude built-in chains, so a part must not add rules to them.
   #countPart(part: P): number {
     let count = this.#countOwnChainRules(part)
-    for (const { rules } of this.maker.shared(part)) count += rules.length
+    for (const { rules } of this.generator.sharedRules(part)) count += rules.length
     return count
   }
 

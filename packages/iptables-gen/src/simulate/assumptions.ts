@@ -40,6 +40,7 @@ export function assumptionOf(match: Match, packet: PacketState, ruleId: string):
   // keeps assumptions from before and after DNAT apart.
   const { isDnat } = packet
   if (match.kind === 'out-interface') return { subject: `${match.kind} ${isDnat}`, name: match.name, isTrue }
+  // Any other match is identified by all its fields except the `!`, so only an identical match has the same subject.
   const isStateful = match.kind === 'opaque' && match.module !== 'owner'
   const scope = isStateful || match.kind === 'physdev' ? ruleId : ''
   return { subject: JSON.stringify({ ...match, negated: undefined, isDnat, scope }), name: '', isTrue }
@@ -70,19 +71,20 @@ function opposite(assumption: MatchAssumption): MatchAssumption {
   return { ...assumption, isTrue: !assumption.isTrue }
 }
 
-/**
- * Reports whether one of `established` implies `assumption`. For example, `-i eth0` implies `-i eth+` and rules out `-i
- * cni0`.
- */
+/** Reports whether one of `established` implies `assumption`. */
 function isImplied(established: readonly MatchAssumption[], assumption: MatchAssumption): boolean {
   return established.some((known) => {
     if (known.subject !== assumption.subject) return false
+    // `-i eth0` implies `-i eth+`.
     if (assumption.isTrue) return known.isTrue && covers(assumption.name, known.name)
+    // `! -i eth+` implies `! -i eth0`.
     if (!known.isTrue) return covers(known.name, assumption.name)
+    // `-i eth0` implies `! -i cni+`, because no interface matches both.
     return !covers(known.name, assumption.name) && !covers(assumption.name, known.name)
   })
 }
 
+/** Reports whether `pattern` matches every interface that `name` does. The empty names of other matches are equal. */
 function covers(pattern: string, name: string): boolean {
   return pattern.endsWith('+') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
 }

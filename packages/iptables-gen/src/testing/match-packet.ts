@@ -4,6 +4,10 @@
 // inconclusive, that is, if it depends on something that the objects do not say.
 //
 //   expect(setup).toDeliver('pod/shop/client', 'svc/shop/api:80', 'deploy/shop/api:8080')
+//
+// The arguments are the client (`from`), the destination (`to`), and all expected results separated by spaces
+// (`landsOn`). A result is a workload, an `ADDRESS:PORT`, `dropped`, `rejected` or `untouched` (no DNAT). The setup has
+// the Kubernetes objects and names the node whose rules are tested.
 
 import {
   type ClusterSnapshot,
@@ -19,6 +23,7 @@ import {
   printProblem,
   printRef,
   quoteFound,
+  type Service,
   snapshotOf,
 } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -37,10 +42,7 @@ import type { Outcome } from '../simulate/trace.ts'
 import { isPodAddress, whyFailureIsInconclusive, withNode, withPlaceholderLoadBalancer } from './assumed-setup.ts'
 import { defaultNodeAddress, localPrefixes, optionsOf, type PacketSetup, podNetworks } from './packet-setup.ts'
 
-/**
- * The arguments of `toDeliver`: the client, the destination, the expected results (`landsOn`), and optionally whether
- * the source is masqueraded.
- */
+/** The arguments of `toDeliver`. `isSourceRewritten` says whether to expect masquerading, if that is tested. */
 interface Expectation {
   readonly from: string
   readonly to: string
@@ -91,6 +93,7 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
     throw new Error('expected three strings: the client, the destination and where the packet lands')
   if (!['boolean', 'undefined'].includes(typeof isSourceRewritten))
     throw new Error(`expected true or false for isSourceRewritten, found ${quoteFound(isSourceRewritten)}`)
+  // `objectsUnderTest` validates the objects. `manifestSnapshot` invents any missing IPs and EndpointSlices.
   const objects = withNode(objectsUnderTest(setup?.objects), setup.node)
   const { snapshot, problems } = manifestSnapshot(objects)
   const input = { objects, snapshot, problems }
@@ -99,7 +102,8 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const source = connectionEndOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
   if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, input, expectation, rules)
-  if (parseIp(from) === undefined) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
+  const isNamedClient = parseIp(from) === undefined
+  if (isNamedClient) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
   if (isPod !== undefined) return match({ source, isPod, usesLoadBalancer: !isPod })
   // It is not known whether the address is a Pod's. First simulate a client that is not a Pod and uses the cluster IP.
@@ -122,18 +126,8 @@ function matchFrom(
   rules: Ruleset | undefined,
 ): MatchResult {
   const { snapshot, problems } = input
-  // `to` may end in a protocol, as in `svc/dns:53/udp`.
-  const [, target = '', protocol] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
-  const endpoint = connectionEndOf(target, input)
-  const service = [...snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(endpoint.ip.text))
-  // Source ranges apply only at a load balancer IP, which manifests lack, so such a Service gets a placeholder.
-  const viaLoadBalancer =
-    serviceReference.test(target) && usesLoadBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
-  const destination = viaLoadBalancer ? { ...endpoint, ip: viaLoadBalancer.ip } : endpoint
-  const { services } = viaLoadBalancer ? snapshotOf([...snapshot.services, viaLoadBalancer.service]) : snapshot
-  if (destination.port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
-  if (destination.ip.family !== source.family)
-    throw new Error(`expected two addresses of one family, found ${source.text} and ${destination.ip.text}`)
+  const { destination, protocol, service, loadBalancer } = resolveDestination(to, { source, usesLoadBalancer }, input)
+  const { services } = loadBalancer ? snapshotOf([...snapshot.services, loadBalancer]) : snapshot
   const expectedResults = landsOn
     .trim()
     .split(/\s+/)
@@ -143,7 +137,7 @@ function matchFrom(
     rules ?? buildRuleset({ ...snapshot, services }, optionsOf(clientSetup, source.family)).ruleset,
     {
       entry: from.startsWith('node') ? 'local' : 'arriving',
-      protocol: protocol?.toLowerCase() ?? destination.protocol ?? 'tcp',
+      protocol,
       source,
       destination: destination.ip,
       // An arbitrary ephemeral port.
@@ -162,18 +156,46 @@ function matchFrom(
   // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. A test
   // that expects `rejected` and passes is conclusive, because it asserts that the Service has no Pods.
   const mayBeInconclusive = actualResults.includes('dropped') || (actualResults.includes('rejected') && !pass)
-  const inconclusiveReason =
-    mayBeInconclusive && rules === undefined && service
-      ? whyFailureIsInconclusive(service, snapshot, problems, setup, viaLoadBalancer !== undefined)
-      : undefined
-  if (inconclusiveReason !== undefined)
-    throw new Error(`where ${from} → ${to} lands is not known: ${inconclusiveReason}`)
+  if (mayBeInconclusive && rules === undefined && service) {
+    const isExternal = loadBalancer !== undefined
+    const reason = whyFailureIsInconclusive(service, snapshot, problems, setup, isExternal)
+    if (reason !== undefined) throw new Error(`where ${from} → ${to} lands is not known: ${reason}`)
+  }
   const message = (): string => {
     const named = actualResults.map((result) => withPodName(result, snapshot)).join(' ')
     const summary = `wanted ${pass ? 'anything but ' : ''}${landsOn}, found ${named} with its ${isMasqueraded ? 'source rewritten' : 'own source'}`
     return `${summary}\n${printServiceSteps(explainPacket(trace), problems)}`.trimEnd()
   }
   return { pass, message }
+}
+
+interface ResolvedDestination {
+  readonly destination: { readonly ip: Ip; readonly port: number }
+  readonly protocol: string
+  /** The Service whose cluster IP `to` refers to, if any. */
+  readonly service: Service | undefined
+  /** That Service with a placeholder load balancer IP, if the packet is sent there instead of to the cluster IP. */
+  readonly loadBalancer: Service | undefined
+}
+
+/** Resolves `to`, such as `svc/dns:53/udp` or `10.96.0.1:443`, to the packet's destination. */
+function resolveDestination(
+  to: string,
+  { source, usesLoadBalancer }: Omit<Client, 'isPod'>,
+  input: TestInput,
+): ResolvedDestination {
+  const [, target = '', protocolSuffix] = /^(.*?)(?:\/(tcp|udp|sctp))?$/is.exec(to) ?? []
+  const { ip: targetIp, port, protocol: serviceProtocol } = connectionEndOf(target, input)
+  const service = [...input.snapshot.services].find(({ spec }) => spec?.clusterIPs?.includes(targetIp.text))
+  // Source ranges apply only at a load balancer IP, which manifests lack, so such a Service gets a placeholder.
+  const placeholder =
+    serviceReference.test(target) && usesLoadBalancer ? withPlaceholderLoadBalancer(service, source) : undefined
+  const ip = placeholder?.ip ?? targetIp
+  if (port === undefined) throw new Error(`expected a destination with a port, found ${quoteFound(to)}`)
+  if (ip.family !== source.family)
+    throw new Error(`expected two addresses of one family, found ${source.text} and ${ip.text}`)
+  const protocol = protocolSuffix?.toLowerCase() ?? serviceProtocol ?? 'tcp'
+  return { destination: { ip, port }, protocol, service, loadBalancer: placeholder?.service }
 }
 
 /** If a Pod's address is outside the Pod network, makes that address the Pod network, so that the rules see a Pod. */
@@ -203,6 +225,7 @@ function resultOf({ verdict, packet }: Outcome): string {
 
 /** Resolves the client or destination of a test, such as `svc/tea` or `192.0.2.9:80`, to an address and port. */
 function connectionEndOf(text: string, input: TestInput): ConnectionEnd {
+  // First expand a short name or a workload to a full name such as `service/shop/tea`, and then look up its address.
   const resolved = resolveConnectionEnd(text, input)
   return parsePlace(resolved.text, resolved.snapshot)
 }
@@ -222,6 +245,7 @@ function parseExpectedResult(token: string, input: TestInput): (result: string) 
       `expected untouched, rejected, dropped, ADDRESS:PORT or a workload such as deploy/shop/api:8080, found ${quoteFound(token)}`,
     )
   const { ip, port } = parsePlace(resolved.text, resolved.snapshot)
+  // `ip` is only one address of a workload. Any address of any of its Pods satisfies the expectation.
   const podIps = (resolved.pods ?? []).flatMap(({ status }) => status?.podIPs ?? [])
   const addresses = [ip.text, ...podIps.map((podIp) => podIp.ip)]
   return (result) => {

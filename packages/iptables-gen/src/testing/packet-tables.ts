@@ -1,5 +1,9 @@
 // Test packets that exercise each kind of generated rule. They run against the simulator in unit tests, and against a
 // real kernel in `test/proxy/packets.kernel.ts`. If the two disagree, the simulator is wrong.
+//
+// A row is `[client, destination, expected result, whether the source is masqueraded, test name]`. The client `node` is
+// the node under test, 192.0.2.11, and Pods are in 10.244.0.0/16. The result lists every endpoint that the packet may
+// reach, or is `dropped`, `rejected` or `untouched` (no DNAT). Unless stated, port 80 leads to port 8080.
 
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import type { PacketRow, PacketSetup } from './describe-packets.ts'

@@ -33,7 +33,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
   let protocol = ''
   let destination = ''
   let sourceAndInterfaces = ''
-  // After this loop, `headerCount` is also the index of the first module.
+  // Print the header matches, in three groups. Afterwards, `headerCount` is also the index of the first module.
   let headerCount = 0
   for (; headerCount < matches.length; headerCount++) {
     const match = matches[headerCount] as Match
@@ -44,9 +44,9 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     else if (match.kind === 'destination') destination += args
     else sourceAndInterfaces += args
   }
-  const headerModule = headerCount === 0 ? undefined : headerModuleIndex(matches, headerCount)
-  // The header matches are printed with the module at index `headerModule`. Without such a module, they come first.
-  let text = headerModule === undefined ? protocol + destination + sourceAndInterfaces : ''
+  const anchorIndex = headerCount === 0 ? undefined : findAnchorIndex(matches, headerCount)
+  // The header matches are printed next to one module, the anchor. Without such a module, they come first.
+  let text = anchorIndex === undefined ? protocol + destination + sourceAndInterfaces : ''
   for (let i = headerCount; i < matches.length; i++) {
     const match = matches[i] as Match
     const definition = matchDefinition(match)
@@ -54,7 +54,7 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     const args = definition.print(match, style)
     const options = args === '' ? '' : ` ${args}`
     if (module !== '') text += ` -m ${module}`
-    if (i !== headerModule) text += options
+    if (i !== anchorIndex) text += options
     else if (match.kind === 'ports') text += protocol + destination + options + sourceAndInterfaces
     else text += options + protocol + destination + sourceAndInterfaces
   }
@@ -91,17 +91,17 @@ function headerLength(matches: readonly Match[]): number {
 }
 
 /**
- * Returns the index of the module with which the protocol and addresses are printed: the first port match, or else the
+ * Returns the index of the module next to which the header matches are printed: the first port match, or else the
  * last comment or addrtype match, if there is one.
  */
-function headerModuleIndex(matches: readonly Match[], headerCount: number): number | undefined {
-  let headerModule: number | undefined
+function findAnchorIndex(matches: readonly Match[], headerCount: number): number | undefined {
+  let anchorIndex: number | undefined
   for (let i = headerCount; i < matches.length; i++) {
     const kind = matches[i]?.kind
     if (kind === 'ports') return i
-    if (kind === 'comment' || kind === 'addr-type') headerModule = i
+    if (kind === 'comment' || kind === 'addr-type') anchorIndex = i
   }
-  return headerModule
+  return anchorIndex
 }
 
 function printMatch(match: Match, style: PrintStyle): string {
