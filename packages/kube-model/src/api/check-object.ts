@@ -32,6 +32,7 @@ export function checkObject(object: KubeObject): readonly ObjectFault[] {
 function validateByKind(object: ApiObject): readonly FieldError[] {
   switch (object.kind) {
     case 'EndpointSlice': {
+      // The validator expects defaults to have been applied.
       const ports = objectsAt(object, 'ports').map((port) => ({ protocol: 'TCP', ...port }))
       return validateSlice({ ...object, ports }, undefined)
     }
@@ -73,14 +74,15 @@ export function checkMetadata({ apiVersion = '', kind, metadata = {} }: KubeObje
   const { namespace = '', name, generateName } = metadata as ApiObject['metadata']
   const validateName = kind === 'Service' || kind === 'Namespace' ? dnsLabelProblem : subdomainProblem
   // The API server would generate a name, so use a valid placeholder.
-  const named = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
+  const withName = { metadata: !name && generateName ? { ...metadata, name: 'generated' } : metadata } as ApiObject
   // The Gateway API kinds are custom resources, whose finalizer names need no domain prefix.
-  const errors = validateMeta(named, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
+  const errors = validateMeta(withName, { rules: { validateName }, isCustom: apiVersion.startsWith('gateway.') })
   const problem = namespace === '' ? undefined : dnsLabelProblem(namespace)
   if (problem !== undefined) errors.push(invalidValue('metadata.namespace', namespace, problem))
   return errors.map(({ field, message }) => ({ field, message }))
 }
 
+/** Checks that only a NodePort or LoadBalancer Service sets `nodePort`, and to a valid port. 0 means unset. */
 function nodePortErrors(service: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const isExposed = ['LoadBalancer', 'NodePort'].includes(textAt(spec, 'type'))

@@ -39,29 +39,13 @@ export interface TlsPolicies {
  */
 export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
   const byTarget = new Map<string, BackendTls | Fault>()
+  // `wellFormed` returns the objects that match their CRD's schema, oldest first.
   const all = wellFormed('BackendTLSPolicy', context.snapshot.backendTlsPolicies).map((object): TlsPolicy => {
     const ref = refOf(object, 'BackendTLSPolicy')
     const { targetRefs = [], validation } = object.spec ?? {}
     const targets = targetRefs.filter((target) => isCoreKind(target, 'Service'))
-    const { caBundles, fault: caError } = resolveCaBundles(
-      context,
-      ref,
-      validation?.caCertificateRefs ?? [],
-      'InvalidKind',
-    )
-    const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
-    // `rejection` makes the `Accepted` condition false. A `caError` alone, with other CAs usable, only makes
-    // `ResolvedRefs` false. Either one makes the targets unusable as backends.
-    let rejection: Fault | undefined
-    if (validation?.subjectAltNames?.length)
-      rejection = { reason: 'Invalid', message: 'subjectAltNames is not supported' }
-    else if (!hasCa) rejection = noValidCa(caError)
-    const cause = rejection ?? caError
-    const tlsOrError =
-      cause === undefined
-        ? { hostname: validation?.hostname ?? '', caBundles }
-        : { ...cause, reason: 'UnsupportedProtocol', message: `${printRef(ref)} is invalid: ${cause.message}` }
-    // Policies are visited oldest first, so a target that is already in the map belongs to an older policy.
+    const { tlsOrError, acceptedError, caError } = resolveValidation(context, ref, validation)
+    // A target that is already in the map belongs to an older policy.
     const newTargets = targets
       .map(({ name, sectionName = '' }) => `${ref.namespace}/${name}/${sectionName}`)
       .filter((key) => !byTarget.has(key))
@@ -77,7 +61,7 @@ export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
       conditions: [
         condition(
           'Accepted',
-          conflict ?? rejection ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
+          conflict ?? acceptedError ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
         ),
         condition('ResolvedRefs', caError),
         ...ignoredOptions('spec.options', object.spec?.options),
@@ -85,6 +69,36 @@ export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
     }
   })
   return { all, byTarget }
+}
+
+/** The outcome of a policy's `spec.validation`. */
+interface ResolvedValidation {
+  /** The settings for connecting to the targets. If either error below is set, this is the error for their routes. */
+  readonly tlsOrError: BackendTls | Fault
+  /** The error for the policy's `Accepted` condition. */
+  readonly acceptedError: Fault | undefined
+  /** The first CA reference that does not resolve, for the policy's `ResolvedRefs` condition. */
+  readonly caError: Fault | undefined
+}
+
+function resolveValidation(
+  context: ReferenceContext,
+  policy: ObjectRef,
+  validation: NonNullable<BackendTlsPolicy['spec']>['validation'] | undefined,
+): ResolvedValidation {
+  const caRefs = validation?.caCertificateRefs ?? []
+  const { caBundles, fault: caError } = resolveCaBundles(context, policy, caRefs, 'InvalidKind')
+  const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
+  let acceptedError: Fault | undefined
+  if (validation?.subjectAltNames?.length)
+    acceptedError = { reason: 'Invalid', message: 'subjectAltNames is not supported' }
+  else if (!hasCa) acceptedError = noValidCa(caError)
+  const cause = acceptedError ?? caError
+  const tlsOrError =
+    cause === undefined
+      ? { hostname: validation?.hostname ?? '', caBundles }
+      : { ...cause, reason: 'UnsupportedProtocol', message: `${printRef(policy)} is invalid: ${cause.message}` }
+  return { tlsOrError, acceptedError, caError }
 }
 
 /** Returns an error if the Service or port that a policy targets does not exist. */

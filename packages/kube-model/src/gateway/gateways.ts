@@ -1,6 +1,9 @@
 // Resolves GatewayClasses, Gateways and their ListenerSets, and computes their conditions. This is the first step of
 // the Gateway API resolver (resolve.ts), before routes are attached. A `Fault` is the reason and message of a failed
 // condition, and a listener's `fault` is the one that keeps it from serving traffic.
+//
+// `wellFormed` returns the objects that match their CRD's schema, oldest first. In that order, listeners reserve their
+// socket (address and port) and hostname, so a newer listener that conflicts with them is rejected.
 
 import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
@@ -35,46 +38,55 @@ function resolveClasses({ snapshot, options }: ReferenceContext): readonly Resol
     }))
 }
 
-/**
- * Resolves the Gateways of these classes, oldest first. A Gateway of a rejected class is rejected too, unless the
- * option `checkParameters` accepts the parameters that apply to that Gateway.
- */
+/** Resolves the Gateways of these classes, oldest first. */
 function resolveGatewayObjects(
   context: ReferenceContext,
   classes: readonly Resolved<GatewayClass>[],
 ): readonly ResolvedGateway[] {
   const { snapshot, options } = context
+  // For offline analysis, `assumedClasses` names further classes to handle, or is `*` for all.
   const classNames = new Set([...classes.map(({ ref }) => ref.name), ...(options.assumedClasses ?? [])])
-  const rejectionOf = (gateway: Gateway): Fault | undefined => {
-    const resolvedClass = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
-    const parametersError = (options.checkParameters ?? rejectParameters)(resolvedClass?.object, gateway)
-    if (parametersError === undefined) return validateAddresses(gateway)
-    if (resolvedClass === undefined || isTrue(resolvedClass.conditions, 'Accepted')) return parametersError
-    const message = `${printRef(resolvedClass.ref)} is not accepted: ${resolvedClass.conditions[0]?.message}`
-    return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
-  }
   const isWatched = ({ metadata }: KubeObject): boolean => options.watches?.(metadata?.namespace ?? '') ?? true
-  // `assumedClasses` may contain `*`, for all classes.
   const hasOwnClass = ({ spec }: Gateway): boolean =>
     classNames.has('*') || classNames.has(spec?.gatewayClassName ?? '')
+  // The key is `Gateway namespace/name`.
   const setsByParent = groupBy(
     wellFormed('ListenerSet', snapshot.listenerSets).filter(isWatched),
     (set) => set.spec && parentKey(refOf(set), set.spec.parentRef),
   )
-  // Shared by all Gateways, so that the sockets (address and port) and hostnames that an older one takes are
-  // unavailable to newer ones.
   const reservations: SocketReservations = { acceptedBySocket: new Map(), hostnameOwners: new Map() }
   return wellFormed('Gateway', snapshot.gateways)
     .filter((gateway) => isWatched(gateway) && hasOwnClass(gateway))
-    .map((gateway) =>
-      resolveGateway(
-        context,
-        gateway,
-        setsByParent.get(printRef(refOf(gateway, 'Gateway'))) ?? [],
-        reservations,
-        rejectionOf(gateway),
-      ),
-    )
+    .map((gateway) => {
+      const sets = setsByParent.get(printRef(refOf(gateway, 'Gateway'))) ?? []
+      return resolveGateway(context, gateway, sets, reservations, validateGateway(context, gateway, classes))
+    })
+}
+
+/**
+ * Returns the error in a Gateway's parameters or addresses, if any. A Gateway of a rejected class is rejected too,
+ * unless the option `checkParameters` accepts the parameters that apply to that Gateway.
+ */
+function validateGateway(
+  { options }: ReferenceContext,
+  gateway: Gateway,
+  classes: readonly Resolved<GatewayClass>[],
+): Fault | undefined {
+  const gatewayClass = classes.find(({ ref }) => ref.name === gateway.spec?.gatewayClassName)
+  const parametersError = (options.checkParameters ?? rejectParameters)(gatewayClass?.object, gateway)
+  if (parametersError === undefined) return validateAddresses(gateway)
+  if (gatewayClass === undefined || isTrue(gatewayClass.conditions, 'Accepted')) return parametersError
+  // `Accepted` is the only condition of a class.
+  const message = `${printRef(gatewayClass.ref)} is not accepted: ${gatewayClass.conditions[0]?.message}`
+  return { reason: 'InvalidParameters', path: 'spec.gatewayClassName', message }
+}
+
+/**
+ * Returns the reservations for the listeners of a rejected Gateway. They do not occupy sockets, so those go into a
+ * throwaway map. They still reserve their hostnames, so that a mistake does not let another namespace take over a host.
+ */
+function hostnamesOnly({ hostnameOwners }: SocketReservations): SocketReservations {
+  return { acceptedBySocket: new Map(), hostnameOwners }
 }
 
 /**
@@ -90,49 +102,29 @@ function resolveGateway(
   rejection: Fault | undefined,
 ): ResolvedGateway {
   const ref = refOf(object, 'Gateway')
-  const { spec } = object
-  // The listeners of a rejected Gateway do not occupy ports, so they get a throwaway `acceptedBySocket`. They still
-  // reserve their hostnames, so that a mistake does not let another namespace take over a host.
-  const hostnameReservationsOnly = (): SocketReservations => ({
-    acceptedBySocket: new Map(),
-    hostnameOwners: reservations.hostnameOwners,
-  })
   const gatewayListeners = resolveListeners(
     context,
     object,
     ref,
-    spec?.listeners ?? [],
-    rejection === undefined ? reservations : hostnameReservationsOnly(),
+    object.spec?.listeners ?? [],
+    rejection === undefined ? reservations : hostnamesOnly(reservations),
   )
   const accepted =
     rejection === undefined
       ? acceptedCondition(gatewayListeners, ({ conditions }) => isTrue(conditions, 'Accepted'))
       : condition('Accepted', rejection)
-  const listeners = gatewayListeners.map((listener) => ({ ...listener, fault: listener.fault ?? rejection }))
-  // The ListenerSet listeners that serve no traffic because this Gateway is not accepted, but reserve their hostnames.
-  const waitingListeners: ResolvedListener[] = []
-  const listenerSets: Resolved<ListenerSet>[] = []
-  for (const set of sets) {
-    const setRef = refOf(set, 'ListenerSet')
-    const setListeners = set.spec?.listeners ?? []
-    let setAccepted: Condition
-    if (!allowsNamespace(context, spec?.allowedListeners?.namespaces ?? {}, ref, setRef.namespace)) {
-      const message = `spec.allowedListeners of ${printRef(ref)} does not admit namespace ${setRef.namespace}`
-      setAccepted = condition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
-    } else if (accepted.status === 'False') {
-      const fault = { reason: 'ParentNotAccepted', message: `${printRef(ref)} is not accepted` }
-      const waiting = resolveListeners(context, object, setRef, setListeners, hostnameReservationsOnly())
-      waitingListeners.push(...waiting.map((listener) => ({ ...listener, fault })))
-      setAccepted = condition('Accepted', { ...fault, path: 'spec.parentRef' })
-    } else {
-      const added = resolveListeners(context, object, setRef, setListeners, reservations)
-      listeners.push(...added)
-      setAccepted = acceptedCondition(added, ({ fault }) => fault === undefined)
-    }
-    listenerSets.push({ ref: setRef, object: set, conditions: [setAccepted] })
-  }
+  const { listenerSets, setListeners, waitingListeners } = resolveListenerSets(
+    context,
+    { ref, object, conditions: [accepted] },
+    sets,
+    reservations,
+  )
+  const listeners = [
+    ...gatewayListeners.map((listener) => ({ ...listener, fault: listener.fault ?? rejection })),
+    ...setListeners,
+  ]
   const { clientCertificate, certificateError } = resolveClientCertificate(context, object)
-  const unresolved = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
+  const listenerRefsError = gatewayListeners.some(({ conditions }) => !isTrue(conditions, 'ResolvedRefs'))
     ? { reason: 'ListenersNotResolved', message: 'a listener has unresolved references' }
     : undefined
   const insecureListener = listeners.find(({ clientValidation }) => clientValidation?.isOptional)
@@ -147,7 +139,7 @@ function resolveGateway(
       accepted,
       condition(
         'ResolvedRefs',
-        certificateError ? { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' } : unresolved,
+        certificateError ? { ...certificateError, path: 'spec.tls.backend.clientCertificateRef' } : listenerRefsError,
       ),
       ...conditionIfPresent(
         'InsecureFrontendValidationMode',
@@ -158,6 +150,44 @@ function resolveGateway(
       ),
     ],
   }
+}
+
+interface ResolvedListenerSets {
+  readonly listenerSets: Resolved<ListenerSet>[]
+  /** If the Gateway is accepted, the listeners of the ListenerSets that it allows. */
+  readonly setListeners: ResolvedListener[]
+  /** If it is not, those listeners are here instead. They serve no traffic, but reserve their hostnames. */
+  readonly waitingListeners: ResolvedListener[]
+}
+
+function resolveListenerSets(
+  context: ReferenceContext,
+  gateway: Resolved<Gateway>,
+  sets: readonly ListenerSet[],
+  reservations: SocketReservations,
+): ResolvedListenerSets {
+  const result: ResolvedListenerSets = { listenerSets: [], setListeners: [], waitingListeners: [] }
+  const allowedNamespaces = gateway.object.spec?.allowedListeners?.namespaces ?? {}
+  for (const set of sets) {
+    const ref = refOf(set, 'ListenerSet')
+    const specListeners = set.spec?.listeners ?? []
+    let accepted: Condition
+    if (!allowsNamespace(context, allowedNamespaces, gateway.ref, ref.namespace)) {
+      const message = `spec.allowedListeners of ${printRef(gateway.ref)} does not admit namespace ${ref.namespace}`
+      accepted = condition('Accepted', { reason: 'NotAllowed', message, path: 'spec.parentRef' })
+    } else if (isTrue(gateway.conditions, 'Accepted')) {
+      const listeners = resolveListeners(context, gateway.object, ref, specListeners, reservations)
+      result.setListeners.push(...listeners)
+      accepted = acceptedCondition(listeners, ({ fault }) => fault === undefined)
+    } else {
+      const fault = { reason: 'ParentNotAccepted', message: `${printRef(gateway.ref)} is not accepted` }
+      const listeners = resolveListeners(context, gateway.object, ref, specListeners, hostnamesOnly(reservations))
+      result.waitingListeners.push(...listeners.map((listener) => ({ ...listener, fault })))
+      accepted = condition('Accepted', { ...fault, path: 'spec.parentRef' })
+    }
+    result.listenerSets.push({ ref, object: set, conditions: [accepted] })
+  }
+  return result
 }
 
 /**

@@ -1,6 +1,10 @@
 // Resolves the listeners of a Gateway or ListenerSet: their protocols, allowed route kinds, certificates and conflicts.
-// Called by gateways.ts, in order of precedence. A "socket" is a string that identifies the address and port on which a
-// listener receives traffic; several Gateways may share one. A `Fault` is the reason and message of a failed condition.
+// Called by gateways.ts, oldest Gateway first. A `Fault` is the reason and message of a failed condition.
+//
+// A "socket" is a string that identifies the address and port on which a listener receives traffic, such as
+// `shop/gw:443`; several Gateways may share one. Each listener reserves its hostname on its socket, and conflicts with
+// the reservations of earlier objects. The `options` describe the data plane, such as whether it `servesStreams` (TLS,
+// TCP and UDP listeners).
 
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -47,32 +51,23 @@ export function resolveListeners(
     const withListenerPath = (fault: Fault | undefined): Fault | undefined =>
       fault && { ...fault, path: `spec.listeners[${index}]` }
     const hostname = listener.hostname ?? anyHostname
-    const socketOrError = context.options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
-    // A listener that the data plane cannot serve has the empty string as its socket. It still reserves its hostname,
-    // on the socket at which its clients arrive.
-    const socket = isFault(socketOrError) ? '' : socketOrError
-    const arrivalSocket = isFault(socketOrError)
-      ? (context.options.reachedSocketOf ?? ownSocket)(gateway, listener)
-      : socketOrError
-    const hostConflict =
-      takenHostConflict(context, owner, listener) ?? reservedHostConflict(reservations, arrivalSocket, owner, listener)
-    const conflict = withListenerPath(
-      conflictOf(context, listener, listeners, reservations.acceptedBySocket.get(socket)) ?? hostConflict,
-    )
+    const { socket, arrivalSocket, socketError } = socketsOf(context, gateway, listener)
+    const reservation = reservations.acceptedBySocket.get(socket)
+    const ownershipConflict =
+      routeHostConflict(context, owner, listener) ?? namespaceHostConflict(reservations, arrivalSocket, owner, listener)
+    const conflict = withListenerPath(portConflict(context, listener, listeners, reservation) ?? ownershipConflict)
+    const isHostTaken = ownershipConflict !== undefined || reservation?.hostnames.has(hostname) === true
+
     const kinds = kindsOf(context, listener)
     const certificates = resolveListenerCertificates(context, owner, listener)
+    // The Gateway's settings for validating client certificates on this listener, if any.
     const validation = frontendValidation(gateway, listener)
     const clientCas =
       validation &&
       resolveCaBundles(context, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
-    const rejection = withListenerPath(
-      conflict ??
-        validateProtocol(context, listener) ??
-        (isFault(socketOrError) ? socketOrError : undefined) ??
-        (clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined),
-    )
-    const isHostTaken =
-      hostConflict !== undefined || reservations.acceptedBySocket.get(socket)?.hostnames.has(hostname) === true
+    const clientCaError = clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined
+    const rejection = withListenerPath(conflict ?? validateProtocol(context, listener) ?? socketError ?? clientCaError)
+    const referenceError = certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.missingSecretError
     return {
       ref: owner,
       object: listener,
@@ -90,20 +85,32 @@ export function resolveListeners(
       heldSocket: isHostTaken ? undefined : arrivalSocket,
       conditions: [
         condition('Accepted', rejection),
-        condition(
-          'ResolvedRefs',
-          withListenerPath(certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.missingSecretError),
-        ),
+        condition('ResolvedRefs', withListenerPath(referenceError)),
         ...conditionIfPresent('Conflicted', conflict),
-        ...conditionIfPresent('OverlappingTLSConfig', withListenerPath(overlapOf(listener, listeners))),
+        ...conditionIfPresent('OverlappingTLSConfig', withListenerPath(tlsOverlap(listener, listeners))),
         ...ignoredOptions(`spec.listeners[${index}].tls.options`, listener.tls?.options),
       ],
       routes: [],
     }
   })
-  // Reserve only now, for the listeners of later objects. `conflictOf` compares those of this object directly.
+  // Reserve only now, for the listeners of later objects. `portConflict` compares those of this object directly.
   for (const listener of resolved) reserve(reservations, listener)
   return resolved
+}
+
+interface ListenerSockets {
+  /** The socket on which the listener is served, or the empty string if the data plane cannot serve it. */
+  readonly socket: string
+  /** The socket at which its clients arrive even then. The listener reserves its hostname there. */
+  readonly arrivalSocket: string | undefined
+  /** Why the data plane cannot serve the listener. */
+  readonly socketError?: Fault
+}
+
+function socketsOf({ options }: ReferenceContext, gateway: Gateway, listener: Listener): ListenerSockets {
+  const result = options.socketOf?.(gateway, listener) ?? ownSocket(gateway, listener)
+  if (!isFault(result)) return { socket: result, arrivalSocket: result }
+  return { socket: '', arrivalSocket: (options.reachedSocketOf ?? ownSocket)(gateway, listener), socketError: result }
 }
 
 /** Records a listener's hostname and, if the listener is accepted, its use of the socket. */
@@ -149,7 +156,7 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
  *   listener, which keeps its port against a TLS or TCP listener.
  * - Between objects, the one with higher precedence wins.
  */
-function conflictOf(
+function portConflict(
   { options }: ReferenceContext,
   listener: Listener,
   siblings: readonly Listener[],
@@ -182,9 +189,10 @@ function conflictOf(
 
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
- * The caller finds these conflicts after attaching the routes, and supplies them as `taken` in a second pass.
+ * These conflicts are known only once the routes are attached. resolve.ts then resolves the listeners a second time,
+ * with a `taken` function that returns them.
  */
-function takenHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
+function routeHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
   // Sort the messages, so that every replica writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((conflict) => conflict.message)
@@ -196,7 +204,7 @@ function takenHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: 
  * Returns a conflict if an earlier listener in another namespace has reserved the hostname. That applies even if the
  * earlier listener is invalid, so that a mistake does not let another namespace take over the host.
  */
-function reservedHostConflict(
+function namespaceHostConflict(
   { hostnameOwners }: SocketReservations,
   socket: string | undefined,
   { namespace }: ObjectRef,
@@ -211,7 +219,7 @@ function reservedHostConflict(
 }
 
 /** Returns the cause for `OverlappingTLSConfig` if an HTTPS listener's hostname overlaps another on the same port. */
-function overlapOf(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
+function tlsOverlap(listener: Listener, siblings: readonly Listener[]): Fault | undefined {
   if (listener.protocol !== 'HTTPS') return undefined
   const conflicting = siblings.find(
     (other) =>

@@ -1,5 +1,8 @@
 // Reduces resolved listeners to the fields that route attachment depends on, so that a change such as a renewed
 // certificate does not cause routes to be resolved again. Used by resolve.ts and by incremental controllers.
+//
+// A "parent" is what a route's `parentRefs` name: a Gateway or a ListenerSet. A listener's `ref` is the parent that
+// defines it, and its `object` is the entry in that parent's `spec.listeners`.
 
 import { groupBy } from '../group-by.ts'
 import { creationTimeMs, type ObjectRef, printRef } from '../objects/meta.ts'
@@ -48,7 +51,7 @@ export function listenersByParent(
   const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
   recordShadowing(entries)
   const byOwner = groupBy(
-    entries.filter(({ isWaiting }) => !isWaiting).map(({ parent }) => parent),
+    entries.filter(({ isWaiting }) => !isWaiting).map(({ parentListener }) => parentListener),
     ({ ref }) => ref,
   )
   const owners = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
@@ -59,7 +62,7 @@ interface ListenerEntry {
   /** The Gateways are sorted oldest first, so a higher index means a newer one. */
   readonly gatewayIndex: number
   readonly listener: ResolvedListener
-  readonly parent: ParentListener & { readonly shadowedBy: ShadowingListener[] }
+  readonly parentListener: ParentListener & { readonly shadowedBy: ShadowingListener[] }
   readonly createdMs: number
   /** True if the listener belongs to a ListenerSet whose Gateway is not accepted. */
   readonly isWaiting: boolean
@@ -69,7 +72,7 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
   const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
   return withWaitingListeners(gateway).map((listener) => {
     const { ref, object, hostname, supportedKinds } = listener
-    const parent = {
+    const parentListener = {
       id: listenerId(listener),
       gateway: gateway.ref,
       ref,
@@ -84,7 +87,7 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
     return {
       gatewayIndex,
       listener,
-      parent,
+      parentListener,
       createdMs,
       isWaiting: gateway.waitingListeners?.includes(listener) === true,
     }
@@ -107,12 +110,12 @@ function recordShadowing(entries: readonly ListenerEntry[]): void {
     validLast.map((entry) => [`${entry.listener.heldSocket} ${entry.listener.hostname}`, entry]),
   )
   // The covering hostnames of `a.example.org` are itself, `*.example.org`, `*.org` and `*`.
-  for (const { gatewayIndex, listener, parent, createdMs } of reserving)
+  for (const { gatewayIndex, listener, parentListener, createdMs } of reserving)
     for (const name of new Set(coveringHostnames(listener.hostname))) {
       const broader = bySocketAndHostname.get(`${listener.heldSocket} ${name}`)
-      const { id, gateway, hostname } = parent
-      if (broader !== undefined && broader.parent.gateway.namespace !== gateway.namespace)
-        broader.parent.shadowedBy.push({
+      const { id, gateway, hostname } = parentListener
+      if (broader !== undefined && broader.parentListener.gateway.namespace !== gateway.namespace)
+        broader.parentListener.shadowedBy.push({
           id,
           gateway,
           hostname,

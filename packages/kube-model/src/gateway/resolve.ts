@@ -1,5 +1,11 @@
 // The entry point of the Gateway API resolver. It resolves Gateways and listeners, attaches routes to them, and
 // computes all status conditions. It is independent of the data plane, whose capabilities are passed as options.
+//
+// 1. Resolve the "parents", the objects that routes attach to: Gateways and their ListenerSets.
+// 2. Resolve each route, and attach it to the listeners of its parents.
+// 3. Reject each newer listener that would take over a host which a route of an older Gateway serves (a
+//    `TakenListener`). If there are any, resolve the parents again.
+// 4. Compute what depends on the final listeners: route conditions, and the ancestors of each BackendTLSPolicy.
 
 import { deepEqual } from '../deep-equal.ts'
 import { groupBy } from '../group-by.ts'
@@ -7,7 +13,7 @@ import { type ObjectRef, printRef } from '../objects/meta.ts'
 import { type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import { resolveTlsPolicies, type TlsPolicies } from './backends.ts'
 import { resolveParents } from './gateways.ts'
-import { listenersByParent, withRoutes } from './parent-listeners.ts'
+import { listenersByParent, type ParentListener, withRoutes } from './parent-listeners.ts'
 import type { TakenListener } from './references.ts'
 import type { GatewayResolution, ResolvedPolicy, ResolvedRoute, ResolveOptions } from './resolution.ts'
 import { type AttachedRoute, type RouteScope, resolveRoute, routeServices } from './route.ts'
@@ -51,18 +57,11 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
   }
   return (snapshot, options) => {
     const scope = routeScope(snapshot, options)
-    // The parents are the objects that routes attach to: Gateways and their ListenerSets.
     const firstPass = resolveParents(scope)
     const byParent = listenersByParent(firstPass.gateways)
-    const attached = routeKinds.flatMap((kind) =>
-      wellFormed(kind, snapshot[gatewayKinds[kind]])
-        .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
-        .map((object) => withPreviousRules(resolveRoute(scope, kind, object, (key) => byParent.get(key)))),
-    )
+    const attached = resolveRoutes(scope, (parent) => byParent.get(parent)).map(withPreviousRules)
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
-    // A newer listener must not take over a host that a route of an older Gateway serves. Such listeners are known only
-    // after the routes are attached. If there are any, resolve the Gateways a second time with those listeners
-    // rejected.
+
     const conflictsByListener = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       conflictsByListener.size === 0
@@ -72,15 +71,6 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
     const finalListeners = new Map(allListeners.map((listener) => [listener.id, listener]))
     const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
     const byListener = groupBy(attachments, ({ listener }) => listener.id)
-    // The listeners through which each Service is reached, which determine the ancestors of the BackendTLSPolicies.
-    const byService = groupBy(
-      scope.policies.all.length === 0
-        ? []
-        : attachments.flatMap(({ route, listener }) =>
-            routeServices(route.object).map((service) => ({ service, listener })),
-          ),
-      ({ service }) => `${service.namespace}/${service.name}`,
-    )
     return {
       classes,
       gateways: withRoutes(gateways, (id) => byListener.get(id)?.map(({ route }) => route) ?? []),
@@ -92,16 +82,44 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
           listeners.flatMap(({ id }) => finalListeners.get(id) ?? []),
         ),
       ),
-      policies: withAncestors(
-        scope.policies,
-        gateways.map(({ ref }) => ref),
-        (service) => byService.get(service)?.map(({ listener }) => listener.gateway) ?? [],
-      ),
+      policies: resolvePolicies(scope.policies, gateways, attachments),
     }
   }
 }
 
-/** Indexes the ReferenceGrants and BackendTLSPolicies of a snapshot, which `resolveRoute` needs for every route. */
+/** Resolves the well-formed routes of every kind in the watched namespaces. */
+function resolveRoutes(
+  scope: RouteScope,
+  listenersOf: (parent: string) => readonly ParentListener[] | undefined,
+): readonly AttachedRoute[] {
+  const { snapshot, options } = scope
+  return routeKinds.flatMap((kind) =>
+    wellFormed(kind, snapshot[gatewayKinds[kind]])
+      .filter(({ metadata }) => options.watches?.(metadata?.namespace ?? '') ?? true)
+      .map((object) => resolveRoute(scope, kind, object, listenersOf)),
+  )
+}
+
+/** Finds the ancestors of each BackendTLSPolicy: the Gateways with a route to one of its target Services. */
+function resolvePolicies(
+  policies: TlsPolicies,
+  gateways: GatewayResolution['gateways'],
+  attachments: readonly { readonly route: ResolvedRoute; readonly listener: ParentListener }[],
+): readonly ResolvedPolicy[] {
+  if (policies.all.length === 0) return []
+  const uses = attachments.flatMap(({ route, listener }) =>
+    routeServices(route.object).map((service) => ({ service, gateway: listener.gateway })),
+  )
+  const usesByService = groupBy(uses, ({ service }) => `${service.namespace}/${service.name}`)
+  const gatewayRefs = gateways.map(({ ref }) => ref)
+  return withAncestors(
+    policies,
+    gatewayRefs,
+    (service) => usesByService.get(service)?.map(({ gateway }) => gateway) ?? [],
+  )
+}
+
+/** Returns the context for resolving routes: the objects, the options, and indexes of the grants and policies. */
 export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): RouteScope {
   const grants = groupBy(wellFormed('ReferenceGrant', snapshot.referenceGrants), ({ metadata }) => metadata?.namespace)
   // `taken` returns a listener's hostname conflicts, of which none are known before the routes are attached.

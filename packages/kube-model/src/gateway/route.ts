@@ -11,7 +11,7 @@ import type { ParentListener } from './parent-listeners.ts'
 import { parentKey, type ReferenceContext, referent } from './references.ts'
 import type { ResolvedRoute } from './resolution.ts'
 import { isStreamKind } from './route-kinds.ts'
-import { type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
+import { type RouteRules, type RuleLookups, resolveRules, resolveStreamRules } from './rules.ts'
 
 /** The objects and options with which a route is resolved, including the BackendTLSPolicies. */
 export interface RouteScope extends ReferenceContext {
@@ -65,27 +65,22 @@ export function resolveRoute(
   })
   if (attachments.every((attachment) => attachment === undefined))
     return { route: { ref, object, hostnames, rules: [], parents: [] }, listeners: [] }
-  // An HTTPRoute without `rules` defaults to one rule that matches everything.
-  const specRules = object.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
-  const resolved = isStreamKind(kind)
-    ? resolveStreamRules(specRules, lookupsOf(scope, ref))
-    : resolveRules(specRules, lookupsOf(scope, ref), scope.options)
   const listeners = [
     ...new Set(
       attachments.flatMap((attachment) => (attachment === undefined || isFault(attachment) ? [] : attachment)),
     ),
   ]
-  // The route's rules are stored once for each pair of listener and hostname, so the size check needs the number of
-  // pairs.
-  const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
-  const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
-  const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } =
-    sizeError === undefined
-      ? resolved
-      : { ...resolved, rules: [], acceptedError: { ...unsupported('spec', sizeError), isTooLarge: true } }
+  const { rules, acceptedError, partiallyInvalidError, resolvedRefsError } = rulesOf(
+    scope,
+    kind,
+    ref,
+    object,
+    listeners,
+  )
   const parents = parentRefs.flatMap((parentRef, index) => {
     const attachment = attachments[index]
     if (attachment === undefined) return []
+    // The route is not accepted by this parent if it does not attach there, or if its rules are rejected.
     const error = isFault(attachment) ? { ...attachment, path: `spec.parentRefs[${index}]` } : acceptedError
     return {
       parentRef,
@@ -105,14 +100,38 @@ export function resolveRoute(
   }
 }
 
+/** Resolves a route's rules. If the route exceeds the data plane's size limit, it is rejected and gets none. */
+function rulesOf(
+  scope: RouteScope,
+  kind: string,
+  ref: ObjectRef,
+  route: GatewayRoute,
+  listeners: readonly ParentListener[],
+): RouteRules {
+  // An HTTPRoute without `rules` defaults to one rule that matches everything.
+  const specRules = route.spec?.rules ?? (kind === 'HTTPRoute' ? [{}] : [])
+  // The stream kinds are TLSRoute, TCPRoute and UDPRoute.
+  const resolved = isStreamKind(kind)
+    ? resolveStreamRules(specRules, lookupsOf(scope, ref))
+    : resolveRules(specRules, lookupsOf(scope, ref), scope.options)
+  // The data plane stores the rules once for each pair of listener and hostname.
+  const hostnames = routeHostnames(route)
+  const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
+  const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
+  if (sizeError === undefined) return resolved
+  return { ...resolved, rules: [], acceptedError: { ...unsupported('spec', sizeError), isTooLarge: true } }
+}
+
 function rejectExtensions(): Fault {
   return { reason: 'InvalidKind', message: 'ExtensionRef filters are not supported' }
 }
 
+/** Returns the functions with which a route's rules resolve their backendRefs and ExtensionRef filters. */
 function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
   const { checkExtensions = rejectExtensions } = scope.options
   return {
     backend: (reference, extensions = []) => {
+      // An ExtensionRef filter can request TLS to the backend without verifying its certificate.
       const isUnverified = extensions.length > 0 && scope.options.skipsVerification?.(route.namespace ?? '', extensions)
       return resolveBackend(scope, scope.policies, route, reference, isUnverified)
     },

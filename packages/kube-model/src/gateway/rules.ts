@@ -1,5 +1,8 @@
 // Resolves the rules of one Gateway API route (matches, filters, backends and timeouts), independently of its parents.
 // Called by route.ts.
+//
+// Each backendRef of a rule becomes a "target": a weighted share of the requests, with the filters of both the rule and
+// the backendRef. If a reference does not resolve, the target gets a `failure`, and its share of the requests fails.
 
 import { parseGoDuration } from '../go-duration.ts'
 import type { GatewayReference } from '../objects/gateway.ts'
@@ -37,7 +40,9 @@ export interface RouteRules {
   readonly resolvedRefsError: Fault | undefined
 }
 
-const noFilters = combineFilters([], () => undefined)
+/** A mirror lookup for `combineFilters` that drops every mirror. */
+const dropMirrors = (): undefined => undefined
+const noFilters = combineFilters([], dropMirrors)
 
 /** Resolves the rules of an HTTPRoute or GRPCRoute. */
 export function resolveRules(
@@ -50,11 +55,11 @@ export function resolveRules(
   const rules = specRules.flatMap((rule, index): readonly ResolvedRule[] => {
     const field = `spec.rules[${index}]`
     // A rule without matches matches every request, as the empty match does.
-    const results = (rule.matches?.length ? rule.matches : [{}]).map((match, at) =>
+    const matchResults = (rule.matches?.length ? rule.matches : [{}]).map((match, at) =>
       resolveMatch(match, `${field}.matches[${at}]`, options.checkRegex),
     )
-    const matches = results.filter((result): result is ResolvedMatch => !isFault(result))
-    const error = results.find(isFault) ?? validateRule(rule, matches, field, options)
+    const matches = matchResults.filter((result): result is ResolvedMatch => !isFault(result))
+    const error = matchResults.find(isFault) ?? validateRule(rule, matches, field, options)
     if (error !== undefined) {
       ruleErrors.push(error)
       // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
@@ -185,7 +190,7 @@ function resolveFilters(
   if (isFault(externalAuth)) return externalAuth
   if (authIndex === 0) return { ...filters, externalAuth }
   // Filters run in order, so record the effect of those that precede ExternalAuth.
-  const { requestHeaders, redirect, rewrite } = combineFilters(specFilters.slice(0, authIndex), () => undefined)
+  const { requestHeaders, redirect, rewrite } = combineFilters(specFilters.slice(0, authIndex), dropMirrors)
   return { ...filters, externalAuth: { ...externalAuth, before: { requestHeaders, redirect, rewrite } } }
 }
 
@@ -199,47 +204,52 @@ function targetsOf(
   lookups: RuleLookups,
   referenceErrors: Fault[],
 ): readonly RuleTarget[] {
-  // Records the error at the path `part` within the rule, and returns the fields of a target that fails with it.
-  const recordFailure = (error: Fault, part: string): Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'> => {
-    referenceErrors.push({ ...error, path: `${field}.${part}` })
-    return {
-      failure: error.message,
-      isUnsupported: error.reason === 'InvalidKind',
-      ...(error.ungranted && { lacksGrant: true }),
-    }
+  const ruleFilters = rule.filters ?? []
+  const backendRefs = rule.backendRefs ?? []
+  const recordFailure = (error: Fault, pathInRule: string): TargetFailure => {
+    referenceErrors.push({ ...error, path: `${field}.${pathInRule}` })
+    return failureOf(error)
   }
-  const filtersOf = (specFilters: readonly RouteFilter[]): ResolvedFilters | Fault =>
-    resolveFilters(specFilters, lookups, (error) => recordFailure(error, 'filters'))
+  const recordMirrorError = (error: Fault): void => void recordFailure(error, 'filters')
   // The rule's own filters are resolved at most once, for all backendRefs that add none.
-  let cachedRuleFilters: ResolvedFilters | Fault | undefined
-  const ruleFilters = (): ResolvedFilters | Fault => {
-    cachedRuleFilters ??= rule.filters?.length ? filtersOf(rule.filters) : noFilters
-    return cachedRuleFilters
+  let resolvedRuleFilters: ResolvedFilters | Fault | undefined = ruleFilters.length === 0 ? noFilters : undefined
+  const filtersWith = (backendFilters: readonly RouteFilter[]): ResolvedFilters | Fault => {
+    if (backendFilters.length > 0)
+      return resolveFilters([...ruleFilters, ...backendFilters], lookups, recordMirrorError)
+    resolvedRuleFilters ??= resolveFilters(ruleFilters, lookups, recordMirrorError)
+    return resolvedRuleFilters
   }
   const buildTarget = (
     weight: number,
-    backendFilters: readonly RouteFilter[],
+    filters: ResolvedFilters | Fault,
     backendOrFailure: Omit<RuleTarget, 'weight' | 'filters'>,
   ): RuleTarget => {
-    const filters =
-      backendFilters.length === 0 ? ruleFilters() : filtersOf([...(rule.filters ?? []), ...backendFilters])
     if (isFault(filters)) return { weight, filters: noFilters, ...recordFailure(filters, 'filters') }
     // A redirect answers the request itself, so the backend or its failure does not matter.
     return filters.redirect === undefined ? { weight, filters, ...backendOrFailure } : { weight, filters }
   }
-  const targets = (rule.backendRefs ?? [])
-    .map((reference, at) => {
-      const allFilters = [...(rule.filters ?? []), ...(reference.filters ?? [])]
-      const extensions = allFilters.flatMap(({ extensionRef }) => extensionRef ?? [])
-      const backend = lookups.backend(reference, extensions)
-      return buildTarget(
-        reference.weight ?? 1,
-        reference.filters ?? [],
-        isFault(backend) ? recordFailure(backend, `backendRefs[${at}]`) : { backend },
-      )
-    })
-    .filter(({ weight }) => weight > 0)
-  return targets.length > 0
-    ? targets
-    : [buildTarget(1, [], { failure: 'the rule has no backendRef with a weight above 0' })]
+
+  const targets: RuleTarget[] = []
+  for (const [at, reference] of backendRefs.entries()) {
+    const backendFilters = reference.filters ?? []
+    const extensions = [...ruleFilters, ...backendFilters].flatMap(({ extensionRef }) => extensionRef ?? [])
+    const backend = lookups.backend(reference, extensions)
+    const backendOrFailure = isFault(backend) ? recordFailure(backend, `backendRefs[${at}]`) : { backend }
+    // A backendRef with weight 0 gets no requests, but its errors are still recorded.
+    const target = buildTarget(reference.weight ?? 1, filtersWith(backendFilters), backendOrFailure)
+    if (target.weight > 0) targets.push(target)
+  }
+  if (targets.length > 0) return targets
+  // The filters still apply without a backend, as in a rule that only redirects.
+  return [buildTarget(1, filtersWith([]), { failure: 'the rule has no backendRef with a weight above 0' })]
+}
+
+type TargetFailure = Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'>
+
+function failureOf(error: Fault): TargetFailure {
+  return {
+    failure: error.message,
+    isUnsupported: error.reason === 'InvalidKind',
+    ...(error.ungranted && { lacksGrant: true }),
+  }
 }

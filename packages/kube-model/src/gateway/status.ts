@@ -4,7 +4,7 @@
 
 import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
-import { type KubeObject, refOf } from '../objects/meta.ts'
+import { type KubeObject, type ObjectRef, refOf } from '../objects/meta.ts'
 import { type GatewayKind, type GatewaySnapshot, gatewayKinds } from '../snapshot.ts'
 import {
   type Condition,
@@ -140,6 +140,9 @@ interface UpdateContext {
 /**
  * Returns an update that sets the status fields that `build` returns. Returns nothing if they are already stored, or if
  * the object has been deleted, recreated or given a new generation since the resolution.
+ *
+ * @param build - receives the stored status, and a function that merges conditions and stamps them with this object's
+ * generation
  */
 function updateIfChanged(
   { current, options }: UpdateContext,
@@ -188,25 +191,19 @@ function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Gene
   const progress = context.options.progressOf(gateway)
   if (progress === undefined) return
   const { addresses, fault: dataPlaneError, notices = [] } = progress
-  // Returns the `conditions` and `listeners` of the Gateway or of one of its ListenerSets.
-  const parentStatus = (
-    { ref, conditions }: Resolved<KubeObject>,
-    specError: Fault | undefined,
-    stored: StoredStatus,
-    merge: MergeConditions,
-  ): object => {
+  const programmed = (specError: Fault | undefined): Condition => {
     const error = specError ?? dataPlaneError
-    const programmed = error ? condition('Programmed', error) : programmedCondition(context.options)
-    return {
-      conditions: merge(stored, [...conditions, programmed, ...(ref === gateway.ref ? notices : [])]),
-      listeners: gateway.listeners
-        .filter((listener) => listener.ref === ref)
-        .map((listener) => listenerStatus(listener, dataPlaneError, stored, merge)),
-    }
+    return error ? condition('Programmed', error) : programmedCondition(context.options)
   }
+  // `gateway.listeners` includes those of its ListenerSets, but each object's status lists only its own.
+  const listenerStatuses = (owner: ObjectRef, stored: StoredStatus, merge: MergeConditions): readonly object[] =>
+    gateway.listeners
+      .filter((listener) => listener.ref === owner)
+      .map((listener) => listenerStatus(listener, dataPlaneError, stored, merge))
   const acceptedSets = gateway.listenerSets.filter(({ conditions }) => isTrue(conditions, 'Accepted'))
   yield* updateIfChanged(context, gateway, (stored, merge) => ({
-    ...parentStatus(gateway, invalidGatewayError(gateway), stored, merge),
+    conditions: merge(stored, [...gateway.conditions, programmed(invalidGatewayError(gateway)), ...notices]),
+    listeners: listenerStatuses(gateway.ref, stored, merge),
     // The CRD allows at most 16 addresses.
     addresses: addresses.length === 0 ? undefined : addresses.slice(0, 16),
     // The field is omitted if the snapshot has no ListenerSet collection.
@@ -214,7 +211,10 @@ function* gatewayUpdates(context: UpdateContext, gateway: ResolvedGateway): Gene
   }))
   for (const set of gateway.listenerSets) {
     const setError = set.conditions.find(({ status }) => status === 'False')
-    yield* updateIfChanged(context, set, (stored, merge) => parentStatus(set, setError, stored, merge))
+    yield* updateIfChanged(context, set, (stored, merge) => ({
+      conditions: merge(stored, [...set.conditions, programmed(setError)]),
+      listeners: listenerStatuses(set.ref, stored, merge),
+    }))
   }
 }
 

@@ -39,12 +39,14 @@ export function lostProtections(
     const key = candidateNames({ steps, value }, parentPath)
       .map((name) => resembledKey(name, keys))
       .find((match) => match !== undefined && !intendedParent[match])
-    const hasRightParent = steps.slice(0, -1).join() === parentPath.join()
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
-      if (!hasRightParent) errors.push({ steps, message: `expected it under ${parentPath.join('.')}` })
-      else if (key !== steps.at(-1)) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
+      const isMisplaced = steps.slice(0, -1).join() !== parentPath.join()
+      const isMisspelt = key !== steps.at(-1)
+      if (isMisplaced) errors.push({ steps, message: `expected it under ${parentPath.join('.')}` })
+      else if (isMisspelt) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
+      // The field is not a protection itself, but one may be nested in it.
       seen.add(value)
       for (const [name, child] of Object.entries(value))
         queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: child })
@@ -98,7 +100,9 @@ function rejectedFields(
   }
   for (const path of [...labelMaps, ...textMaps])
     for (const [key, value] of Object.entries(mappingAt(object, path))) {
-      const isValid = isLabelKey(key.toLowerCase()) && (textMaps.includes(path) || isLabelValue(String(value)))
+      const allowsAnyValue = textMaps.includes(path)
+      // Upper case is tolerated, because annotation keys may contain it.
+      const isValid = isLabelKey(key.toLowerCase()) && (allowsAnyValue || isLabelValue(String(value)))
       // The value is replaced with null, so that only the key is examined.
       if (!isValid && typeof value === 'string') fields.push({ steps: [...path, key], value: null })
     }

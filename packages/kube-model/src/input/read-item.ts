@@ -3,6 +3,9 @@
 //
 // A "protection" is a setting that restricts access, such as source ranges or authentication. An object whose
 // protection would be lost through a mistake is skipped.
+//
+// An `Item` is one input object with its position in the manifest. Only the kinds in `networkTypes` (Service,
+// EndpointSlice, Ingress, IngressClass, ConfigMap and Secret) are decoded, that is, checked field by field.
 
 import { type DecodedFields, decodeNetworkObject, networkTypes, type UndeclaredField } from '../api/decode-fields.ts'
 import type { JsonObject } from '../api/json.ts'
@@ -73,12 +76,14 @@ export interface ItemResult {
  * @param index - the item's index in the input, which identifies it in problems if it has no name
  */
 export function readItem(item: Item, index: number, { findProtections }: Checks): ItemResult {
+  // An item of a list response gets its kind and apiVersion from the list.
   const given = typedObject(item)
   const kind = kindOf(given)
-  // The kind to decode the object as, with a typo corrected, or `undefined` if it is not one of `networkTypes`.
   const correctedKind = intendedKind(kind, given.apiVersion)
-  const corrected = correctedKind === given.kind ? given : { ...given, kind: correctedKind ?? '' }
-  const isBuiltIn = correctedKind !== undefined && !isOtherGroup(corrected)
+  // A custom resource may share its kind with a built-in one, as Knative's Service does.
+  const isBuiltIn =
+    correctedKind !== undefined &&
+    !isOtherGroup(correctedKind === given.kind ? given : { ...given, kind: correctedKind })
   const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, correctedKind) : undefined
   if (decoded === undefined) return readUndecoded(item, given, index)
   // Only unknown fields and fields of the wrong type (`misfits`) can be nested arbitrarily deep, so the size check is
@@ -92,26 +97,13 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
   // Problems name the object by its kind as written, even if that is misspelt.
   const asWritten = isKindMisspelt ? { ...object, kind: kind ?? '' } : object
   const protections = findProtections?.(decoded, given)
-  const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
   // The error, unrelated to protections, for which an API server would reject the object and it must be skipped.
   const apiError = isKindMisspelt
     ? { steps: ['kind'], message: `unknown kind, did you mean ${correctedKind}?` }
     : whyUnusable(object, decoded)
-  const errors = [...misplaced, ...(apiError ? [] : mistakes)].map((error) =>
-    errorOf(item, asWritten, error, 'this object is skipped'),
-  )
-  if (apiError)
-    errors.push(errorOf(item, asWritten, apiError, 'this object is skipped, as an API server would reject it'))
-  // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
-  const hasProtectionErrors = misplaced.length > 0 || mistakes.length > 0
-  const unknownFields = hasProtectionErrors && !apiError ? [] : decoded.unknown
-  const isSkipped = errors.length > 0
-  const problems = [
-    ...errors,
-    ...unknownFields.flatMap((field) => unknownFieldProblem(item, asWritten, field, { isSkipped }) ?? []),
-    ...warnings,
-  ]
-  const isProtected = protections?.isProtected === true || misplaced.length > 0
+  const { errors, warnings } = problemsOf(item, asWritten, decoded, protections, apiError)
+  const problems = [...errors, ...warnings]
+  const isProtected = protections?.isProtected === true || (protections?.misplaced ?? []).length > 0
   const [problem] = errors
   if (problem !== undefined) {
     return {
@@ -128,15 +120,36 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
   return { item, identity: identityOf(stored), object: stored, problems, invalid, isProtected }
 }
 
+/** Converts the findings about a decoded object to problems. The object is skipped if there is any error. */
+function problemsOf(
+  item: Item,
+  object: KubeObject,
+  decoded: DecodedFields,
+  protections: ProtectionCheck | undefined,
+  apiError: UnusableObject | undefined,
+): { readonly errors: readonly Problem[]; readonly warnings: readonly Problem[] } {
+  const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
+  // An `apiError` is reported instead of the `mistakes`.
+  const protectionErrors = apiError ? misplaced : [...misplaced, ...mistakes]
+  const errors = protectionErrors.map((error) => errorOf(item, object, error, 'this object is skipped'))
+  if (apiError) errors.push(errorOf(item, object, apiError, 'this object is skipped, as an API server would reject it'))
+  const isSkipped = errors.length > 0
+  // If the object is skipped only because of its protections, those errors suffice, so unknown fields are not reported.
+  if (isSkipped && !apiError) return { errors, warnings }
+  const unknownFields = decoded.unknown.flatMap(
+    (field) => unknownFieldProblem(item, object, field, { isSkipped }) ?? [],
+  )
+  return { errors, warnings: [...unknownFields, ...warnings] }
+}
+
 /**
  * Reads an object without checking its fields: one of a kind that the generators do not decode, or one that has no kind
  * or is too large.
  */
 function readUndecoded(item: Item, given: KubeObject, index: number): ItemResult {
-  const {
-    objects: [received],
-    problems,
-  } = receivedObjects([given], index)
+  // `receivedObjects` returns either the object, or the problem that makes it unusable.
+  const { objects, problems } = receivedObjects([given], index)
+  const [received] = objects
   if (received === undefined)
     return {
       item,
@@ -151,11 +164,12 @@ function readUndecoded(item: Item, given: KubeObject, index: number): ItemResult
 }
 
 /**
- * Returns the kind to decode the object as, correcting a typo. Up to two edits are tolerated if `apiVersion` fits that
- * kind, and otherwise one.
+ * Returns the kind in `networkTypes` to decode the object as, if any. It corrects a typo of up to two edits if
+ * `apiVersion` fits that kind, and otherwise of one.
  */
 function intendedKind(kind: string | undefined, apiVersion: unknown): string | undefined {
   if (kind === undefined) return undefined
+  // `builtInVersions` has the apiVersion of each built-in kind. Such a kind is never taken for a typo of another.
   if (builtInVersions.has(kind)) return networkTypes.has(kind) ? kind : undefined
   return [...networkTypes.keys()].find((known) =>
     nearestWord(kind.toLowerCase(), [known.toLowerCase()], apiVersion === builtInVersions.get(known) ? 2 : 1),
