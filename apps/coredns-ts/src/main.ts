@@ -116,13 +116,15 @@ async function shutDownWithExitCode(serving: Serving): Promise<number> {
 }
 
 async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
-  // The result is a handle on the workers, or the exit code of a worker that failed to start.
-  const workersOrExitCode = await runWorkers(count, (workerNumber, exitCode) => {
+  const onWorkerLost = (workerNumber: number, exitCode: number): void => {
     log.error(`worker ${workerNumber} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
+    // A worker that exits unasked is a failure, even with status 0.
     if (typeof workersOrExitCode === 'object')
       void workersOrExitCode.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
-  })
+  }
+  // The result is a handle on the workers, or the exit code of a worker that failed to start.
+  const workersOrExitCode = await runWorkers(count, onWorkerLost)
   if (typeof workersOrExitCode === 'number') process.exit(workersOrExitCode)
   return workersOrExitCode
 }

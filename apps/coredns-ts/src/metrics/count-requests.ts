@@ -3,6 +3,10 @@
 //
 // A query either runs through the plugin chain (`finished`), or is answered with a pre-encoded response, the cached
 // bytes of an earlier reply (`countInGroup`). dns-core's types for that fast path begin with `Hot`.
+//
+// A "group" (`HotGroup`) is one combination of server block, plugin, response code and query type, and caches the time
+// series with those labels. Its `facts` describe the server block: the `server`, `zone` and `view` labels, and
+// `isMeasured`, which is true if the block has the `prometheus` plugin.
 
 import {
   type HotArrival,
@@ -67,34 +71,14 @@ const tcp6: QueryTransport = { transport: 'tcp', isDatagram: false, family: 6, i
 /** Creates a counter that writes to `store`. It skips queries to server blocks without the `prometheus` plugin. */
 export function createRequestCounter(store: MetricStore): CountRequest {
   const seriesOf = store.series
-  // A `HotGroup` is one combination of label values, with its cached time series. A pre-encoded response already has
-  // its group. This map holds the groups of queries that ran the plugin chain: by server block, then by plugin, and
-  // then by a number that combines the response code and the query type.
-  const groups = new WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>()
-  const groupOf = ({ query, facts, rcode, plugin }: FinishedRequest): HotGroup => {
-    let byPlugin = groups.get(facts)
-    if (byPlugin === undefined) {
-      byPlugin = new Map()
-      groups.set(facts, byPlugin)
-    }
-    // All query types with the label `other` share one group.
-    const type = monitoredName(query.type) === 'other' ? 0 : query.type
-    // A type has 16 bits, so the two numbers fit in one key.
-    const key = (rcode << 16) | type
-    let group = byPlugin.get(plugin)?.get(key)
-    if (group === undefined) {
-      group = { facts, rcode, type, plugin, counters: undefined }
-      byPlugin.set(plugin, (byPlugin.get(plugin) ?? new Map()).set(key, group))
-    }
-    return group
-  }
+  const groups: GroupCache = new WeakMap()
   const finished: CountRequest['finished'] = (request) => {
     const { query, facts, replyBytes, seconds } = request
     if (!facts.isMeasured) return
     const queryTransport = queryTransportOf(query.transport, query.client.address.includes(':') ? 6 : 4)
     // COMPAT: a dropped query is counted as a response of zero bytes.
     countInGroup(
-      groupOf(request),
+      groupOf(groups, request),
       query.edns?.dnssecOk === true,
       queryTransport,
       query.sizeBytes,
@@ -111,7 +95,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     durationMs,
   ) => {
     if (!group.facts.isMeasured) return
-    // `counters` is an untyped slot that dns-core reserves for this cache.
+    // `counters` is an untyped slot that dns-core reserves for this file, which keeps the series by transport in it.
     group.counters ??= []
     const seriesByTransport = group.counters as GroupSeries[]
     const series = seriesByTransport[queryTransport.index] ?? createGroupSeries(group, queryTransport, seriesOf)
@@ -128,6 +112,33 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     addObservation(series.responseSizes, replyBytes)
   }
   return { finished, countInGroup }
+}
+
+/**
+ * The groups of the queries that ran the plugin chain: by server block, then by plugin, and then by a number that
+ * combines the response code and the query type. A pre-encoded response has its own reference to its group.
+ */
+type GroupCache = WeakMap<ServerFacts, Map<string, Map<number, HotGroup>>>
+
+/** Returns the group of a request, and creates it on first use. */
+function groupOf(groups: GroupCache, { query, facts, rcode, plugin }: FinishedRequest): HotGroup {
+  let byPlugin = groups.get(facts)
+  if (byPlugin === undefined) {
+    byPlugin = new Map()
+    groups.set(facts, byPlugin)
+  }
+  // All query types with the label `other` share the group of type 0.
+  const type = monitoredName(query.type) === 'other' ? 0 : query.type
+  // A type has 16 bits, so the two numbers fit in one key.
+  const key = (rcode << 16) | type
+  let group = byPlugin.get(plugin)?.get(key)
+  if (group === undefined) {
+    group = { facts, rcode, type, plugin, counters: undefined }
+    const byRcodeAndType = byPlugin.get(plugin) ?? new Map<number, HotGroup>()
+    byRcodeAndType.set(key, group)
+    byPlugin.set(plugin, byRcodeAndType)
+  }
+  return group
 }
 
 /** The cached time series for one `HotGroup`, transport and IP family. */

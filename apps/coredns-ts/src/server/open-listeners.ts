@@ -63,26 +63,39 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
     await open.get(key)?.close()
     open.delete(key)
   }
-  const moveTo = async (wanted: Map<string, ListenEndpoint>, before: Map<string, ListenEndpoint>): Promise<void> => {
-    const unwanted = [...before].filter(([key]) => !wanted.has(key))
-    const conflictingEndpoints = (endpoint: ListenEndpoint) => unwanted.filter(([, old]) => conflicts(old, endpoint))
-    // Open the sockets that conflict with no old one first, so that a failure is found before anything is closed.
-    const missing = [...wanted].filter(([key]) => !open.has(key))
-    missing.sort(([, a], [, b]) => conflictingEndpoints(a).length - conflictingEndpoints(b).length)
-    for (const [key, endpoint] of missing) {
-      const listen = () =>
-        endpoint.network === 'udp'
-          ? listenUdp(sharedServices.socketOptions, endpoint)
-          : listenStreams(endpoint, sharedServices)
-      // With SO_REUSEPORT, a specific address and the wildcard can share a port. Close the old socket only if the bind
-      // fails.
-      const opened = await listen().catch(async (error: NodeJS.ErrnoException) => {
-        if (error.code !== 'EADDRINUSE' || conflictingEndpoints(endpoint).length === 0) throw error
-        for (const [other] of conflictingEndpoints(endpoint)) await closeOne(other)
-        return listen()
-      })
-      open.set(key, opened)
+  const listen = (endpoint: ListenEndpoint): Promise<OpenEndpoint> =>
+    endpoint.network === 'udp'
+      ? listenUdp(sharedServices.socketOptions, endpoint)
+      : listenStreams(endpoint, sharedServices)
+  // With SO_REUSEPORT, a specific address and the wildcard can share a port. So the overlapping old sockets are closed
+  // only if the bind fails.
+  const listenReplacing = async (
+    endpoint: ListenEndpoint,
+    overlappingKeys: readonly string[],
+  ): Promise<OpenEndpoint> => {
+    try {
+      return await listen(endpoint)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE' || overlappingKeys.length === 0) throw error
+      for (const key of overlappingKeys) await closeOne(key)
+      return listen(endpoint)
     }
+  }
+  // Opens the sockets of `wanted`, makes it the active configuration, and closes the sockets that only `before` has.
+  const changeSockets = async ({
+    before,
+    wanted,
+  }: Record<'before' | 'wanted', Map<string, ListenEndpoint>>): Promise<void> => {
+    const unwanted = [...before].filter(([key]) => !wanted.has(key))
+    const overlappingKeysOf = (endpoint: ListenEndpoint): string[] =>
+      unwanted.filter(([, old]) => overlaps(old, endpoint)).map(([key]) => key)
+    const missing = [...wanted]
+      .filter(([key]) => !open.has(key))
+      .map(([key, endpoint]) => ({ key, endpoint, overlappingKeys: overlappingKeysOf(endpoint) }))
+    // Open the sockets that overlap no old one first, so that a failure is found before anything is closed.
+    missing.sort((a, b) => a.overlappingKeys.length - b.overlappingKeys.length)
+    for (const { key, endpoint, overlappingKeys } of missing)
+      open.set(key, await listenReplacing(endpoint, overlappingKeys))
     for (const [key, endpoint] of wanted) open.get(key)?.update(endpoint)
     active = wanted
     for (const [key] of unwanted) await closeOne(key)
@@ -95,7 +108,7 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
   }
   return {
     async switchTo({ listeners }) {
-      // Each listener gets an equal share of the memory for pre-encoded responses to repeated queries.
+      // Each listener has a `HotAnswers`, a cache of the encoded bytes of its replies. They share `hotBytes` equally.
       const storeOptions = {
         maxBytes: sharedServices.limits.hotBytes / listeners.length,
         // Store a response only once its name and type have been queried again.
@@ -104,24 +117,24 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
         callsLogger: true,
       }
       const { count, boundary, inFlight } = sharedServices
-      const wanted = endpointsOf(
-        listeners.map((listener) =>
-          createListenerHandler(
-            { listener, preEncoded: new HotAnswers(storeOptions), count, boundary, inFlight },
-            queryHandlerAt,
-            sharedServices,
-          ),
-        ),
-      )
+      const handlers = listeners.map((listener) => {
+        const preEncoded = new HotAnswers(storeOptions)
+        return createListenerHandler(
+          { listener, preEncoded, count, boundary, inFlight },
+          queryHandlerAt,
+          sharedServices,
+        )
+      })
+      const endpoints = endpointsOf(handlers)
       try {
-        await moveTo(wanted, active)
+        await changeSockets({ before: active, wanted: endpoints })
       } catch (error) {
         // Roll back: close the new sockets, and reopen any old ones that were closed.
-        await moveTo(active, wanted)
+        await changeSockets({ before: endpoints, wanted: active })
         throw error
       }
     },
-    close: () => moveTo(new Map(), active),
+    close: () => changeSockets({ before: active, wanted: new Map() }),
   }
 }
 
@@ -145,7 +158,7 @@ export async function checkAddresses({ listeners }: DnsServer): Promise<void> {
  * Reports whether two endpoints overlap: they have the same protocol and port, and one is the wildcard (an empty
  * address).
  */
-function conflicts(a: ListenEndpoint, b: ListenEndpoint): boolean {
+function overlaps(a: ListenEndpoint, b: ListenEndpoint): boolean {
   return a.network === b.network && a.port === b.port && (a.address === '' || b.address === '')
 }
 
@@ -170,11 +183,13 @@ function createListenerHandler(
     buffers: limits.streamBuffers,
     onShed: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
-  // A reload that changes this value closes the listener's open connections (see `listenStreams`).
+  // Identifies which clients may connect: the scheme and the TLS client authentication. A reload that changes it closes
+  // the listener's open connections (see `listenStreams`).
   const admissionFingerprint = `${listener.scheme} ${admissionFingerprintOf(tls)}`
   const connectionLimit = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')
     return { queryHandler, admissionFingerprint, bounds: boundsOf(connectionLimit), accept: acceptTcp(options) }
+  // For both settings, 0 selects a fallback: `connectionLimit`, and the default of `acceptHttps`.
   const { maxConnections = defaultHttpsConnections, maxStreams = 0 } = configOf<HttpsConfig>(listener, 'https') ?? {}
   const countStatus = (status: number): void =>
     metrics.add('coredns_dns_https_responses_total', [nameOf(listener), String(status)])

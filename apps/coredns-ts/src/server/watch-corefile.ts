@@ -10,9 +10,10 @@ import type { Group } from '../workers/join-group.ts'
 import { configsOf, hashPlans, type Instance, planCorefile } from './instance.ts'
 
 export interface CorefileWatchOptions {
+  /** The path of the Corefile, `stdin`, or the Corefile's text. Standard input is not polled. */
   readonly conf: string | CorefileText
   readonly defaultPort: number
-  /** The file of `-extension`. A change to it also triggers a reload. */
+  /** The module of `-extension`, which defines custom plugins. A change to it also triggers a reload. */
   readonly extension?: string
   /** The worker processes of `-workers`. The first worker polls on behalf of all of them. */
   readonly group?: Group
@@ -48,21 +49,25 @@ export function createCorefileWatch(
   let loadedExtension: LoadedExtension | undefined
   // The hash of the Corefile and the extension that are currently served.
   let servedHash = ''
-  // The time since the last failed reload, counted in poll intervals, or `undefined` if the last load succeeded.
+  // The time since the last failed reload, or `undefined` if the last load succeeded. Each poll adds its interval.
   let sinceFailureMs: number | undefined
   // A process without `-workers` counts as the first worker.
   const isFirstWorker = group?.isFirst ?? true
-  const isReloadDue = (): boolean => {
-    const { value, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
+  // Reads the files, and returns the hash of their current contents and whether they might load.
+  const inspectFiles = (): { readonly hash: string; readonly mayBeValid: boolean } => {
+    const { value: plans, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
     const currentExtensionHash = extensionHash(extension)
     // An invalid Corefile is identified by its problems, so it counts as changed only when they change.
-    const corefileHash = problems.length === 0 ? hashPlans(value) : JSON.stringify(problems)
-    const hash = corefileHash + currentExtensionHash
+    const corefileHash = problems.length === 0 ? hashPlans(plans) : JSON.stringify(problems)
+    // A changed extension may define the plugin whose absence makes the Corefile invalid.
+    const hasNewExtension = currentExtensionHash !== (loadedExtension?.hash ?? '')
+    return { hash: corefileHash + currentExtensionHash, mayBeValid: problems.length === 0 || hasNewExtension }
+  }
+  const isReloadDue = (): boolean => {
+    const { hash, mayBeValid } = inspectFiles()
     const isNew = hash !== lastSeenHash
     lastSeenHash = hash
-    // A changed extension may define the plugin whose absence makes the Corefile invalid.
-    const mayBeValid = problems.length === 0 || currentExtensionHash !== (loadedExtension?.hash ?? '')
-    // Only the first worker reports a new change.
+    // Only the first worker reports a new change. Any worker retries its own failed reload.
     if (isNew && isFirstWorker) return true
     const isRetryDue = sinceFailureMs !== undefined && sinceFailureMs >= retryMs
     return isRetryDue && mayBeValid && hash !== servedHash

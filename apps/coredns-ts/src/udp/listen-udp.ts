@@ -3,7 +3,7 @@
 //
 // A reply must be sent from the address that the query was sent to. The `dgram` backend cannot set the source address
 // of a datagram, so it gets one socket for each address of the machine in addition to the wildcard socket. The
-// addresses are rescanned periodically.
+// addresses are rescanned periodically. A backend with `knowsLocalAddress` needs only the wildcard sockets.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -44,9 +44,10 @@ export async function listenUdp(
   const sockets = new Map<string, DatagramSocket>()
   const hasIpv6 = machineAddresses().some((address) => address.includes(':'))
   const wildcards = hasIpv6 ? ['0.0.0.0', '::'] : ['0.0.0.0']
+  const wildcardSeenByPlugins = hasIpv6 ? '::' : '0.0.0.0'
 
   const needsSocketPerAddress = isWildcard && !backend.knowsLocalAddress
-  // The addresses that must be bound. Wildcard sockets suffice if the backend knows each datagram's local address.
+  // The addresses that must be bound. A failure to bind any other address is ignored.
   const requiredAddresses = (): string[] => {
     if (isWildcard && backend.knowsLocalAddress) return wildcards
     // `handlers` is keyed by the `bind` addresses of the Corefile on this port.
@@ -55,7 +56,7 @@ export async function listenUdp(
   const open = async (address: string): Promise<void> => {
     if (sockets.has(address)) return
     const family = address.includes(':') ? 6 : 4
-    const receiver = receiverOf(() => endpoint, family, hasIpv6 ? '::' : '0.0.0.0')
+    const receiver = receiverOf(() => endpoint, family, wildcardSeenByPlugins)
     sockets.set(address, await backend.open({ address, port, family, isWildcard }, receiver))
   }
   const closeExcept = async (kept: readonly string[]): Promise<void> => {
@@ -65,12 +66,9 @@ export async function listenUdp(
       await socket.close()
     }
   }
-  let timer: NodeJS.Timeout | undefined
-  let scanning = Promise.resolve()
-  // Opens and closes sockets to match the machine's addresses, and schedules the next scan. It tries `::` even without
-  // an IPv6 address, because one may be added later.
-  const scan = async (): Promise<void> => {
-    const before = process.cpuUsage()
+  // Opens and closes sockets to match the machine's addresses. It tries `::` even without an IPv6 address, because one
+  // may be added later.
+  const matchMachineAddresses = async (): Promise<void> => {
     try {
       const wanted = [...requiredAddresses(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
       // If an address cannot be bound yet, the wildcard socket serves it, and the next scan tries again.
@@ -79,12 +77,6 @@ export async function listenUdp(
     } catch (cause) {
       endpoint.handlerAt('').queryHandler.boundary.report('listing network addresses', cause)
     }
-    // Wait at least 100 times as long as the scan's system time, which limits that time to 1% of a core.
-    const scanSystemMs = process.cpuUsage(before).system / 1000
-    const delayMs = Math.max(scanIntervalMs, 100 * scanSystemMs)
-    timer = setTimeout(() => {
-      scanning = scan()
-    }, delayMs)
   }
   // Without SO_REUSEPORT, the per-address sockets need SO_REUSEADDR to share the port with the wildcard socket.
   const usesReuseAddr = needsSocketPerAddress && !hasReusePort
@@ -95,7 +87,8 @@ export async function listenUdp(
     await closeExcept([])
     throw error
   }
-  if (needsSocketPerAddress) await scan()
+  let stopScanning: (() => Promise<void>) | undefined
+  if (needsSocketPerAddress) stopScanning = await scanRepeatedly(matchMachineAddresses)
   // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. A failure is ignored, since
   // the kernel may have no IPv6.
   else if (isWildcard) await open('::').catch(() => {})
@@ -104,53 +97,79 @@ export async function listenUdp(
       endpoint = next
     },
     async close() {
-      await scanning
-      clearTimeout(timer)
+      await stopScanning?.()
       await closeExcept([])
     },
+  }
+}
+
+/** Runs `scan` now and then periodically. Resolves after the first scan, to a function that stops the later ones. */
+async function scanRepeatedly(scan: () => Promise<void>): Promise<() => Promise<void>> {
+  let timer: NodeJS.Timeout | undefined
+  let latestScan = Promise.resolve()
+  const scanAndSchedule = async (): Promise<void> => {
+    const usageBefore = process.cpuUsage()
+    await scan()
+    // Wait at least 100 times as long as the scan's system time, which limits that time to 1% of a core.
+    const scanSystemMs = process.cpuUsage(usageBefore).system / 1000
+    const delayMs = Math.max(scanIntervalMs, 100 * scanSystemMs)
+    timer = setTimeout(() => {
+      latestScan = scanAndSchedule()
+    }, delayMs)
+  }
+  await scanAndSchedule()
+  return async () => {
+    await latestScan
+    clearTimeout(timer)
   }
 }
 
 /**
  * Returns the handler for the datagrams of one socket.
  *
- * @param current - returns the endpoint of the running configuration
+ * @param currentEndpoint - returns the endpoint of the running configuration
  * @param wildcard - the server address that plugins see for a listener without `bind`: `::` if the machine has an IPv6
  * address, and otherwise `0.0.0.0`
  */
-function receiverOf(current: () => ListenEndpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
+function receiverOf(currentEndpoint: () => ListenEndpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
   const queryTransport = queryTransportOf('udp', family)
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
    */
   const bindAddressOf = (addresses: DatagramAddresses): string => {
-    const { address, handlers } = current()
+    const { address, handlers } = currentEndpoint()
     if (handlers.size === 1) return address
     const local = addresses.localAddress()
-    return [...handlers.keys()].find((bound) => withoutScope(bound) === withoutScope(local)) ?? ''
+    return [...handlers.keys()].find((bindAddress) => withoutScope(bindAddress) === withoutScope(local)) ?? ''
   }
-  const arrivalOf = (addresses: DatagramAddresses, bound: string): Arrival => {
+  const arrivalOf = (addresses: DatagramAddresses, bindAddress: string): Arrival => {
     const { address, port } = addresses.client()
     // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
-    const local = { address: bound === '' ? wildcard : bound, port: current().port }
+    const local = { address: bindAddress === '' ? wildcard : bindAddress, port: currentEndpoint().port }
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {
     // The fast path: writes the cached bytes of an earlier reply to `out`, and returns their length, or 0 if it has
-    // none.
+    // none. `reusesEndTime` makes the previous query's end time this query's start time, which saves a clock read.
     answerPreEncoded(message, length, out, reusesEndTime, addresses) {
-      const bound = bindAddressOf(addresses)
-      const { queryHandler } = current().handlerAt(bound)
+      const bindAddress = bindAddressOf(addresses)
+      const { queryHandler } = currentEndpoint().handlerAt(bindAddress)
       const written = answerPreEncoded(queryHandler, message, length, queryTransport, out, reusesEndTime, addresses)
       if (written > 0 && queryHandler.preEncoded.logger !== undefined)
-        logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bound))
+        logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bindAddress))
       return written
     },
     answer(message, addresses, target) {
-      const bound = bindAddressOf(addresses)
-      answerBytes(current().handlerAt(bound).queryHandler, message, arrivalOf(addresses, bound), target)
+      const bindAddress = bindAddressOf(addresses)
+      answerBytes(
+        currentEndpoint().handlerAt(bindAddress).queryHandler,
+        message,
+        arrivalOf(addresses, bindAddress),
+        target,
+      )
     },
-    onError: (cause) => current().handlerAt('').queryHandler.boundary.report(`udp port ${current().port}`, cause),
+    onError: (cause) =>
+      currentEndpoint().handlerAt('').queryHandler.boundary.report(`udp port ${currentEndpoint().port}`, cause),
   }
 }
 

@@ -23,6 +23,9 @@ export interface HttpsExchange {
   close(): void
 }
 
+/** An HTTP/2 session that is open or being opened. Resolves to `undefined` if the upstream supports only HTTP/1.1. */
+type SessionPromise = Promise<ClientHttp2Session | undefined>
+
 const contentType = 'application/dns-message'
 const path = '/dns-query'
 
@@ -37,36 +40,40 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
     agents.set(upstream, agent)
     return agent
   }
-  // A promise that resolves to `undefined` records that the upstream supports only HTTP/1.1.
-  const sessions = new Map<Upstream, Promise<ClientHttp2Session | undefined>>()
-  const pending = new Set<{ readonly upstream: Upstream; readonly query: Query; readonly cancel: AbortController }>()
+  const sessions = new Map<Upstream, SessionPromise>()
+  // Removes only this session, and not a newer one that has replaced it.
+  const forget = (upstream: Upstream, session: SessionPromise): void => {
+    if (sessions.get(upstream) === session) sessions.delete(upstream)
+  }
+  const connect = (upstream: Upstream, options: ExchangeOptions): SessionPromise => {
+    const session: SessionPromise = openSession(tls, upstream, options, () => forget(upstream, session))
+    sessions.set(upstream, session)
+    return session
+  }
+  const requestsInFlight = new Set<{
+    readonly upstream: Upstream
+    readonly query: Query
+    readonly cancel: AbortController
+  }>()
   let isClosed = false
   // Destroying an agent also aborts its requests, so this waits until none is pending.
   const destroyAgentsIfIdle = (): void => {
-    if (pending.size > 0) return
+    if (requestsInFlight.size > 0) return
     for (const agent of agents.values()) agent.destroy()
     agents.clear()
   }
   return {
     abandon(upstream, query) {
-      for (const candidate of pending)
+      for (const candidate of requestsInFlight)
         if (candidate.upstream === upstream && candidate.query === query) return candidate.cancel.abort()
     },
     async exchange(upstream, query, options) {
       const request = { upstream, query, cancel: new AbortController() }
       const { signal } = request.cancel
-      pending.add(request)
-      let pendingSession = sessions.get(upstream)
-      // Removes only this session, and not a newer one that has replaced it.
-      const forgetSession = (): void => {
-        if (sessions.get(upstream) === pendingSession) sessions.delete(upstream)
-      }
-      if (pendingSession === undefined) {
-        pendingSession = openSession(tls, upstream, options, forgetSession)
-        sessions.set(upstream, pendingSession)
-      }
+      requestsInFlight.add(request)
+      const sessionPromise = sessions.get(upstream) ?? connect(upstream, options)
       try {
-        const session = await pendingSession
+        const session = await sessionPromise
         signal.throwIfAborted()
         // RFC 8484 §4.1: use message ID 0, so that HTTP caches can work.
         const body = Buffer.from(encodeQuery({ ...query, id: 0 }))
@@ -74,20 +81,21 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
           session === undefined
             ? await requestHttp1(agentOf(upstream, options), upstream, body, options, signal)
             : await requestHttp2(session, authorityOf(upstream), body, options, signal)
+        // With `acceptsEncoded`, the reply's records may stay in wire format instead of being decoded.
         const isDatagram = false
         return readResponse(reply, isDatagram, options.acceptsEncoded)
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
-        if (cause instanceof TimeoutError) forgetSession()
+        if (cause instanceof TimeoutError) forget(upstream, sessionPromise)
         return failure(cause)
       } finally {
-        pending.delete(request)
+        requestsInFlight.delete(request)
         if (isClosed) destroyAgentsIfIdle()
       }
     },
     close() {
-      for (const pendingSession of sessions.values())
-        void pendingSession.then((session) => session?.close()).catch(() => {})
+      for (const sessionPromise of sessions.values())
+        void sessionPromise.then((session) => session?.close()).catch(() => {})
       sessions.clear()
       isClosed = true
       destroyAgentsIfIdle()
@@ -104,7 +112,7 @@ async function openSession(
   upstream: Upstream,
   options: ExchangeOptions,
   forgetSession: () => void,
-): Promise<ClientHttp2Session | undefined> {
+): SessionPromise {
   try {
     const socket = await openTls(tls, upstream, options)
     if (socket.alpnProtocol !== 'h2') {
