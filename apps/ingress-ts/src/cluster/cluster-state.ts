@@ -68,7 +68,7 @@ export interface ClusterState {
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Emits each change of a watched object. For an EndpointSlice, the key is that of its Service. */
   readonly changes$: Observable<StateChange>
-  /** Whether IngressClasses could be listed at startup. If not, they are watched only once RBAC allows it. */
+  /** False if listing IngressClasses was forbidden (403) at startup. They are then watched once RBAC allows it. */
   readonly hasIngressClasses: boolean
   /** Returns the resource version of each cache, by plural resource name. */
   readonly seenVersions: () => { readonly [plural: string]: string }
@@ -92,7 +92,8 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   factory.errors$.subscribe(options.onError)
   const scope = namespace === undefined ? {} : { namespace }
   const period = options.resyncPeriodMs > 0 ? { resyncPeriodMs: options.resyncPeriodMs } : {}
-  const baseInformers = {
+  // The keys are the plural resource names that `seenVersions` reports.
+  const informers = {
     ingresses: factory.informer(ingressesWithKind, { ...scope, ...period }),
     services: factory.informer(Services, scope),
     endpointslices: factory.informer(EndpointSlices, scope),
@@ -105,16 +106,15 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
   // Try three times, because an API server that is starting may forbid everything for a moment.
-  const hasIngressClasses = await mayListIngressClasses(cluster, 3)
-  // The keys are the plural resource names that `seenVersions` reports. `watchClasses` adds `ingressclasses`.
-  const informers: typeof baseInformers & { ingressclasses?: Informer<IngressClass> } = { ...baseInformers }
+  const hasIngressClasses = await mayListIngressClasses(cluster, { attempts: 3 })
+  // The IngressClass informer may start later than the others, so its changes go through a Subject.
+  let classInformer: Informer<IngressClass> | undefined
   const classChanges = new Subject<StateChange>()
   const watchClasses = (): Informer<IngressClass> => {
-    const informer = factory.informer(IngressClasses)
-    changesOf('ingressClasses', informer).subscribe(classChanges)
-    informers.ingressclasses = informer
+    classInformer = factory.informer(IngressClasses)
+    changesOf('ingressClasses', classInformer).subscribe(classChanges)
     factory.start()
-    return informer
+    return classInformer
   }
   const closing = new AbortController()
   if (hasIngressClasses) watchClasses()
@@ -124,7 +124,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       .then(() => watchClasses().synced())
       .then(options.onIngressClasses, () => {})
   }
-  const slices = baseInformers.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
+  const slices = informers.endpointslices.addIndexers({ service: (slice) => [serviceOf(slice)] }).store
   return {
     slicesOf: (service) => slices.byIndex('service', service),
     snapshot: () => ({
@@ -134,7 +134,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       endpointSlices: informers.endpointslices.store,
       secrets: secrets.collection,
       configMaps: informers.configmaps.store,
-      ingressClasses: informers.ingressclasses?.store ?? emptySnapshot.ingressClasses,
+      ingressClasses: classInformer?.store ?? emptySnapshot.ingressClasses,
       namespaces: informers.namespaces?.store ?? emptySnapshot.namespaces,
       ...gateways?.collections(),
     }),
@@ -144,7 +144,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       informers.ingresses.changes$.pipe(map(ingressChange)),
       changesOf('services', informers.services),
       changesOf('configMaps', informers.configmaps),
-      baseInformers.namespaces === undefined ? EMPTY : changesOf('namespaces', baseInformers.namespaces),
+      informers.namespaces === undefined ? EMPTY : changesOf('namespaces', informers.namespaces),
       classChanges,
       gateways?.changes$ ?? EMPTY,
     ),
@@ -153,6 +153,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
       ...Object.fromEntries(
         Object.entries(informers).map(([plural, { store }]) => [plural, store.resourceVersion ?? '']),
       ),
+      ...(classInformer && { ingressclasses: classInformer.store.resourceVersion ?? '' }),
       secrets: secrets.seenVersion(),
       ...gateways?.seenVersions(),
     }),
@@ -202,9 +203,9 @@ const ingressesWithKind = transformed(
   (ingress): Ingress => ({ ...ingress, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
 
-// Reports whether IngressClasses may be listed. COMPAT: only 403 Forbidden turns IngressClass support off; other errors
-// do not (ingress-nginx 1.15 cmd/nginx/main.go).
-async function mayListIngressClasses(cluster: Cluster, tries = 1): Promise<boolean> {
+// Returns false if every attempt to list IngressClasses gets 403 Forbidden, and true after a success or any other
+// error. COMPAT: only 403 turns IngressClass support off (ingress-nginx 1.15 cmd/nginx/main.go).
+async function mayListIngressClasses(cluster: Cluster, { attempts = 1 } = {}): Promise<boolean> {
   try {
     await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
     return true
@@ -212,12 +213,12 @@ async function mayListIngressClasses(cluster: Cluster, tries = 1): Promise<boole
     const isForbidden = error instanceof WatchError && error.status?.code === 403
     if (!isForbidden) return true
   }
-  if (tries <= 1) return false
+  if (attempts <= 1) return false
   await systemClock.sleep(500)
-  return mayListIngressClasses(cluster, tries - 1)
+  return mayListIngressClasses(cluster, { attempts: attempts - 1 })
 }
 
-/** Polls with exponential back-off until IngressClasses may be listed. */
+/** Polls with exponential back-off until listing IngressClasses no longer gets 403 Forbidden. */
 async function untilListable(cluster: Cluster, signal: AbortSignal): Promise<void> {
   let delayMs = 1000
   do {

@@ -1,6 +1,10 @@
 // The informers for Gateway API, which `startWatching` starts with `--enable-gateway-api`. The CRDs may be missing, of
 // an older version, or installed later, so discovery repeats until all kinds are found. Ingresses are served in any
 // case.
+//
+// Most kinds share one informer factory, and are published together once all of them have synced. TCPRoute, UDPRoute
+// and TLSRoute (the "stream kinds") each get their own factory, because an older RBAC role may forbid reading them, and
+// that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import {
@@ -43,6 +47,16 @@ export interface GatewayObjects {
 
 type KindAndVersion = readonly [kind: GatewayKind, version: string]
 
+type InformerFactory = ReturnType<typeof createInformerFactory>
+
+/**
+ * The informer of one kind. The objects of every kind are typed as routes, because only common fields are read here.
+ */
+interface KindInformer {
+  readonly kind: GatewayKind
+  readonly informer: Informer<GatewayRoute>
+}
+
 const discoveryIntervalMs = 5000
 
 /** Starts API discovery, and an informer for each Gateway API kind that it finds. */
@@ -66,15 +80,40 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
   }
   mainFactory.errors$.subscribe(onError)
-  // An older RBAC role may forbid reading TCP, UDP and TLS routes. Each of these kinds gets its own informer factory,
-  // so that it cannot block the others. Resolves once the kind has synced or its first request has failed.
+  // Adds synced informers to `collections` and `changes$`.
+  const publish = (informers: readonly KindInformer[]): void => {
+    for (const { kind, informer } of informers) {
+      stores.set(kind, informer.store)
+      informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
+    }
+    log.info('watching Gateway API', { kinds: [...stores.keys()].join() })
+    // The special change `kinds` tells the consumer of `changes$` that the set of watched kinds has changed.
+    changes.next({ kind: 'kinds', key: '' })
+  }
+  const watchMainKinds = async (kinds: readonly KindAndVersion[]): Promise<void> => {
+    if (kinds.length === 0) return
+    const informers = kinds.map((kindAndVersion) => informerOf(mainFactory, kindAndVersion, namespace))
+    const namespaceInformer = mainFactory.informer(Namespaces)
+    // Wait for all kinds: a route must not be served before the BackendTLSPolicy of its backend is known.
+    await mainFactory.start().synced()
+    // The factory returns the same Namespace informer each time, so subscribe only once.
+    if (namespaces === undefined) {
+      namespaceInformer.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
+      namespaces = namespaceInformer
+    }
+    publish(informers)
+  }
+  // Resolves once the kind has synced or its first request has failed. It is published whenever it syncs.
   const watchStreamKind = (kindAndVersion: KindAndVersion): Promise<unknown> => {
-    const kindFactory = createInformerFactory(cluster)
-    factories.push(kindFactory)
-    kindFactory.errors$.subscribe(logError)
-    return Promise.race([watchKinds(kindFactory, [kindAndVersion]), firstValueFrom(kindFactory.errors$)]).catch(
-      () => {},
-    )
+    const factory = createInformerFactory(cluster)
+    factories.push(factory)
+    factory.errors$.subscribe(logError)
+    const informer = informerOf(factory, kindAndVersion, namespace)
+    const published = factory
+      .start()
+      .synced()
+      .then(() => publish([informer]))
+    return Promise.race([published, firstValueFrom(factory.errors$)]).catch(() => {})
   }
   // The kinds whose informers have been created. Those that have also synced are in `stores`.
   const requested = new Set<GatewayKind>()
@@ -83,37 +122,8 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     if (discovered.length === 0 || closing.signal.aborted) return
     for (const [kind] of discovered) requested.add(kind)
     const streamWatches = discovered.filter(([kind]) => isStreamKind(kind)).map(watchStreamKind)
-    const otherKinds = discovered.filter(([kind]) => !isStreamKind(kind))
-    await Promise.all([watchKinds(mainFactory, otherKinds), ...streamWatches])
-  }
-  const watchKinds = async (
-    informerFactory: typeof mainFactory,
-    discovered: readonly KindAndVersion[],
-  ): Promise<void> => {
-    if (discovered.length === 0) return
-    const informers = discovered.map(([kind, version]) => {
-      // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
-      const resource = transformed(
-        gatewayResource(kind, version),
-        (item): GatewayRoute => ({ ...item, apiVersion: `${gatewayGroup}/${version}`, kind }),
-      )
-      return [kind, informerFactory.informer(resource, namespace === undefined ? {} : { namespace })] as const
-    })
-    // Only the main factory watches Namespaces. It returns the same informer each time, so subscribe only once below.
-    const namespaceInformer = informerFactory === mainFactory ? mainFactory.informer(Namespaces) : undefined
-    // Publish the kinds only when all are synced: a route must not be served before the BackendTLSPolicy of its backend
-    // is known.
-    await informerFactory.start().synced()
-    if (namespaces === undefined)
-      namespaceInformer?.changes$.subscribe(({ object }) => changes.next({ kind: 'namespaces', key: keyOf(object) }))
-    namespaces ??= namespaceInformer
-    for (const [kind, informer] of informers) {
-      stores.set(kind, informer.store)
-      informer.changes$.subscribe((event) => changes.next(changeOf(kind, event)))
-    }
-    log.info('watching Gateway API', { kinds: [...stores.keys()].join() })
-    // The special change `kinds` tells the pipeline that the set of watched kinds has changed.
-    changes.next({ kind: 'kinds', key: '' })
+    const mainKinds = discovered.filter(([kind]) => !isStreamKind(kind))
+    await Promise.all([watchMainKinds(mainKinds), ...streamWatches])
   }
   const discoverUntilComplete = async (): Promise<void> => {
     while (!closing.signal.aborted && requested.size < Object.keys(gatewayKinds).length) {
@@ -142,6 +152,19 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
       return Promise.all(factories.map((item) => item.close())).then(() => {})
     },
   }
+}
+
+function informerOf(
+  factory: InformerFactory,
+  [kind, version]: KindAndVersion,
+  namespace: string | undefined,
+): KindInformer {
+  // Items of a list response lack `apiVersion` and `kind`, which a status update needs.
+  const resource = transformed(
+    gatewayResource(kind, version),
+    (item): GatewayRoute => ({ ...item, apiVersion: `${gatewayGroup}/${version}`, kind }),
+  )
+  return { kind, informer: factory.informer(resource, namespace === undefined ? {} : { namespace }) }
 }
 
 function changeOf(kind: GatewayKind, event: InformerEvent<GatewayRoute>): GatewayChange {

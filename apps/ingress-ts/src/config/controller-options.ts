@@ -30,7 +30,7 @@ import { linkStandardOutput } from '../nginx/standard-output.ts'
 /**
  * Returns the options that nginx-gen generates the configuration with.
  *
- * @param hasIngressClasses - whether IngressClass objects could be listed
+ * @param hasIngressClasses - false if RBAC forbids listing IngressClass objects
  * @param zone - the topology zone of the controller's node
  * @param sessionsDirectory - the directory in which nginx workers record their long-running requests and connections
  */

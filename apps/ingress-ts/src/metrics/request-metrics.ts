@@ -69,11 +69,11 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  // `at` is the position of the observed value among a request's values.
-  const histogram = (name: string, at: number, buckets: readonly number[], help: string): MetricColumn => ({
+  // `indexInRow` is the position of the observed value among a request's values.
+  const histogram = (name: string, indexInRow: number, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
-    histogram: { buckets, at },
+    histogram: { buckets, indexInRow },
   })
   // The table stores the series of all metrics together. Each metric is one of its columns.
   const columns = [

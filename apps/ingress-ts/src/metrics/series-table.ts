@@ -6,14 +6,14 @@ import type { Metrics } from '@kubewire/daemon-kit'
 export type SeriesLabels = { readonly [label: string]: string }
 
 /**
- * One metric, computed from *rows*, each of which has the values of one request. Without `histogram`, it counts the
- * rows. With it, it is a histogram of the value at index `at` of each row; negative values mean "absent" and are
- * skipped.
+ * One metric. A *row* is an array of the measurements of one request, such as its duration and size. Without
+ * `histogram`, the metric counts the rows. With it, the metric observes `row[indexInRow]`; a negative value means
+ * "absent" and is skipped.
  */
 export interface MetricColumn {
   readonly name: string
   readonly help: string
-  readonly histogram?: { readonly buckets: readonly number[]; readonly at: number }
+  readonly histogram?: { readonly buckets: readonly number[]; readonly indexInRow: number }
 }
 
 /** The values of all metrics, by label set. */
@@ -24,75 +24,99 @@ export interface SeriesTable {
   keep(isKept: (labels: SeriesLabels) => boolean): void
 }
 
+/**
+ * Where a metric keeps its numbers. Each label set has one array of `cells`, with a section for each metric:
+ * `[count of bucket 1, …, count of bucket N, count of +Inf, sum]`. The counts are not cumulative. A counter has no
+ * buckets, so its value is the first cell of its section.
+ */
+interface Section {
+  readonly name: string
+  readonly help: string
+  /** The measurement that a histogram observes, or `undefined` for a counter. */
+  readonly indexInRow: number | undefined
+  /** The upper bounds of the buckets, in ascending order. */
+  readonly buckets: readonly number[]
+  /** The index of the section's first cell. */
+  readonly start: number
+}
+
 /** Registers a metric for each column. */
 export function createSeriesTable(
   { registry }: Metrics,
   labelNames: readonly string[],
   columns: readonly MetricColumn[],
 ): SeriesTable {
-  /**
-   * The values by label set. `cells` has a section for each metric: a non-cumulative count for each bucket, one for
-   * `+Inf`, and the sum. A counter uses the first cell of its section.
-   */
+  // Keyed by the label values, joined with newlines.
   const series = new Map<string, { readonly labels: SeriesLabels; readonly cells: Float64Array }>()
-  let size = 0
-  const layout = columns.map(({ histogram, ...column }) => {
+  const sections: Section[] = []
+  let cellCount = 0
+  for (const { name, help, histogram } of columns) {
     const buckets = histogram?.buckets.toSorted((a, b) => a - b) ?? []
-    const start = size
-    size += buckets.length + 2
-    return { ...column, at: histogram?.at, buckets, start }
-  })
-  for (const { name, help, at, buckets, start } of layout) {
-    const type = at === undefined ? 'counter' : 'histogram'
-    const valuesOf = (labels: SeriesLabels, cells: Float64Array): readonly object[] => {
-      if (at === undefined) return [{ labels, value: cells[start] }]
-      let count = 0
-      const line = (suffix: string, value = 0, extraLabels = {}): object => ({
-        metricName: name + suffix,
-        labels: extraLabels,
-        sharedLabels: labels,
-        value,
-      })
-      const lines = [...buckets, '+Inf'].map((le, index) => {
-        count += cells[start + index] ?? 0
-        return line('_bucket', count, { le })
-      })
-      return count === 0 ? [] : [...lines, line('_sum', cells[start + buckets.length + 1]), line('_count', count)]
-    }
+    sections.push({ name, help, indexInRow: histogram?.indexInRow, buckets, start: cellCount })
+    cellCount += buckets.length + 2
+  }
+  for (const section of sections) {
+    const { name, help } = section
+    const type = section.indexInRow === undefined ? 'counter' : 'histogram'
     const get = async (): Promise<object> => ({
       name,
       help,
       type,
-      values: [...series.values()].flatMap(({ labels, cells }) => valuesOf(labels, cells)),
+      values: [...series.values()].flatMap(({ labels, cells }) => samplesOf(section, labels, cells)),
     })
     // prom-client prints any object that has such a `get` method, although its types allow only its own classes.
     registry.registerMetric({ name, help, type, labelNames, get } as never)
-  }
-  const observe = (cells: Float64Array, row: Float64Array): void => {
-    for (const { at, buckets, start } of layout) {
-      // A counter has no buckets, so the code below increments its first cell.
-      const value = at === undefined ? 0 : (row[at] ?? -1)
-      if (value < 0 || Number.isNaN(value)) continue
-      let index = 0
-      while (index < buckets.length && value > (buckets[index] ?? 0)) index++
-      const sumIndex = start + buckets.length + 1
-      cells[start + index] = (cells[start + index] ?? 0) + 1
-      cells[sumIndex] = (cells[sumIndex] ?? 0) + value
-    }
   }
   return {
     observerOf: (labels) => {
       const key = Object.values(labels).join('\n')
       let entry = series.get(key)
       if (entry === undefined) {
-        entry = { labels, cells: new Float64Array(size) }
+        entry = { labels, cells: new Float64Array(cellCount) }
         series.set(key, entry)
       }
       const { cells } = entry
-      return (row) => observe(cells, row)
+      return (row) => observe(sections, cells, row)
     },
     keep: (isKept) => {
       for (const [key, { labels }] of series) if (!isKept(labels)) series.delete(key)
     },
   }
+}
+
+/** Adds one request's measurements to the cells of every metric. */
+function observe(sections: readonly Section[], cells: Float64Array, row: Float64Array): void {
+  for (const { indexInRow, buckets, start } of sections) {
+    // A counter has no buckets, so the code below increments its first cell.
+    const value = indexInRow === undefined ? 0 : (row[indexInRow] ?? -1)
+    if (value < 0 || Number.isNaN(value)) continue
+    let bucket = 0
+    while (bucket < buckets.length && value > (buckets[bucket] ?? 0)) bucket++
+    const sumIndex = start + buckets.length + 1
+    cells[start + bucket] = (cells[start + bucket] ?? 0) + 1
+    cells[sumIndex] = (cells[sumIndex] ?? 0) + value
+  }
+}
+
+/** Returns one metric's samples for a label set, in prom-client's format. A histogram without observations has none. */
+function samplesOf(
+  { name, indexInRow, buckets, start }: Section,
+  labels: SeriesLabels,
+  cells: Float64Array,
+): readonly object[] {
+  if (indexInRow === undefined) return [{ labels, value: cells[start] }]
+  const sample = (suffix: string, value = 0, extraLabels = {}): object => ({
+    metricName: name + suffix,
+    labels: extraLabels,
+    sharedLabels: labels,
+    value,
+  })
+  const bucketSamples: object[] = []
+  let cumulativeCount = 0
+  for (const le of [...buckets, '+Inf']) {
+    cumulativeCount += cells[start + bucketSamples.length] ?? 0
+    bucketSamples.push(sample('_bucket', cumulativeCount, { le }))
+  }
+  if (cumulativeCount === 0) return []
+  return [...bucketSamples, sample('_sum', cells[start + buckets.length + 1]), sample('_count', cumulativeCount)]
 }

@@ -23,8 +23,9 @@ export interface NameResolver {
    */
   follow(names: Iterable<string>): Promise<void>
   /**
-   * Resolves a name that nginx has queried. Returns `undefined` if there are no cached addresses and the namespace has
-   * too many lookups in flight.
+   * Resolves a name that nginx has queried. The query has the `host`, what it is for (`use`), and the `namespace` of
+   * the object that names it. Returns `undefined` if there are no cached addresses and that namespace has too many
+   * lookups in flight.
    */
   query(query: DestinationQuery): Promise<ResolvedName | undefined>
   close(): void
@@ -66,7 +67,7 @@ export function createNameResolver(
   const closing = new AbortController()
   // Starts a lookup for the entry, or joins the one in flight. With `isAbsoluteFirst`, the name is tried as it is
   // before the search list of resolv.conf is applied.
-  const refresh = (entry: Entry, host: string, isAbsoluteFirst = false): Promise<void> => {
+  const refresh = (entry: Entry, host: string, { isAbsoluteFirst = false } = {}): Promise<void> => {
     entry.lookup ??= lookUp(host, isAbsoluteFirst).then(({ addresses, ttlSeconds, hasFailed }) => {
       // Keep the last known addresses if the name servers failed.
       if (!hasFailed || entry.addresses.length === 0) entry.addresses = addresses
@@ -104,14 +105,15 @@ export function createNameResolver(
     follow: async (names) => {
       const wanted = new Set(names)
       for (const [name, { stopRefreshing }] of followed) {
-        // A name that is still wanted keeps its entry. After this loop, `wanted` has only the new names.
-        if (wanted.delete(name)) continue
+        if (wanted.has(name)) continue
         stopRefreshing.abort()
         followed.delete(name)
       }
-      const lookups = [...wanted].map((name) => {
+      const newNames = [...wanted].filter((name) => !followed.has(name))
+      const lookups = newNames.map((name) => {
         const entry = { ...newEntry(), stopRefreshing: new AbortController() }
         followed.set(name, entry)
+        // `keepFresh` starts the first lookup synchronously, so `entry.lookup` is set afterwards.
         void keepFresh(name, entry, entry.stopRefreshing.signal)
         return entry.lookup
       })
@@ -123,18 +125,18 @@ export function createNameResolver(
       // If the search list came first, a Service in a namespace such as `com` could impersonate the host of an auth
       // URL.
       const isAbsoluteFirst = use === 'auth'
-      const entry = touch(cache.entries, `${isAbsoluteFirst} ${host}`)
+      // The two search orders can give different addresses, so they are cached separately.
+      const entry = getOrCreateEntry(cache.entries, `${isAbsoluteFirst} ${host}`)
       if (entry.expiresMs <= clock.nowMs()) {
         if (entry.lookup === undefined && cache.inFlight < maxLookupsPerNamespace) {
           cache.inFlight++
-          void refresh(entry, host, isAbsoluteFirst).then(() => cache.inFlight--)
+          void refresh(entry, host, { isAbsoluteFirst }).then(() => cache.inFlight--)
         }
-        // Without a lookup in flight, the namespace is at its limit, so only the expired addresses are available.
+        // If there is still no lookup, the namespace is at its limit, and only the expired addresses are available.
+        const { lookup } = entry
         const hasAddresses = entry.addresses.length > 0
-        if (entry.lookup === undefined) {
-          if (!hasAddresses) return undefined
-        } else if (hasAddresses) await waitFor(entry.lookup, refreshWaitMs)
-        else await entry.lookup
+        if (lookup === undefined && !hasAddresses) return undefined
+        if (lookup !== undefined) await (hasAddresses ? waitFor(lookup, refreshWaitMs) : lookup)
       }
       return {
         addresses: entry.addresses,
@@ -156,7 +158,7 @@ function newEntry(): Entry {
  * Returns the entry for `key`, creating it if needed, and marks it most recently used. Evicts the oldest entry if the
  * cache is full.
  */
-function touch(entries: Map<string, Entry>, key: string): Entry {
+function getOrCreateEntry(entries: Map<string, Entry>, key: string): Entry {
   const entry = entries.get(key) ?? newEntry()
   entries.delete(key)
   entries.set(key, entry)

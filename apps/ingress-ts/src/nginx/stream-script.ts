@@ -11,7 +11,18 @@
 //   BACKEND names a table of endpoints, and ORIGIN names a file that identifies the route and its Service.
 // - `tcp-5432.ranges` has sorted rows of `allow4-LAST allow4-FIRST` in hexadecimal, and likewise `allow6`, `deny4` and
 //   `deny6`.
-// - `note` records each session, so that it can be ended if a later change revokes its access.
+// - `note` appends each session to its worker's file, so that it can be ended if a later change revokes its access.
+//
+// nginx.conf calls the four exports:
+//
+// - `access` denies a client that is outside the port's source ranges.
+// - `target` returns the endpoint to proxy to. With SSL passthrough, a connection passes through several stream servers
+//   ("hops"). A later hop is given its backend in `$stream_backend`, and so skips the port's table.
+// - `notePassthrough` records the session at the first hop. It returns an empty string, and is evaluated only for that
+//   side effect.
+// - `readQuery` is a small DNS server, which answers with the addresses that the queried name spells in hexadecimal. In
+//   its bytes, 28 is the type AAAA, `0x81, 0x80` are the flags of a successful response, `192, 12` points to the
+//   question's name, and `14, 16` is a TTL of 3600 seconds.
 
 /** The module's source code, for njs 0.7.7 and later. */
 export const streamScript = `const crypto = require('crypto');

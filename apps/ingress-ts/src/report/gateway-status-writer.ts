@@ -44,11 +44,11 @@ export function createGatewayStatusWriter({
    * The last status written for each cached version of an object, keyed by its `metadata`. It prevents duplicate writes
    * while the cache lags behind.
    */
-  const sent = new WeakMap<object, string>()
+  const writtenStatuses = new WeakMap<object, string>()
   const check = (keys: readonly string[] | undefined): void => {
     // A replica that is not the leader does not track changed routes, so it checks all routes if it becomes the leader.
     if (keys === undefined || !isLeader()) staleRoutes = undefined
-    for (const key of keys ?? []) staleRoutes?.add(key)
+    else for (const key of keys) staleRoutes?.add(key)
     if (isLeader()) loop.markDirty()
   }
   const writeStatus = async ({ kind, object }: StatusUpdate): Promise<void> => {
@@ -64,8 +64,9 @@ export function createGatewayStatusWriter({
       if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
       throw error
     })
-    sent.set(metadata, textOf(object.status))
+    writtenStatuses.set(metadata, textOf(object.status))
   }
+  // After `markDirty`, the loop runs this callback, which puts the necessary writes into a queue that sends them.
   const loop = createWriteLoop('a Gateway API status', log, (queue) => {
     const checkedRoutes = staleRoutes
     const state = pipeline.acceptedState(checkedRoutes)
@@ -75,9 +76,10 @@ export function createGatewayStatusWriter({
     // Kubernetes timestamps have no fractional seconds.
     const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
     const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
+      // `object` is the cached object with the status that it should have.
       const { object, kind } = update
       const text = textOf(object.status)
-      if (sent.get(object.metadata ?? {}) === text) return []
+      if (writtenStatuses.get(object.metadata ?? {}) === text) return []
       return {
         object: refOf(object, kind),
         content: `${object.metadata?.resourceVersion} ${text}`,
@@ -97,7 +99,7 @@ export function createGatewayStatusWriter({
       if (!deepEqual(addresses, newAddresses)) check([])
       addresses = newAddresses
     },
-    hasWritten: ({ metadata = {} }) => sent.has(metadata),
+    hasWritten: ({ metadata = {} }) => writtenStatuses.has(metadata),
     close: loop.close,
   }
 }

@@ -1,5 +1,8 @@
 // Derives metric data from the model, which is nginx-gen's representation of all served hosts, paths and backends.
 // Walking the whole model is slow, so report.ts does it when metrics are scraped, not on every change.
+//
+// The model has a `server` for each host of the Ingresses, with its nginx `locations`. A location's `route` names the
+// Ingress, path and backend that it comes from. Gateway API routes, such as HTTPRoutes, are under `model.gateway`.
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { Certificate, Model } from '@kubewire/nginx-gen'
@@ -17,7 +20,8 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
       for (const { path } of matches)
         for (const { backend } of targets)
           paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
-  // A backend's name may have a `~` suffix that makes it unique. The `canary` label has no such suffix.
+  // A backend is named `NAMESPACE-SERVICE-PORT`, with the suffix `~NAMESPACE~SERVICE` if that alone is ambiguous. The
+  // `canary` label has the name without the suffix.
   const canaries = new Set(model.backends.filter(({ canary }) => canary).map(({ name }) => name.split('~')[0]))
   return ({ namespace, ingress, service, path, canary }) =>
     paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
@@ -36,7 +40,7 @@ export function servedCertificates(model: Model): readonly CertificateDetails[] 
     })
 }
 
-/** Extracts the metric labels and the expiry time from one host's certificate. */
+/** Extracts the metric labels and the expiry time from one host's certificate. `facts` are its parsed X.509 fields. */
 export function certificateDetails(host: string, { facts: parsed, secret }: Certificate): CertificateDetails {
   const { issuerCommonName, issuerOrganization, serialNumber, publicKeyAlgorithm, notAfterMs } = parsed
   return {
@@ -53,16 +57,23 @@ export function certificateDetails(host: string, { facts: parsed, secret }: Cert
   }
 }
 
+type BackendsByName = ReadonlyMap<string, Model['backends'][number]>
+
+/** Whether any path of one Ingress lacks its Service, and whether any has a Service without endpoints. */
+interface OrphanState {
+  readonly namespace: string
+  readonly ingress: string
+  noService: boolean
+  noEndpoint: boolean
+}
+
 /**
  * Returns two `orphan_ingress` series for each Ingress: whether any path lacks its Service, and whether any lacks
  * endpoints.
  */
 export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly Orphan[] {
   const backends = new Map(model.backends.map((backend) => [backend.name, backend] as const))
-  const byIngress = new Map<
-    string,
-    { readonly namespace: string; readonly ingress: string; noService: boolean; noEndpoint: boolean }
-  >()
+  const byIngress = new Map<string, OrphanState>()
   for (const { route } of model.servers.flatMap((server) => server.locations)) {
     if (route.ingress === undefined) continue
     const { namespace = '', name } = route.ingress
@@ -73,25 +84,29 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
   }
-  // A canary Ingress has no location of its own, so look up its backends by name: `NAMESPACE-SERVICE-PORT`.
-  for (const { metadata: { namespace = '', name = '' } = {}, spec } of ingresses) {
-    if (byIngress.has(`${namespace}/${name}`)) continue
-    const serviceRefs = (spec?.rules ?? [])
-      .flatMap(({ http }) => http?.paths ?? [])
-      .flatMap(({ backend }) => backend?.service ?? [])
-    const ingressBackends = serviceRefs.map(({ name: service, port }) =>
-      backends.get(`${namespace}-${service}-${port?.number ?? port?.name}`),
-    )
-    const noEndpoint = ingressBackends.some((item) => item?.service !== undefined && item.endpoints.length === 0)
-    byIngress.set(`${namespace}/${name}`, {
-      namespace,
-      ingress: name,
-      noService: ingressBackends.some((item) => item !== undefined && !item.service),
-      noEndpoint,
-    })
+  // A canary Ingress has no location of its own, so the loop above has not found it.
+  for (const ingress of ingresses) {
+    const { namespace = '', name = '' } = ingress.metadata ?? {}
+    const key = `${namespace}/${name}`
+    if (!byIngress.has(key)) byIngress.set(key, orphanStateFromSpec(ingress, backends))
   }
   return [...byIngress.values()].flatMap(({ namespace, ingress, noService, noEndpoint }) => [
     { namespace, ingress, type: 'no-service' as const, isOrphan: noService },
     { namespace, ingress, type: 'no-endpoint' as const, isOrphan: noEndpoint },
   ])
+}
+
+/** Looks up the backends of an Ingress by their names, `NAMESPACE-SERVICE-PORT`, and ignores those not in the model. */
+function orphanStateFromSpec({ metadata, spec }: Ingress, backends: BackendsByName): OrphanState {
+  const { namespace = '', name = '' } = metadata ?? {}
+  const ingressBackends = (spec?.rules ?? [])
+    .flatMap(({ http }) => http?.paths ?? [])
+    .flatMap(({ backend }) => backend?.service ?? [])
+    .flatMap(({ name: service, port }) => backends.get(`${namespace}-${service}-${port?.number ?? port?.name}`) ?? [])
+  return {
+    namespace,
+    ingress: name,
+    noService: ingressBackends.some(({ service }) => !service),
+    noEndpoint: ingressBackends.some(({ service, endpoints }) => service !== undefined && endpoints.length === 0),
+  }
 }

@@ -1,5 +1,8 @@
 // Runs the leader election, and on the leader writes the controller's addresses to `status.loadBalancer` of the served
 // Ingresses. `startReporting` starts it if `--update-status` is on.
+//
+// A "full check" reads the addresses and compares them with the status of every Ingress. The leader makes one at the
+// start of each `--status-update-interval`. In between, `wake` has it check the Ingresses that have changed.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath, runAsLeader, WatchError } from '@kubewire/informer'
@@ -37,7 +40,7 @@ export interface StatusWriterParts {
   readonly election: { readonly id: string; readonly ttlMs: number } | undefined
   readonly onLeader: (isLeader: boolean) => void
   readonly onAddresses?: ((addresses: readonly LoadBalancerIngress[]) => void) | undefined
-  /** Called when the leader shuts down and no other replica is running. */
+  /** Called when the leader shuts down and no other replica is running. It removes the GatewayClass finalizers. */
   readonly onLastReplica?: (() => Promise<void>) | undefined
   readonly log: Log
 }
@@ -58,10 +61,10 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   let isLeader = false
   // `wake` aborts this controller to end the leader's sleep early.
   let waker = new AbortController()
-  /** The Ingresses to check in the next iteration. `undefined` means all. */
-  let keysToCheck: Set<string> | undefined
-  // Runs while this replica is the leader. Each interval begins by reading the addresses and checking all Ingresses.
-  // Within the interval, `wake` triggers further checks.
+  let isFullCheckDue = true
+  // The `namespace/name` of the Ingresses to check next, unless a full check is due.
+  let changedKeys = new Set<string>()
+  // Runs while this replica is the leader.
   const lead = async (signal: AbortSignal): Promise<void> => {
     isLeader = true
     parts.onLeader(true)
@@ -72,30 +75,33 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     const queue = createWriteQueue('Ingress status', parts.log)
     let intervalEndMs = 0
     let lastError: string | undefined
-    let addresses: readonly LoadBalancerIngress[] | undefined
+    let addresses: readonly LoadBalancerIngress[] = []
+    isFullCheckDue = true
     while (!signal.aborted) {
       // Unless `wake` ended the sleep early, a new interval begins, in which all Ingresses are checked.
       const wasWoken = waker.signal.aborted
       if (!wasWoken || systemClock.nowMs() >= intervalEndMs) {
         written.clear()
-        keysToCheck = undefined
+        isFullCheckDue = true
         intervalEndMs = systemClock.nowMs() + parts.intervalMs
       }
       waker = new AbortController()
-      // The Ingresses to check now, or `undefined` for all. If the addresses could not be read last time, no Ingress
-      // was checked then, so check all of them.
-      const keysToCheckNow = addresses === undefined ? undefined : keysToCheck
-      keysToCheck = new Set()
+      const isFullCheck = isFullCheckDue
+      const keys = changedKeys
+      isFullCheckDue = false
+      changedKeys = new Set()
       try {
-        if (keysToCheckNow === undefined || addresses === undefined) {
-          // Clear the addresses first, so that they stay unset if the read fails.
-          addresses = undefined
-          addresses = await currentAddresses(parts)
+        if (isFullCheck) {
+          addresses = await currentAddresses(parts).catch((error: unknown) => {
+            // No Ingress gets checked now, so the next check must be a full one too.
+            isFullCheckDue = true
+            throw error
+          })
           parts.onAddresses?.(addresses)
         }
-        const writes = dueWrites(parts, addresses, written, keysToCheckNow)
+        const writes = dueWrites(parts, addresses, written, isFullCheck ? undefined : keys)
         // The callback selects the pending writes to replace. Those of Ingresses that were not checked now are kept.
-        queue.replace(writes, ({ namespace, name }) => keysToCheckNow?.has(objectKey(namespace, name)) ?? true)
+        queue.replace(writes, ({ namespace, name }) => isFullCheck || keys.has(objectKey(namespace, name)))
         lastError = undefined
       } catch (error) {
         const level = String(error) === lastError ? 'debug' : 'warn'
@@ -110,9 +116,9 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
   }
   const running = runElection(parts, closing.signal, lead)
   return {
-    wake: (changed) => {
-      if (changed === undefined || !isLeader) keysToCheck = undefined
-      for (const key of changed ?? []) keysToCheck?.add(key)
+    wake: (keys) => {
+      if (keys === undefined || !isLeader) isFullCheckDue = true
+      else for (const key of keys) changedKeys.add(key)
       waker.abort()
     },
     close: async () => {
@@ -172,6 +178,7 @@ async function runElection(
 }
 
 async function currentAddresses(parts: StatusWriterParts): Promise<readonly LoadBalancerIngress[]> {
+  // Without either flag, the addresses are those of the Nodes that run the controller's Pods.
   const needsPods = parts.published === '' && parts.publishService === ''
   const [namespace = '', name = ''] = parts.publishService.split('/')
   const service =

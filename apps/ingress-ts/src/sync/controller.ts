@@ -1,6 +1,10 @@
 // The sync controller, which `startApplying` creates. nginx-gen's `Synchronizer` decides when to push data, run `nginx
 // -t` and reload, but does no I/O. This file implements its side effects (`SyncPort`) with the real nginx, files,
 // cluster and clock.
+//
+// The `Pipeline` generates the configuration from the cluster's objects. There are two nginx instances: the
+// synchronizer drives the one for HTTP, and `streams` drives the one for TCP and UDP. `/syncz` is the HTTP endpoint
+// that shows how far they have caught up with the cluster.
 
 import { availableParallelism } from 'node:os'
 import { systemClock } from '@kubewire/daemon-kit'
@@ -42,19 +46,20 @@ export interface SyncController {
 /** Creates the controller. It does nothing until the first change is noted. */
 export function createController(parts: ControllerParts): SyncController {
   const { pipeline, state, resolver, files, nginx, push, flags, streams } = parts
-  // The values that `/syncz` shows. `syncs` and `versions` advance only once both nginx instances are up to date.
+  // The values that `/syncz` shows. `versions` has the resource version of each watched kind, and `reasons` says why
+  // nginx was last reloaded.
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   // The resource versions of the cluster state from which the configuration was last generated.
   let renderedVersions = {}
-  // The number of syncs that the HTTP nginx has accepted.
-  let syncs = 0
-  // The duration of the last successful `nginx -t`, from which the reload timeout is derived.
-  let testMs = 0
+  // The number of syncs that the HTTP nginx has accepted. `progress.syncs` follows once the TCP/UDP nginx is up to
+  // date.
+  let httpSyncs = 0
+  const advanceProgress = (versions: object): void => {
+    progress.syncs = httpSyncs
+    progress.versions = versions
+  }
   let timer: NodeJS.Timeout | undefined
-  const parallelTests = Math.min(availableParallelism() + 1, 4)
-  // The file names that are free for `nginx -t`. Concurrent tests each need their own.
-  const freeCandidateFiles: string[] = []
-  let candidateCount = 0
+  const tester = createConfigTester(parts)
   const onRetry = (error: unknown): void => parts.report({ kind: 'push-failed', error })
   const port: SyncPort = {
     nowMs: systemClock.nowMs,
@@ -65,9 +70,11 @@ export function createController(parts: ControllerParts): SyncController {
     beforeUpdate: () => {
       renderedVersions = state.seenVersions()
     },
-    // `names` are the host names of ExternalName Services. `hasStarted` says whether nginx has started. Resolving to
-    // true makes the synchronizer generate the configuration again, with the Secrets and addresses that have arrived.
+    // Waits for the inputs that the generated configuration refers to: Secrets, and the addresses of `names`, the host
+    // names of ExternalName Services. `hasStarted` says whether the HTTP nginx has started. Resolving to true makes the
+    // synchronizer generate the configuration again, with what has arrived.
     settle: async (names, hasStarted) => {
+      // Let the TCP/UDP nginx apply the generated configuration without waiting for the HTTP sync.
       if (hasStarted) streams.note()
       const following = names && resolver.follow(names)
       // Wait for DNS only before nginx has started, when the wait delays no other update.
@@ -80,46 +87,28 @@ export function createController(parts: ControllerParts): SyncController {
     pushChange: (change) => retryPush(parts, () => push.pushChange(change), onRetry),
     pushAll: (data) => retryPush(parts, () => push.pushAll(data), onRetry),
     refusedPatterns: push.refusedPatterns,
-    test: async (candidate) => {
-      const file = freeCandidateFiles.pop() ?? `${files.candidateFile}.${candidateCount++}`
-      try {
-        // A TLS port that gains an HTTPS listener moves from the TCP/UDP nginx to the HTTP nginx, whose reload would
-        // fail while the port is still in use.
-        await streams.freePortsFor(candidate.text)
-        await files.writeFiles(candidate.files)
-        await files.writeCandidate(candidate.text, file)
-        const startMs = systemClock.nowMs()
-        const rejection = await nginx.test(file)
-        if (rejection === undefined) {
-          testMs = systemClock.nowMs() - startMs
-          return undefined
-        }
-        const statement = rejection.line === undefined ? undefined : candidate.text.split('\n')[rejection.line - 1]
-        return { ...rejection, statement: statement?.trim() }
-      } finally {
-        freeCandidateFiles.push(file)
-      }
-    },
-    // Provides `reload` and `amendReload`.
-    ...createHandover(parts, () => testMs),
+    test: tester.test,
+    // Provides `reload` and `amendReload`. The timeout of a reload depends on how long `nginx -t` took.
+    ...createHandover(parts, tester.lastDurationMs),
     takeOver: push.takeOver,
     hasOldWorkers: nginx.hasOldWorkers,
     report: (report) => {
       if (report.kind === 'accepted') {
-        syncs++
+        httpSyncs++
         // The TCP/UDP nginx must not start before the first HTTP sync, because an nginx that was taken over may have
         // its ports open until then.
         streams.note()
-        if (streams.isSettled()) Object.assign(progress, { syncs, versions: renderedVersions })
+        if (streams.isSettled()) advanceProgress(renderedVersions)
+      } else if (report.kind === 'reloaded') {
+        progress.reloads++
+        progress.reasons = report.reasons
       }
-      if (report.kind === 'reloaded')
-        Object.assign(progress, { reloads: progress.reloads + 1, reasons: report.reasons })
       parts.report(report)
     },
   }
   const synchronizer = new Synchronizer(pipeline, port, {
     reloadsPerSecond: flags['sync-rate-limit'],
-    parallelTests,
+    parallelTests: Math.min(availableParallelism() + 1, 4),
     found: parts.found,
   })
   const tickTimer = setInterval(() => synchronizer.tick(), 1000).unref()
@@ -131,8 +120,9 @@ export function createController(parts: ControllerParts): SyncController {
     progress: () => {
       // A change that does not affect the configuration starts no sync, so an idle controller reports the latest
       // resource versions that it has seen.
-      const isIdle = synchronizer.state.phase === 'idle' && syncs > 0
-      if (isIdle && streams.isSettled()) Object.assign(progress, { syncs, versions: state.seenVersions() })
+      const isIdle = synchronizer.state.phase === 'idle' && httpSyncs > 0
+      if (isIdle && streams.isSettled()) advanceProgress(state.seenVersions())
+      // The Ingresses that are excluded because `nginx -t` fails with them.
       const quarantined = pipeline.quarantine.list('ingress').map(({ key }) => key)
       return { ...progress, pid: nginx.pid, streams: streams.progress(), quarantined }
     },
@@ -140,6 +130,45 @@ export function createController(parts: ControllerParts): SyncController {
       await Promise.all([synchronizer.close(), streams.close()])
       clearTimeout(timer)
       clearInterval(tickTimer)
+    },
+  }
+}
+
+interface ConfigTester {
+  /**
+   * Runs `nginx -t` on a candidate configuration. Resolves to the error and its statement, or `undefined` on success.
+   */
+  readonly test: SyncPort['test']
+  /** Returns the duration of the last successful test. */
+  readonly lastDurationMs: () => number
+}
+
+function createConfigTester({ files, nginx, streams }: ControllerParts): ConfigTester {
+  let durationMs = 0
+  // Concurrent tests each need their own file. These are the names that no test is using.
+  const freeFiles: string[] = []
+  let fileCount = 0
+  return {
+    lastDurationMs: () => durationMs,
+    test: async (candidate) => {
+      const file = freeFiles.pop() ?? `${files.candidateFile}.${fileCount++}`
+      try {
+        // A TLS port that gains an HTTPS listener moves from the TCP/UDP nginx to the HTTP nginx, whose reload would
+        // fail while the port is still in use.
+        await streams.freePortsFor(candidate.text)
+        await files.writeFiles(candidate.files)
+        await files.writeCandidate(candidate.text, file)
+        const startMs = systemClock.nowMs()
+        const rejection = await nginx.test(file)
+        if (rejection === undefined) {
+          durationMs = systemClock.nowMs() - startMs
+          return undefined
+        }
+        const statement = rejection.line === undefined ? undefined : candidate.text.split('\n')[rejection.line - 1]
+        return { ...rejection, statement: statement?.trim() }
+      } finally {
+        freeFiles.push(file)
+      }
     },
   }
 }

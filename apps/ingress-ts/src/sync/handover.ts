@@ -1,6 +1,10 @@
 // Loads a new configuration into the HTTP nginx by starting or reloading it, for controller.ts. The routing table is
 // handed over in a file that nginx reads together with nginx.conf. nginx-gen's `handoverSteps` chooses the steps and
 // their order; this file carries them out.
+//
+// nginx keeps its dynamic data (backends, certificates and routes) in Lua shared dictionaries, which the controller
+// "pushes" to over a control socket. nginx accepts pushes only from its "owner", the controller process that took over
+// last.
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -34,9 +38,10 @@ const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testM
 
 /** The routes and files of the reload in progress. `amendReload` can add to them. */
 interface PendingReload {
-  /** The lines for the routes file, or `undefined` once that file has been written. */
-  lines: string[] | undefined
-  readonly files: Set<string>
+  /** The lines for the routes file, or `undefined` once that file has been written. Later lines are appended to it. */
+  unwrittenLines: string[] | undefined
+  /** The names of the password files and CA certificates that the configuration refers to. */
+  readonly fileNames: Set<string>
 }
 
 /**
@@ -49,24 +54,25 @@ export function createHandover(
 ): Pick<SyncPort, 'reload' | 'amendReload'> {
   const { files, nginx, push } = parts
   const drainConnections = createDrain(parts)
-  let previousFiles: ReadonlySet<string> = new Set()
-  let current: PendingReload | undefined
+  let previousFileNames: ReadonlySet<string> = new Set()
+  let reloadInProgress: PendingReload | undefined
   /**
    * The text of the nginx.conf that the running nginx has loaded, read before the file is overwritten. It is kept after
    * a failed reload, because the file then holds a configuration that nginx did not load.
    */
   let runningConfigText: string | undefined
+  // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
+  const activateConfig = async (text: string, startOrReload: () => Promise<void>): Promise<void> => {
+    const config = withConfigId(text, files.runDir)
+    await files.writeConfig(config.text)
+    await startOrReload()
+    await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(testMs()))
+  }
   const load = async (request: ReloadRequest, pending: PendingReload): Promise<void> => {
     const { text, isForeign } = request
-    // The backends and certificates. The routes go through the routes file instead, from `pending.lines`.
+    // `data` has the backends and certificates. The routes go through the routes file instead.
     const { routes: _, ...data } = request.data
-    // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
-    const loadBy = async (startOrReload: () => Promise<void>): Promise<void> => {
-      const config = withConfigId(text, files.runDir)
-      await files.writeConfig(config.text)
-      await startOrReload()
-      await waitForConfig(nginx, files.runDir, config.id, loadLimitMs(testMs()))
-    }
+    // All possible steps. One load runs only some of them.
     const steps: Record<HandoverStep, () => unknown> = {
       'remove-sockets': () => files.removeSockets(),
       'check-owner': async () => {
@@ -75,16 +81,16 @@ export function createHandover(
       'push-data': () => push.pushChange({ ...data, routes: {} }),
       'write-files': async () => {
         await files.writeFiles(request.files)
-        writeFileSync(files.routesFile, (pending.lines ?? []).join(''), { mode: 0o600 })
-        pending.lines = undefined
+        writeFileSync(files.routesFile, (pending.unwrittenLines ?? []).join(''), { mode: 0o600 })
+        pending.unwrittenLines = undefined
       },
       // Runs only if the reload recreates some of nginx's shared dictionaries. nginx fills them from the seed file.
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
           mode: 0o600,
         }),
-      start: () => loadBy(() => nginx.start(files.configFile)),
-      reload: () => loadBy(() => drainConnections().then(nginx.reload)),
+      start: () => activateConfig(text, () => nginx.start(files.configFile)),
+      reload: () => activateConfig(text, () => drainConnections().then(nginx.reload)),
       'await-old-workers': () => systemClock.sleep(oldWorkersMs),
       'take-over': () => push.takeOver(),
     }
@@ -97,24 +103,28 @@ export function createHandover(
   }
   return {
     reload: async (request) => {
-      const pending = { lines: linesOf(request.data.routes), files: new Set(request.files.map(({ name }) => name)) }
-      current = pending
+      const pending = {
+        unwrittenLines: linesOf(request.data.routes),
+        fileNames: new Set(request.files.map(({ name }) => name)),
+      }
+      reloadInProgress = pending
       try {
         await load(request, pending)
       } finally {
-        current = undefined
+        reloadInProgress = undefined
         for (const file of [files.routesFile, files.seedFile]) rmSync(file, { force: true })
       }
       // Keep the files of the previous configuration too, because the old workers may still read a password file.
-      files.removeFilesExcept(new Set([...pending.files, ...previousFiles]))
-      previousFiles = pending.files
+      files.removeFilesExcept(new Set([...pending.fileNames, ...previousFileNames]))
+      previousFileNames = pending.fileNames
     },
     amendReload: (routes, addedFiles) => {
-      if (current === undefined) return
-      for (const { name } of addedFiles) current.files.add(name)
+      const pending = reloadInProgress
+      if (pending === undefined) return
+      for (const { name } of addedFiles) pending.fileNames.add(name)
       if (Object.keys(routes).length === 0) return
-      if (current.lines === undefined) appendFileSync(files.routesFile, linesOf(routes).join(''))
-      else current.lines = current.lines.concat(linesOf(routes))
+      if (pending.unwrittenLines === undefined) appendFileSync(files.routesFile, linesOf(routes).join(''))
+      else pending.unwrittenLines = pending.unwrittenLines.concat(linesOf(routes))
     },
   }
 }

@@ -1,6 +1,13 @@
 // Keeps the TCP/UDP nginx up to date with the generated configuration, independently of the HTTP nginx. `startStreams`
 // creates it. One loop writes the tables, which are files of endpoints that nginx reads for each new session. A second
 // loop starts, reloads and stops nginx, so an endpoint change never waits for a reload.
+//
+// A "stream" is a TCP or UDP port that nginx proxies. `WantedStreams` is one version of the desired state: the `text`
+// of nginx.conf, the `tables`, and whether there are any streams. Each version passes through three stages:
+//
+// 1. `wanted()`: it has been generated.
+// 2. `written`: the table loop has handled it.
+// 3. `accepted`: nginx also runs its nginx.conf, or is stopped because there are no streams.
 
 import { type Clock, createSyncLoop, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
 import type { WantedStreams } from '@kubewire/nginx-gen/internal'
@@ -44,14 +51,14 @@ export interface StreamSync {
 }
 
 const oldWorkersPollMs = 1000
+/** How long an nginx without sessions gets to quit before it is killed. */
+const quitLimitMs = 1000
 const portPollMs = 50
 const portLimitMs = 15_000
 
 export function createStreamSync(parts: StreamSyncParts): StreamSync {
   const { nginx, wanted, report, clock = systemClock } = parts
-  /** The desired state from which the tables were last written. */
   let written: WantedStreams | undefined
-  // The desired state that nginx was last seen to serve.
   let accepted: WantedStreams | undefined
   // Whether nginx has exited unexpectedly, and has not been started again yet.
   let hasExited = false
@@ -96,11 +103,13 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
       return written?.hasStreams === false && isServed(written)
     }
     if (!isUnused()) return
+    // The remaining sessions are in the old workers. A new stream may appear during any wait, so `isUnused` is
+    // repeated.
     do await clock.sleep(oldWorkersPollMs, signal)
     while (isUnused() && nginx.hasOldWorkers())
     await requireOwnership()
     if (!isUnused()) return
-    await nginx.quit(oldWorkersPollMs)
+    await nginx.quit(quitLimitMs)
     report({ kind: 'stopped' })
   }
   // Creates a loop that runs `apply` after `markDirty`, and retries it on failure. `apply` reads its own input, so the
