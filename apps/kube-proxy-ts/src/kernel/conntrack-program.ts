@@ -2,7 +2,8 @@
 // unavailable. Every `conntrack -D` scans the whole table, so this file minimizes the number of calls.
 //
 // A UDP flow is stale if its conntrack entry no longer matches the rules, such as when its endpoint was removed. Flows
-// are listed and deleted in groups. A group is all flows from any client to one destination and endpoint.
+// are listed and deleted in groups. A group is all flows from any client to one destination (the Service's address
+// and port) and one endpoint (which conntrack shows as the source of the replies).
 
 import { type CommandOptions, type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { TrackedFlow } from '@kubewire/iptables-gen'
@@ -30,52 +31,57 @@ const runConntrack: Run = (args, options) => runCommand('conntrack', args, optio
 
 /** Creates the client. Tests pass `run` to replace the real program. */
 export function createConntrackProgram(run: Run = runConntrack): Conntrack<ListedGroup> {
-  const runTool = async (args: readonly string[]): Promise<void> => throwIfFailed(args, await run(args, quiet))
+  const runDeletion = async (args: readonly string[]): Promise<void> => throwIfFailed(args, await run(args, quiet))
   return {
     async list(family, isStale) {
-      const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
-      for (let attempt = 1; ; attempt++) {
-        // The first line of each group and its number of flows, keyed by the fields that its flows share.
-        const groups = new Map<string, { readonly line: string; count: number }>()
-        const onOutputLine = (line: string): void => {
-          const key = groupFields.exec(line)?.slice(1).join() ?? ''
-          const group = groups.get(key) ?? { line, count: 0 }
-          group.count += 1
-          groups.set(key, group)
-        }
-        const result = await run(args, { timeoutMs, onOutputLine })
-        // A listing is interrupted if the table changes while it is read. Retry, and on the last attempt use the
-        // partial listing.
-        if (isInterrupted(result) && attempt < dumpAttempts) continue
-        if (!isInterrupted(result)) throwIfFailed(args, result)
-        const flows = [...groups.values()].flatMap(({ line, count }) =>
-          parseConntrack(line).map((flow) => ({ ...flow, count })),
-        )
-        const groupCounts = new Map([...byDestination(flows)].map(([key, list]) => [key, list.length]))
-        return flows
-          .filter(isStale)
-          .map((flow) => ({ ...flow, groupsAtDestination: groupCounts.get(destinationOf(flow)) ?? 0 }))
-      }
+      const groups = await listGroups(run, family)
+      const groupsByDestination = byDestination(groups)
+      return groups.filter(isStale).map((group) => ({
+        ...group,
+        groupsAtDestination: groupsByDestination.get(destinationOf(group))?.length ?? 0,
+      }))
     },
     async remove(family, stale) {
       const deleted: ListedGroup[] = []
       // Start with the destinations that need the fewest calls.
       for (const groups of [...byDestination(stale).values()].sort((a, b) => a.length - b.length)) {
         const [first] = groups
-        if (groups.length > maxCallsPerDestination && first?.groupsAtDestination === groups.length) {
-          // Every flow to this destination is stale, so one call can delete them all.
-          await runTool(deletionArgs(family, first))
+        const areAllStale = first !== undefined && first.groupsAtDestination === groups.length
+        if (areAllStale && groups.length > maxCallsPerDestination) {
+          // Without a filter on the endpoint, one call deletes every flow to this destination.
+          await runDeletion(deletionArgs(family, first))
           deleted.push(...groups)
           continue
         }
         for (const group of groups.slice(0, maxCallsPerDestination)) {
           const reply = ['--reply-src', group.replySource, '--reply-port-src', String(group.replySourcePort)]
-          await runTool([...deletionArgs(family, group), ...reply])
+          await runDeletion([...deletionArgs(family, group), ...reply])
           deleted.push(group)
         }
       }
       return deleted
     },
+  }
+}
+
+/** Lists the UDP flows. Each group is represented by its first flow, with the `count` of its flows. */
+async function listGroups(run: Run, family: IpFamily): Promise<FlowGroup[]> {
+  const args = ['-L', '-p', 'udp', '-f', familyArg(family), '-o', 'extended']
+  for (let attempt = 1; ; attempt++) {
+    // Keyed by the fields that the flows of a group share. Only the first line of each group is kept and parsed.
+    const groups = new Map<string, { readonly line: string; count: number }>()
+    const onOutputLine = (line: string): void => {
+      const key = groupFields.exec(line)?.slice(1).join() ?? ''
+      const group = groups.get(key) ?? { line, count: 0 }
+      group.count += 1
+      groups.set(key, group)
+    }
+    const result = await run(args, { timeoutMs, onOutputLine })
+    // A listing is interrupted if the table changes while it is read. Retry, and on the last attempt use the partial
+    // listing.
+    if (isInterrupted(result) && attempt < dumpAttempts) continue
+    if (!isInterrupted(result)) throwIfFailed(args, result)
+    return [...groups.values()].flatMap(({ line, count }) => parseConntrack(line).map((flow) => ({ ...flow, count })))
   }
 }
 

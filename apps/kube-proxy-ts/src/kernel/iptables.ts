@@ -1,6 +1,9 @@
 // Runs `iptables`, `iptables-save` and `iptables-restore` for one IP family. The iptables backend, the check for
 // flushed tables (canary.ts) and the cleanup code all use this wrapper, which knows nothing about Services. Commands
 // other than `iptables-save` run one at a time, and wait up to five seconds for the xtables lock.
+//
+// A "native nft rule" is one that another program added with `nft` to a chain of iptables-nft, and that iptables cannot
+// parse. Most iptables commands fail on such a chain, so several methods handle that case separately.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -78,6 +81,9 @@ export interface Iptables {
   deleteRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<void>
 }
 
+/** The exit statuses of iptables (xtables.h). `otherProblem` includes a missing or already existing chain or rule. */
+const exitStatus = { otherProblem: 1, parameterProblem: 2, resourceProblem: 4 } as const
+
 const commandLimitMs = 5 * 60_000
 const maxOutputBytes = 512 * 1024 * 1024
 const lockArgs = ['-w', '5']
@@ -110,12 +116,6 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     queueTail = end
     return next
   }
-  const runNow = (
-    program: string,
-    args: readonly string[],
-    extraOptions: CommandOptions = {},
-  ): Promise<CommandResult> =>
-    withIptablesErrors(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...extraOptions }))
   const run: typeof runNow = (program, args, extraOptions) => serialized(() => runNow(program, args, extraOptions))
   const persistentRestore = createPersistentProcess(`${name}-restore`, restoreArgs, {
     doneLine,
@@ -131,15 +131,15 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
   // caller.
   const runIptables = async (args: readonly string[]): Promise<CommandResult> => {
     const result = await run(name, [...lockArgs, ...args])
-    if (result.exitCode === 4)
+    if (result.exitCode === exitStatus.resourceProblem)
       throw failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     if (result.signal === 'SIGKILL') throw failure('IPT_COMMAND', `${name} ${args.join(' ')}`, result)
     return result
   }
-  // Runs `nft`. `iptables -C` and `-D` fail at the first native nft rule in a chain. `hasRule` and `deleteRule` then
-  // use nft instead, and identify the rule by the chain that it jumps to.
-  const nft = async (verb: string, table: string, ...ruleArgs: readonly string[]): Promise<string> => {
-    const args = ['-a', ...verb.split(' '), family === 4 ? 'ip' : 'ip6', table, ...ruleArgs]
+  // Runs `nft -a COMMAND FAMILY TABLE OPERANDS`, where `-a` prints the handle of each rule. `iptables -C` and `-D` fail
+  // at the first native nft rule in a chain, so `hasRule` and `deleteRule` then use nft instead.
+  const runNft = async (command: readonly string[], table: string, operands: readonly string[]): Promise<string> => {
+    const args = ['-a', ...command, family === 4 ? 'ip' : 'ip6', table, ...operands]
     const result = await run('nft', args)
     if (result.exitCode !== 0) throw failure('IPT_COMMAND', `nft ${args.join(' ')}`, result)
     return result.stdout
@@ -150,7 +150,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     chain: string,
     ruleArgs: readonly string[],
   ): Promise<string | undefined> => {
-    const listing = await nft('list chain', table, chain)
+    const listing = await runNft(['list', 'chain'], table, [chain])
     for (const [, target, handle] of listing.matchAll(/ jump (\S+) .*# handle (\d+)$/gm))
       if (target === ruleArgs.at(-1)) return handle
     return undefined
@@ -189,7 +189,7 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
     async ensureChain(table, chain) {
       const result = await runIptables(['-t', table, '-N', chain])
       if (result.exitCode === 0) return true
-      if (result.exitCode === 1) return false
+      if (result.exitCode === exitStatus.otherProblem) return false
       throw failure('IPT_COMMAND', `${name} -N ${chain}`, result)
     },
     async hasChain(table, chain) {
@@ -199,26 +199,31 @@ export function createIptables(family: IpFamily, variant?: IptablesVariant): Ipt
       const result = await runIptables(['-t', table, '-S', chain])
       if (result.exitCode === 0) return result.stdout
       if (failedOnNativeRule(result)) return unprintable
-      if (result.exitCode === 1) return isIncompatible(result) && isBuiltIn(chain) ? unprintable : undefined
+      if (result.exitCode === exitStatus.otherProblem) {
+        const exists = isIncompatible(result) && isBuiltIn(chain)
+        return exists ? unprintable : undefined
+      }
       throw failure('IPT_COMMAND', `${name} -S ${chain}`, result)
     },
     async hasRule(table, chain, ruleArgs) {
       const result = await runIptables(['-t', table, '-C', chain, ...ruleArgs])
       if (result.exitCode === 0) return true
-      if (result.exitCode === 1) return false
+      if (result.exitCode === exitStatus.otherProblem) return false
       if (failedOnNativeRule(result)) return (await handleOfJump(table, chain, ruleArgs)) !== undefined
       // The rule cannot exist, because the chain that it jumps to is missing.
-      if (result.exitCode === 2 && /does not exist|Couldn't load target/.test(result.stderr)) return false
+      if (result.exitCode === exitStatus.parameterProblem && /does not exist|Couldn't load target/.test(result.stderr))
+        return false
       throw failure('IPT_COMMAND', `${name} -C ${chain}`, result)
     },
     async deleteRule(table, chain, ruleArgs) {
       const result = await runIptables(['-t', table, '-D', chain, ...ruleArgs])
       if (failedOnNativeRule(result)) {
         const handle = await handleOfJump(table, chain, ruleArgs)
-        if (handle !== undefined) await nft('delete rule', table, chain, 'handle', handle)
+        if (handle !== undefined) await runNft(['delete', 'rule'], table, [chain, 'handle', handle])
         return
       }
-      const isAlreadyGone = result.exitCode === 1 || result.exitCode === 2
+      const isAlreadyGone =
+        result.exitCode === exitStatus.otherProblem || result.exitCode === exitStatus.parameterProblem
       if (result.exitCode !== 0 && !isAlreadyGone) throw failure('IPT_COMMAND', `${name} -D ${chain}`, result)
     },
   }
@@ -237,7 +242,10 @@ function programName(family: IpFamily, variant: IptablesVariant | undefined): st
 
 // Exit status 4 alone does not prove a held lock, because iptables-nft also uses it when the kernel rejects a request.
 function isLocked({ exitCode, stderr }: CommandResult): boolean {
-  return exitCode === 4 && !/Permission denied|not permitted|not supported|Invalid argument|No such file/.test(stderr)
+  return (
+    exitCode === exitStatus.resourceProblem &&
+    !/Permission denied|not permitted|not supported|Invalid argument|No such file/.test(stderr)
+  )
 }
 
 function isUnsupported({ stderr }: CommandResult): boolean {
@@ -248,6 +256,7 @@ function failedOnNativeRule({ stderr }: CommandResult): boolean {
   return stderr.includes('Parsing nftables rule failed')
 }
 
+/** Reports whether iptables-nft has called a table or chain "incompatible", as it does for native nft rules. */
 function isIncompatible({ stderr }: CommandResult): boolean {
   return stderr.includes('is incompatible')
 }
@@ -261,6 +270,11 @@ function isBuiltIn(chain: string): boolean {
 function* followedBy(pieces: Iterable<string>, end: string): Generator<string> {
   yield* pieces
   yield end
+}
+
+/** Runs a program at once, without waiting for the queued commands. */
+function runNow(program: string, args: readonly string[], extraOptions: CommandOptions = {}): Promise<CommandResult> {
+  return withIptablesErrors(runCommand(program, args, { timeoutMs: commandLimitMs, maxOutputBytes, ...extraOptions }))
 }
 
 async function withIptablesErrors<T extends CommandResult>(command: Promise<T>): Promise<T> {
@@ -294,10 +308,9 @@ function restoreFailure(
   const error = failure(isLocked(result) ? 'IPT_LOCK' : 'IPT_RESTORE', commandLine, result)
   const lineNumber = Number(/line:? ([0-9]+)/.exec(result.stderr)?.[1] ?? 0) - linesBefore
   if (lineNumber <= 0) return error
-  const around = [...pieces]
-    .join('')
-    .split('\n')
-    .slice(Math.max(0, lineNumber - 2), lineNumber + 1)
+  const inputLines = [...pieces].join('').split('\n')
+  // The rejected line, with the one before and the one after it. Line numbers start at 1.
+  const around = inputLines.slice(Math.max(0, lineNumber - 2), lineNumber + 1)
   return new IptablesError(
     error.code,
     `${error.message}; around line ${lineNumber}: ${around.join(' | ')}`,

@@ -66,7 +66,9 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
     lastDifferences: new Set(),
     ignoredDifferences: new Set(),
   }
+  // The output of `nft list table` that `prepare` has requested. It resolves to `undefined` if there is no table.
   let listing: Promise<string | undefined> | undefined
+  // Cleared after the first listing.
   let onListed = options.onFirstListing
   return {
     prepare(isFull) {
@@ -76,24 +78,26 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       listing?.catch(() => {})
     },
     async apply(built, generatorOptions, isFull) {
+      // `built` is the ruleset that the generator made for this sync, from which the nftables table is derived.
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
       const before = isFull ? undefined : state.installed
       const prefetchedListing = listing
-      let counterRemoval = ''
-      const readListing = async (): Promise<string | undefined> => {
-        const text = await (prefetchedListing ?? nft.listTable(family))
-        counterRemoval = printCounterRemoval(text ?? '', family)
-        onListed?.(text ?? '')
-        onListed = undefined
-        return text
-      }
       listing = undefined
+      let counterRemoval = ''
       // The kernel's state is unknown until the load succeeds.
       state.installed = undefined
       try {
-        // `undefined` means that the whole table is replaced.
-        const changes =
-          before === undefined ? await changesFromKernel(wanted, state, readListing) : changesBetween(before, wanted)
+        // Stays `undefined` if the whole table must be replaced: after a failed sync, or if the listing cannot be
+        // diffed.
+        let changes: NftChanges | undefined
+        if (before !== undefined) changes = changesBetween(before, wanted)
+        else if (!state.hasFailed) {
+          const text = await (prefetchedListing ?? nft.listTable(family))
+          counterRemoval = printCounterRemoval(text ?? '', family)
+          onListed?.(text ?? '')
+          onListed = undefined
+          changes = text === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(text), wanted)
+        }
         const plan: NftPlanOptions = {
           family,
           takesRulesInChains: options.takesRulesInChains,
@@ -171,28 +175,15 @@ interface State {
    */
   flushedAtMs: Map<string, number>
   nextAuditMs: number
-  /**
-   * The differences that the last audit found. Those that recur after the resync and may be only formatting are added
-   * to `ignoredDifferences`, and then ignored.
-   */
+  /** The descriptions of the differences that the last audit found. */
   lastDifferences: ReadonlySet<string>
+  /** The differences that a resync did not remove, and that may be only formatting. Audits no longer report them. */
   readonly ignoredDifferences: Set<string>
 }
 
 /** Uses the changes that the builder recorded, if it has them for `before`. Otherwise compares the two tables. */
 function changesBetween(before: BuiltNftTable, wanted: BuiltNftTable): NftChanges {
   return wanted.changesSince(before) ?? diffNftTables(before, wanted)
-}
-
-/** Returns the changes from the kernel's table to `wanted`, or `undefined` if the whole table must be replaced. */
-async function changesFromKernel(
-  wanted: BuiltNftTable,
-  { hasFailed }: State,
-  readListing: () => Promise<string | undefined>,
-): Promise<NftChanges | undefined> {
-  if (hasFailed) return undefined
-  const text = await readListing()
-  return text === undefined ? diffFromNothing(wanted) : diffNftListing(parseNftListing(text), wanted)
 }
 
 // Loads the steps in order. While the kernel applies one step, this prints the next and starts its nft process. During

@@ -43,18 +43,18 @@ export interface Nft {
  * process.
  */
 export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
-  // The function that loads a transaction in the long-lived process.
-  let session = hasSession ? startNftSession('nft') : undefined
+  // A "session" is the long-lived `nft --interactive` process.
+  let loadInSession = hasSession ? startNftSession('nft') : undefined
   const runNft = nftWithFallback((crash) => {
     log?.warn(`${crash}; using ${fallbackProgram} from now on`)
-    if (session !== undefined) session = startNftSession(fallbackProgram)
+    if (loadInSession !== undefined) loadInSession = startNftSession(fallbackProgram)
   })
   const loadAfter = async (text: string, inputAfter: Promise<unknown>): Promise<void> => {
-    if (session !== undefined && fitsSession(text)) {
+    if (loadInSession !== undefined && fitsSession(text)) {
       await inputAfter
       // The long-lived process resolves to false if it did not load the transaction. `nft -f` then tries it and reports
       // any error.
-      if (await session(text)) return
+      if (await loadInSession(text)) return
     }
     const { exitCode, stderr } = await runNft(['-f', '-'], { input: text, inputAfter })
     if (exitCode !== 0) throw exitError('nft -f', exitCode, stderr, 2000)

@@ -1,5 +1,6 @@
 // Creates the iptables or nftables backend of one IP family, for `startFamily`. After its first successful sync, the
-// backend removes the rules of the other proxy modes.
+// backend removes the rules of the other proxy modes. A "listing" is the output of iptables-save or `nft list`, and
+// "leftovers" are the rules that could not be removed. The removal is retried while there are any.
 
 import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
@@ -17,8 +18,8 @@ export interface BackendParts {
   /** Only set in nftables mode. */
   readonly serviceCidrs: Informer<ServiceCidr> | undefined
   /**
-   * Tracks stale UDP flows. It is given the rules of an earlier proxy, to learn which UDP destinations those rules
-   * served.
+   * Tracks stale UDP flows. `inherit` gives it a listing of an earlier proxy's rules, from which it learns the UDP
+   * destinations that they served.
    */
   readonly flows: UdpFlowTracker
   /** Called when conntrack may have UDP flows that were created by the removed rules of another proxy mode. */
@@ -34,6 +35,7 @@ export function createBackend(
 ): { readonly backend: RuleBackend; readonly removal: LeftoverRemoval } {
   const { flows, onStaleFlows } = parts
   const { log } = context.options
+  // Whether packets could still reach the other modes' rules before the current attempt to remove them.
   let areOldRulesActive = true
   // Obsolete chains are those of IPVS or userspace mode. Assume that they exist until the first listing shows
   // otherwise.
@@ -41,9 +43,7 @@ export function createBackend(
   const removal = createLeftoverRemoval(async () => {
     const listings: string[] = []
     const leftovers = await cleanUpOtherModes(usable, (listing) => listings.push(listing), mayHaveObsoleteChains)
-    // Log and clean up conntrack only if the other mode served Services: it had a `KUBE-SERVICES` chain or an nftables
-    // table.
-    if (listings.some((listing) => /KUBE-SERVICES|^table /m.test(listing))) {
+    if (listings.some(hasServiceRules)) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
       // Until now, the old rules could send new UDP flows to endpoints that no longer exist, so clean up conntrack
@@ -62,6 +62,13 @@ export function createBackend(
     mayHaveObsoleteChains = listsObsoleteChains(listing)
   })
   return { backend: removingAfterApply(backend, removal), removal }
+}
+
+/**
+ * Reports whether a listing shows that a proxy served Services: it has a `KUBE-SERVICES` chain or an nftables table.
+ */
+function hasServiceRules(listing: string): boolean {
+  return /KUBE-SERVICES|^table /m.test(listing)
 }
 
 function backendOf(

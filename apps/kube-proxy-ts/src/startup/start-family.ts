@@ -60,6 +60,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   const { configuration, log, shutdown } = options
   const { family } = usable
   const name = familyName(family)
+  // `syncRules` turns this off if the kernel has the counters but not the iptables match for them.
   let { hasNfacct } = watched
   const generatorOptions = () =>
     familyOptions(
@@ -75,6 +76,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       },
       family,
     )
+  // The addresses that serve NodePorts, as of the latest sync.
   let nodePortAddresses = generatorOptions().nodePortAddresses
   const healthPorts = startHealthPorts(context, family, () => nodePortAddresses)
   // Tracks which UDP conntrack entries the rule changes make stale. `proxier.cleaner` deletes those entries.
@@ -90,15 +92,9 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       runner.request()
     },
   })
-  let onFirstSuccess = (): void => {}
-  const firstSuccess = new Promise<void>((resolve) => {
-    onFirstSuccess = resolve
-  })
-  let onFailureWithoutServices = (): void => {}
+  const firstSuccess = createLatch()
   // Readiness does not wait for a family that fails to sync but has no Services.
-  const failedWithoutServices = new Promise<void>((resolve) => {
-    onFailureWithoutServices = resolve
-  })
+  const failureWithoutServices = createLatch()
   const proxier: FamilyProxier = createFamilyProxier({
     family,
     backend,
@@ -116,7 +112,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
       return current
     },
     onSuccess: () => {
-      onFirstSuccess()
+      firstSuccess.open()
       state.health = healthUpdated(state.health, name, clock.nowMs())
     },
   })
@@ -131,16 +127,20 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     hasNfacct = false
     return proxier.sync()
   }
-  // Syncs run one at a time.
+  // `/healthz` fails once a sync has been pending for too long, unless the family has no Services.
+  const markSyncPending = (): void => {
+    const isUnused = !proxier.hasServices()
+    state.health = healthQueued(state.health, name, clock.nowMs(), isUnused)
+  }
+  // Each sync is chained to the previous one, so that they never overlap. Resolves to false if it must be retried.
   let lastSync: Promise<boolean> = Promise.resolve(true)
   const sync = (): Promise<boolean> => {
     lastSync = lastSync.then(async () => {
       // A health check node port that could not be opened counts as a failure, so that the runner retries.
       if (await syncRules()) return healthPorts.isComplete
-      // Tell `/healthz` that a sync is pending. `request` does that too, but the failed sync may have started without
-      // it.
-      state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
-      if (!proxier.hasServices()) onFailureWithoutServices()
+      // `request` does this too, but the failed sync may have started without it.
+      markSyncPending()
+      if (!proxier.hasServices()) failureWithoutServices.open()
       return false
     })
     return lastSync
@@ -148,11 +148,12 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   const { minSyncPeriodMs: minIntervalMs, syncPeriodMs: retryMs } = configuration
   const runner = createRunner(sync, { minIntervalMs, retryMs, maxIntervalMs: maxSyncIntervalMs }, clock)
   shutdown.defer(`sync loop ${name}`, () => runner.close())
+  // The family counts as healthy when it starts, before its first sync.
   state.health = healthUpdated(state.health, name, clock.nowMs())
   // The initial list counts as the first sync request.
   metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
   const request = (): void => {
-    state.health = healthQueued(state.health, name, clock.nowMs(), !proxier.hasServices())
+    markSyncPending()
     metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
     runner.request()
   }
@@ -160,13 +161,22 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     family,
     proxier,
     runner,
-    ready: Promise.race([firstSuccess, failedWithoutServices]),
+    ready: Promise.race([firstSuccess.opened, failureWithoutServices.opened]),
     request,
     audit: backend.audit,
     async syncNow() {
       if (!(await sync())) runner.request()
     },
     haveAddressesChanged: () => !deepEqual(generatorOptions().nodePortAddresses, nodePortAddresses),
-    leftoversRemoved: Promise.race([removal.done, failedWithoutServices]),
+    leftoversRemoved: Promise.race([removal.done, failureWithoutServices.opened]),
   }
+}
+
+/** Creates a promise that resolves at the first call of `open`. */
+function createLatch(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open = (): void => {}
+  const opened = new Promise<void>((resolve) => {
+    open = resolve
+  })
+  return { opened, open }
 }

@@ -1,6 +1,10 @@
 // Performs the syncs of one IP family. It tracks which Services have changed, generates their rules, applies them
 // through the backend, and then updates the metrics, the health check node ports and the conntrack cleanup.
 // `startFamily` creates one proxier per family, so a dual-stack node has two independent ones.
+//
+// A partial sync regenerates only the rules of the changed Services. A full sync regenerates all rules, and compares
+// them with the kernel's. A UDP flow is "stale" if its conntrack entry no longer matches the rules, such as when its
+// endpoint was removed.
 
 import type { Clock, Log, SyncLoop } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -78,15 +82,19 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   // The keys of the Services that have a cluster IP of this family.
   const familyServices = new Set<string>()
   const builder = createRulesetBuilder()
-  const state: State = { allowsPartialSync: false, lastFullMs: 0, isLargeCluster: false }
+  // False before the first sync, after a failed one and after `forceFull`.
+  let allowsPartialSync = false
+  let lastFullSyncMs = 0
   // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
   let applySettled: Promise<unknown> = Promise.resolve()
+  // The ruleset of the last successful `apply`, and the options that it was generated with.
   let installed: BuiltRuleset | undefined
   let installedOptions: ProxyOptions | undefined
   // Returns a function that identifies stale UDP flows. It uses the installed rules, and the node addresses on which
   // they serve NodePorts.
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
+  // The cleaner calls `staleFinder` without arguments, so it gets the one above in place of the tracker's.
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
   // Records newly installed rules, and triggers the conntrack cleanup if they may have made UDP flows stale.
   const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFull: boolean): void => {
@@ -96,6 +104,15 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
     installedOptions = generatorOptions
     const mayHaveStaleFlows = flows.installed(built, isFull)
     if (mayHaveStaleFlows || hasNewAddresses) cleaner.markDirty()
+  }
+  // Returns the Services that changed or whose EndpointSlices changed, and clears the pending changes (`accept`). If
+  // the sync fails, the next one is a full sync, so no change is lost.
+  const takeChanges = () => {
+    const changedServices = services.accept()
+    const { services: withChangedSlices } = slices.accept()
+    metrics.serviceChangesPending.set(0)
+    metrics.endpointChangesPending.set(0)
+    return { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }
   }
   return {
     cleaner,
@@ -119,35 +136,30 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       return true
     },
     forceFull() {
-      state.allowsPartialSync = false
+      allowsPartialSync = false
     },
     async sync() {
       const startMs = clock.nowMs()
       // Clusters with very many endpoints skip the periodic full sync.
-      const isFullSyncDue = startMs - state.lastFullMs >= fullSyncPeriodMs && !state.isLargeCluster
-      const isFull = !state.allowsPartialSync || isFullSyncDue
-      // `accept` takes the pending changes and clears them. If this sync fails, the next one is a full sync, so no
-      // change is lost.
-      const changedServices = services.accept()
-      const { services: withChangedSlices } = slices.accept()
-      const changed = { services: [...changedServices, ...withChangedSlices], slicesOf: slices.slicesOf }
-      metrics.serviceChangesPending.set(0)
-      metrics.endpointChangesPending.set(0)
+      const isFullSyncDue = startMs - lastFullSyncMs >= fullSyncPeriodMs && !installed?.isLargeCluster
+      const isFull = !allowsPartialSync || isFullSyncDue
+      const changed = takeChanges()
       try {
         const generatorOptions = options.options()
+        // Lets the backend read the kernel's rules while the new ones are generated.
         options.backend.prepare(isFull)
         const buildScope = isFull ? { rewritesAll: true } : { changed }
         const built = builder.build(options.snapshot(), generatorOptions, buildScope)
         // Set this before awaiting, so that a `forceFull` during the apply is not overwritten.
-        state.allowsPartialSync = true
+        allowsPartialSync = true
         const applying = options.backend.apply(built, generatorOptions, isFull)
+        // A failure is ignored in this branch, because the `await` below handles it.
         applySettled = applying.then(
           () => trackStaleFlows(built, generatorOptions, isFull),
           () => {},
         )
         const written = await applying
-        state.isLargeCluster = built.isLargeCluster
-        if (isFull) state.lastFullMs = startMs
+        if (isFull) lastFullSyncMs = startMs
         // Log the problems in Services and EndpointSlices that the previous ruleset did not have.
         for (const { object, path, message, fallback } of newProblems(installed, built, isFull))
           log.warn(`${object.kind} ${object.namespace ?? ''}/${object.name} ${path}: ${message}; ${fallback}`)
@@ -159,7 +171,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
         return true
       } catch (error) {
         recordFailure(error, isFull, ip_family, options)
-        state.allowsPartialSync = false
+        allowsPartialSync = false
         return false
       } finally {
         const seconds = (clock.nowMs() - startMs) / 1000
@@ -168,13 +180,6 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
       }
     },
   }
-}
-
-interface State {
-  /** Whether the last sync succeeded and no full sync was forced since. If false, the next sync is a full one. */
-  allowsPartialSync: boolean
-  lastFullMs: number
-  isLargeCluster: boolean
 }
 
 function recordSuccess(
