@@ -44,6 +44,7 @@ export const caseAreas: readonly CaseArea[] = [
     name: 'dns',
     matches: (data) => 'queries' in data || isDnsCase(data),
     schema: dnsSchema,
+    // The "bench" starts the scenario's DNS servers. This one runs them in this process, with a simulated clock.
     run: (file) => runDnsCase(createLibraryBench(), file),
   },
   {
@@ -57,11 +58,13 @@ export const caseAreas: readonly CaseArea[] = [
 
 async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
   const data = parse(proxySchema, file.data)
+  // These two keys assert on the text that kube-proxy sends to iptables-restore.
   const skippedProbes = (data.steps ?? []).flatMap((step, at) =>
     hasContent([step.restoreContains, step.restoreLacks])
       ? skipped(`steps[${at}] restoreContains and restoreLacks`, 'need a running kube-proxy')
       : [],
   )
+  // The "driver" applies the scenario's changes and evaluates its packets. This one does so in memory.
   return [...(await runProxyCase(createLibraryDriver(configureCase), data)), ...skippedProbes]
 }
 

@@ -27,27 +27,26 @@ export interface FindingEntry {
  * therefore also covers every edited field in the finding's environment that can affect access. For a change that was
  * not compared, the digest covers the edited fields of all environments.
  */
-export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffSides): readonly FindingEntry[] {
-  // File names in messages start with the side's revision or directory. Strip that prefix, because `init --accept` and
-  // CI compare different revisions and must get the same entry.
+export function entriesFor(
+  result: NetworkDiff,
+  { pairs, outsideChanges, accepted }: DiffSides,
+): readonly FindingEntry[] {
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
-  const withoutSidePrefixes = (text: string): string =>
-    prefixes.reduce((stripped, prefix) => stripped.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '('), text)
-  const digestOfEdits = (edits: readonly EditedField[]): string =>
-    sha256(edits.map((edit) => JSON.stringify(edit)).sort())
-  const edited = pairs
-    .map(({ before, after, environment }) => ({ name: environment?.name, edits: editedFields(before, after) }))
-    .filter(({ edits }) => edits.length > 0)
-  const byEnvironment = new Map(edited.map(({ name, edits }) => [name, digestOfEdits(edits)]))
-  // `rest` has the edits that belong to no compared environment, such as those of files that no environment reads.
-  const allEditDigests = [[...byEnvironment].map(String).sort(), digestOfEdits(rest?.edits ?? [])]
+  const digestByEnvironment = new Map<string | undefined, string>()
+  for (const { before, after, environment } of pairs) {
+    const edits = editedFields(before, after)
+    if (edits.length > 0) digestByEnvironment.set(environment?.name, digestOfEdits(edits))
+  }
+  // `String` turns a map entry into `NAME,DIGEST`. `outsideChanges` has the edits that belong to no compared
+  // environment, such as those of files that no environment reads.
+  const allEditDigests = [[...digestByEnvironment].map(String).sort(), digestOfEdits(outsideChanges?.edits ?? [])]
   const entryOf = (section: AcceptedEntry['section'], finding: EffectChange): AcceptedEntry => {
     // `question` is the example request, and `before` and `after` are its results on the two sides.
     const { environment, subject, question, before, after } = finding
     // The added space lets a prefix at the very start of the text match too.
-    const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`))
-    const digest = sha256([findingTexts, byEnvironment.get(environment)])
-    const change = withoutSidePrefixes(describeChange(finding))
+    const findingTexts = [subject, question, before, after].map((text) => withoutSidePrefixes(` ${text}`, prefixes))
+    const digest = sha256([findingTexts, digestByEnvironment.get(environment)])
+    const change = withoutSidePrefixes(describeChange(finding), prefixes)
     return { section, ...(environment !== undefined && { environment }), change, digest }
   }
   const compared = sectionNames.flatMap((section) =>
@@ -55,9 +54,29 @@ export function entriesFor(result: NetworkDiff, { pairs, rest, accepted }: DiffS
   )
   const uncompared = (result.uncomparedChanges ?? []).map((finding) => ({
     finding,
-    entry: { section: 'notCompared' as const, change: withoutSidePrefixes(finding), digest: sha256(allEditDigests) },
+    entry: {
+      section: 'notCompared' as const,
+      change: withoutSidePrefixes(finding, prefixes),
+      digest: sha256(allEditDigests),
+    },
   }))
   return [...compared, ...uncompared]
+}
+
+/**
+ * Removes the side's revision or directory from the file names in a message, so that `in main:k8s/web.yaml` becomes
+ * `in k8s/web.yaml`. `init --accept` and CI compare different revisions, and must get the same entry.
+ *
+ * @param prefixes - longest first; one is removed only after a space or an opening parenthesis
+ */
+function withoutSidePrefixes(text: string, prefixes: readonly string[]): string {
+  let stripped = text
+  for (const prefix of prefixes) stripped = stripped.replaceAll(` ${prefix}`, ' ').replaceAll(`(${prefix}`, '(')
+  return stripped
+}
+
+function digestOfEdits(edits: readonly EditedField[]): string {
+  return sha256(edits.map((edit) => JSON.stringify(edit)).sort())
 }
 
 const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 32)
@@ -73,22 +92,34 @@ export function withAccepted(
   const added = sides.accepted?.added ?? []
   if (added.length === 0) return { result, unused: 0 }
   const matched = matchEntries(entriesFor(result, sides), ({ entry }) => keyOfEntry(entry), added.map(keyOfEntry))
-  const findings = new Set([...matched].map(({ finding }) => finding))
+  const acceptedFindings = new Set([...matched].map(({ finding }) => finding))
   const markedSections = sectionNames.map((section) => [
     section,
-    result[section].map((change) => (findings.has(change) ? { ...change, isAccepted: true } : change)),
+    result[section].map((change) => (acceptedFindings.has(change) ? { ...change, isAccepted: true } : change)),
   ])
-  // Uncompared changes are plain strings and cannot be marked, so the accepted ones move to `acceptedUncompared`.
-  const lines = result.uncomparedChanges ?? []
-  const uncomparedChanges = lines.filter((line) => !findings.has(line))
-  const uncomparedFields = uncomparedChanges.length < lines.length && {
-    uncomparedChanges,
-    acceptedUncompared: lines.filter((line) => findings.has(line)),
-    hasUncomparedChanges: uncomparedChanges.length > 0,
-    ...(uncomparedChanges.length === 0 && { uncomparedValues: [] }),
-  }
   return {
-    result: { ...result, ...Object.fromEntries(markedSections), ...uncomparedFields },
+    result: { ...result, ...Object.fromEntries(markedSections), ...splitUncompared(result, acceptedFindings) },
     unused: added.length - matched.size,
+  }
+}
+
+/**
+ * Returns the fields of the result that change if uncompared changes are accepted. Such changes are plain strings and
+ * cannot be marked, so they move to `acceptedUncompared`.
+ */
+function splitUncompared(
+  result: NetworkDiff,
+  acceptedFindings: ReadonlySet<FindingEntry['finding']>,
+): Partial<NetworkDiff> {
+  const all = result.uncomparedChanges ?? []
+  const acceptedUncompared = all.filter((change) => acceptedFindings.has(change))
+  if (acceptedUncompared.length === 0) return {}
+  const remaining = all.filter((change) => !acceptedFindings.has(change))
+  return {
+    uncomparedChanges: remaining,
+    acceptedUncompared,
+    hasUncomparedChanges: remaining.length > 0,
+    // `uncomparedValues` suggests Helm values to declare harmless, which is pointless once nothing remains.
+    ...(remaining.length === 0 && { uncomparedValues: [] }),
   }
 }

@@ -44,35 +44,42 @@ export const command: CliCommand = defineCommand({
   run: async ({ values, given, output }) => {
     const format = values.output
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
-    const mode = modeOverrideOf(values) ?? 'nftables'
+    const targetMode = modeOverrideOf(values) ?? 'nftables'
+    // `-f` may name manifests as well as kube-proxy's configuration files, whose `object.name` is their path.
     const proxyConfigurations = await readConfigurationFiles(values.filename, output)
     const manifestValues = {
       ...values,
       filename: values.filename.filter((path) => !proxyConfigurations.some(({ object }) => object.name === path)),
     }
-    const hasManifests =
-      proxyConfigurations.length === 0 || pathsOf(manifestValues).length > 0 || selectsCluster(manifestValues)
-    const input = hasManifests ? await readInput(manifestValues, output) : undefined
+    const hasOnlyConfigurationFiles =
+      proxyConfigurations.length > 0 && pathsOf(manifestValues).length === 0 && !selectsCluster(manifestValues)
+    const input = hasOnlyConfigurationFiles ? undefined : await readInput(manifestValues, output)
     const options = ingressOptionsOf(values, given)
-    const { entries, notAudited, problems } = audit(input ?? [], options)
+    // The report has three parts: the ingress-nginx features in use, leaving IPVS mode, and the ingress-nginx version.
+    const ingress = audit(input ?? [], options)
     const versions = input ? auditVersions(input, options, values['running-version']) : []
-    const ipvs = auditIpvs([...proxyConfigurations, ...proxyConfigurationsOf(input?.objects ?? [])], mode)
-    if (!hasManifests && ipvs.entries.length === 0 && ipvs.problems.length === 0)
+    const ipvs = auditIpvs([...proxyConfigurations, ...proxyConfigurationsOf(input?.objects ?? [])], targetMode)
+    if (hasOnlyConfigurationFiles && ipvs.entries.length === 0 && ipvs.problems.length === 0)
       noteLines(output, ['the proxy mode is not ipvs'])
-    // Omit the ingress section if it is empty and the input is only about kube-proxy.
-    const hasIngressResults = entries.length > 0 || notAudited.length > 0
-    const isOnlyAboutProxy = !hasManifests || ipvs.entries.length > 0
-    const isAboutIngress = hasIngressResults || !isOnlyAboutProxy
-    const parts = [isAboutIngress ? printAudit(entries, 'markdown', notAudited) : '', printIpvsAudit(ipvs.entries)]
-    parts.push(...versions.map(({ markdown }) => markdown.trimStart()))
-    const allEntries = [...entries, ...ipvs.entries, ...versions.flatMap((version) => version.entries)]
-    output.data(format === 'json' ? printJson(allEntries) : parts.filter(Boolean).join('\n'))
-    if (format === 'json')
+
+    if (format === 'json') {
+      output.data(printJson([...ingress.entries, ...ipvs.entries, ...versions.flatMap(({ entries }) => entries)]))
       noteLines(
         output,
-        notAudited.map((line) => `not audited: ${line}`),
+        ingress.notAudited.map((line) => `not audited: ${line}`),
       )
-    return reportProblems(output, [...problems, ...ipvs.problems])
+    } else {
+      // An empty ingress part is omitted if the input is about kube-proxy.
+      const isIngressEmpty = ingress.entries.length === 0 && ingress.notAudited.length === 0
+      const isAboutProxy = hasOnlyConfigurationFiles || ipvs.entries.length > 0
+      const parts = [
+        isIngressEmpty && isAboutProxy ? '' : printAudit(ingress.entries, 'markdown', ingress.notAudited),
+        printIpvsAudit(ipvs.entries),
+        ...versions.map(({ markdown }) => markdown.trimStart()),
+      ]
+      output.data(parts.filter(Boolean).join('\n'))
+    }
+    return reportProblems(output, [...ingress.problems, ...ipvs.problems])
   },
 })
 

@@ -12,8 +12,8 @@ import {
   probe,
   readTarget,
 } from '@kubewire/analysis/internal'
-import { type CliCommand, defineCommand } from '../command.ts'
-import { exitCode, UsageError } from '../exit-code.ts'
+import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
+import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
 import { clusterFlags, selectsCluster } from '../input/cluster-flags.ts'
 import { dnsFlags, readCorefile } from '../input/dns-input.ts'
 import { ingressFlags, ingressOptionsOf } from '../input/ingress-flags.ts'
@@ -69,80 +69,99 @@ export const command: CliCommand = defineCommand({
   usage: '[METHOD] URL|HOST:PORT --from CLIENT [-f FILE] [flags]',
   takesArguments: true,
   flags,
-  run: async ({ values, given, args, output }) => {
-    // The arguments are reversed because the optional METHOD comes first.
-    const [to, method = 'GET', ...more] = args.toReversed()
-    if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
-      throw new UsageError('expected [METHOD] URL, or HOST:PORT')
-    const credentials = given.has('credentials') ? values.credentials : undefined
-    const targetRequest = {
-      to,
-      method,
-      credentials,
-      from: values.from,
-      headers: values.header,
-      resolve: values.resolve,
-    }
-    // Validate the target now, because reading a cluster takes time.
-    readTarget(targetRequest)
-    const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name])
-    if (!values.probe && probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
-    // Reject what `--probe` cannot do, also before anything is read.
-    if (values.probe) {
-      if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
-      if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
-      checkProbe(targetRequest)
-      checkTextOrJson(values.output)
-    }
-    const { input, namespace } = await readObjects({ ...values, selector: '' }, [values.from, to], output)
+  run: async (invocation) => {
+    // `values` has the value of every flag, and `given` has the names of those that the user set.
+    const { values, given, output } = invocation
+    const request = validatedRequest(invocation)
+    const { input, namespace } = await readObjects({ ...values, selector: '' }, [request.from, request.to], output)
     const isSlow = input.objects.length > manyObjects
     output.progress?.('following the connection', isSlow)
-    const namespacedRequest = { ...targetRequest, namespace }
+    const namespacedRequest = { ...request, namespace }
     const options = {
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, given),
+      // Of kube-proxy's flags, only `--config` is passed on. The Pod CIDRs come from the input.
       proxy: await readProxySettings(
         { config: values.config, node: '', 'cluster-cidr': input.podCidrs ?? [], 'masquerade-all': false },
         output,
       ),
       corefile: await readCorefile(values, output),
     }
-    // The prediction and its text. `--probe` replaces both with the result of the real connections.
-    let diagnosis = await explain(input, namespacedRequest, options)
+    const prediction = await explain(input, namespacedRequest, options)
     const style = { isVerbose: values.verbose }
-    let text = (): string => printDiagnosis(diagnosis, style) + nextStep(diagnosis, input)
-    if (values.probe) {
-      const plan = await planProbe(input, namespacedRequest, {
-        ...options,
-        scripts,
-        kubectlFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>
-          values[name] ? `--${name}=${values[name]}` : [],
+    if (!values.probe)
+      return report(
+        invocation,
+        input,
+        prediction,
+        () => printDiagnosis(prediction, style) + nextStep(prediction, input),
+      )
+
+    const kubectlFlags = (['kubeconfig', 'context'] as const)
+      .filter((name) => values[name])
+      .map((name) => `--${name}=${values[name]}`)
+    const plan = await planProbe(input, namespacedRequest, {
+      ...options,
+      scripts,
+      kubectlFlags,
+      image: values['probe-image'],
+      isInsecure: values.insecure,
+    })
+    if (values['dry-run']) {
+      const script = printProbe(plan)
+      output.data(
+        printTextOrJson(
+          values.output,
+          () => script,
+          () => ({ script }),
         ),
-        image: values['probe-image'],
-        isInsecure: values.insecure,
-      })
-      if (values['dry-run']) {
-        const script = printProbe(plan)
-        output.data(
-          printTextOrJson(
-            values.output,
-            () => script,
-            () => ({ script }),
-          ),
-        )
-        return exitCode.fine
-      }
-      output.progress?.('probing', true)
-      const probed = await probe(plan, diagnosis, commandRunner(performance.now()))
-      diagnosis = probed
-      text = () => printProbed(probed, style)
+      )
+      return exitCode.fine
     }
-    output.data(printTextOrJson(values.output, text, () => diagnosis))
-    if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
-    const code = reportProblems(output, input.problems.filter(isUnreadable))
-    return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
+    // A step marked as slow is shown at once.
+    const isProbeSlow = true
+    output.progress?.('probing', isProbeSlow)
+    const probed = await probe(plan, prediction, commandRunner(performance.now()))
+    return report(invocation, input, probed, () => printProbed(probed, style))
   },
 })
+
+/**
+ * Returns the connection to explain. It is validated before any input is read, because reading a cluster takes time.
+ */
+function validatedRequest({ values, given, args }: Invocation<typeof flags>) {
+  // The arguments are reversed because the optional METHOD comes first.
+  const [to, method = 'GET', ...more] = args.toReversed()
+  if (to === undefined || more.length > 0 || !/^[A-Za-z]+$/.test(method))
+    throw new UsageError('expected [METHOD] URL, or HOST:PORT')
+  const credentials = given.has('credentials') ? values.credentials : undefined
+  const request = { to, method, credentials, from: values.from, headers: values.header, resolve: values.resolve }
+  // Throws if the target is malformed.
+  readTarget(request)
+  if (values.probe) {
+    if (pathsOf(values).length > 0) throw new UsageError('--probe needs a cluster, found files')
+    if (credentials) throw new UsageError('--probe sends only real credentials; pass them with -H')
+    checkProbe(request)
+    checkTextOrJson(values.output)
+  } else {
+    const probeOnlyFlag = (['probe-image', 'insecure', 'dry-run'] as const).find((name) => values[name])
+    if (probeOnlyFlag !== undefined) throw new UsageError(`--${probeOnlyFlag} needs --probe`)
+  }
+  return request
+}
+
+/** Prints the diagnosis, as `text` or as JSON, and the problems of the input. Fails unless the client gets through. */
+function report(
+  { values, output }: Invocation<typeof flags>,
+  input: Input,
+  diagnosis: Diagnosis,
+  text: () => string,
+): ExitCode {
+  output.data(printTextOrJson(values.output, text, () => diagnosis))
+  if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
+  const code = reportProblems(output, input.problems.filter(isUnreadable))
+  return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
+}
 
 /**
  * Returns a hint to use `--probe` when the input is a live cluster and the objects show no failure. A real connection

@@ -21,8 +21,8 @@ import {
   proposeEnvironments,
   repositoryRoot,
 } from '@kubewire/manifests/internal'
-import { type CliCommand, defineCommand } from '../command.ts'
-import { exitCode, InputError, UsageError } from '../exit-code.ts'
+import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
+import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { noteLines, type Output } from '../output/output.ts'
 import { guardWrite } from '../output/write-file.ts'
 import { adviceOn, adviceOnVariables, needsSnippetSettings, snippetSettings } from '../starter/advice.ts'
@@ -61,6 +61,14 @@ const flags = {
  */
 type Render = (environment: Environment) => Input
 
+/** What the three modes of the command work with. `given` has the names of the flags that the user set. */
+interface InitContext extends Omit<Invocation<typeof flags>, 'args'> {
+  readonly directory: string
+  /** The path of kubewire.yaml, which may not exist yet. */
+  readonly configPath: string
+  readonly render: Render
+}
+
 export const command: CliCommand = defineCommand({
   usage: '[DIRECTORY] [flags]',
   takesArguments: true,
@@ -70,54 +78,85 @@ export const command: CliCommand = defineCommand({
     if (given.has('install-from') && !values.ci) throw new UsageError('--install-from needs --ci')
     if (given.has('allow-downloads') && !given.has('accept')) throw new UsageError('--allow-downloads needs --accept')
     const gitPackage = given.has('install-from') ? gitPackageOf(values['install-from']) : undefined
-    const render = cachedRenderer(output)
-    const file = join(directory, configName)
-    if (given.has('accept')) {
-      const config = configAt(directory)
-      if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
-      if (config === undefined) throw new UsageError(`--accept needs ${file}; run kubewire init --ci first`)
-      const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-      // The flag's value is `undefined` unless it was given.
-      const allowsDownloads = given.has('allow-downloads') && values['allow-downloads']
-      return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
-    }
-    // With `--ci`, an existing kubewire.yaml is used instead of the proposal, and is not overwritten.
-    const existingConfig = values.ci ? configAt(directory) : undefined
-    if (existsSync(file) && !values['dry-run'] && existingConfig === undefined)
-      throw new UsageError(`${file} already exists; --dry-run prints a new proposal`)
-    const proposal = proposeConfig(directory, render)
-    const config = existingConfig ?? proposal
-    const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-    if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
-    noteLines(output, [
-      ...rendered.flatMap(({ lines }) => lines),
-      ...adviceOn(
-        config,
-        rendered.flatMap(({ input }) => input ?? []),
-      ),
-    ])
-    // An environment that does not render would fail every run of the workflow, so it is written commented out.
-    const isNewCiConfig = values.ci && existingConfig === undefined
-    const broken = isNewCiConfig ? rendered.filter(({ input }) => input === undefined) : []
-    const used = rendered.filter((result) => !broken.includes(result))
-    if (used.length === 0)
-      throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
-    const { files = [], notes = [] } = values.ci ? await ciFiles(config, used, gitPackage) : {}
-    const written = used.map(({ environment }) => environment)
-    const commented = broken.map(({ environment }) => environment)
-    noteLines(output, [
-      ...titledListLines(
-        'commented out until they render',
-        commented.map(({ name }) => name),
-      ),
-      ...notes,
-    ])
-    const gaps = existingConfig ? configGaps(rendered, proposal, render) : []
-    const configFile = { path: file, content: printConfig(written, commented), gaps }
-    for (const starterFile of [configFile, ...files]) writeOrPrint(starterFile, values, output)
+    const configPath = join(directory, configName)
+    const context = { values, given, output, directory, configPath, render: cachedRenderer(output) }
+    if (given.has('accept')) return runAccept(context)
+    if (values.ci) await initCi(context, gitPackage)
+    else initConfig(context)
     return exitCode.fine
   },
 })
+
+/** `kubewire init`: writes a new kubewire.yaml, or prints it with `--dry-run`. */
+function initConfig(context: InitContext): void {
+  const { values, output, directory, configPath, render } = context
+  rejectExistingConfig(context)
+  const rendered = renderWithAdvice(proposeConfig(directory, render), context)
+  const text = printConfig(
+    rendered.map(({ environment }) => environment),
+    [],
+  )
+  if (values['dry-run']) output.data(text)
+  else {
+    writeNewFile(configPath, text)
+    noteLines(output, [`wrote ${configPath}; review it, then run kubewire lint`])
+  }
+}
+
+/**
+ * `kubewire init --ci`: writes kubewire.yaml and the CI files. An existing kubewire.yaml is used instead of the
+ * proposal.
+ *
+ * @param gitPackage - the repository of `--install-from`, if that flag is given
+ */
+async function initCi(context: InitContext, gitPackage: Parameters<typeof ciFiles>[2]): Promise<void> {
+  const { output, directory, configPath, render } = context
+  const existingConfig = configAt(directory)
+  if (existingConfig === undefined) rejectExistingConfig(context)
+  const proposal = proposeConfig(directory, render)
+  const config = existingConfig ?? proposal
+  const rendered = renderWithAdvice(config, context)
+  // A proposed environment that does not render would fail every run of the workflow, so it is written commented out.
+  const isCommentedOut = ({ input }: Rendered): boolean => existingConfig === undefined && input === undefined
+  const commentedOut = rendered.filter(isCommentedOut).map(({ environment }) => environment)
+  const active = rendered.filter((result) => !isCommentedOut(result))
+  if (active.length === 0)
+    throw new InputError('no environment renders; run kubewire init without --ci, and edit its file')
+  const { files, notes } = await ciFiles(config, active, gitPackage)
+  const commentedOutNames = commentedOut.map(({ name }) => name)
+  noteLines(output, [...titledListLines('commented out until they render', commentedOutNames), ...notes])
+  const gaps = existingConfig ? configGaps(rendered, proposal, render) : []
+  const content = printConfig(
+    active.map(({ environment }) => environment),
+    commentedOut,
+  )
+  for (const file of [{ path: configPath, content, gaps }, ...files]) writeCiFile(file, context)
+}
+
+/** `kubewire init --accept TARGET_BRANCH`: records the findings of `kubewire diff` as intended. */
+function runAccept({ values, given, output, directory, configPath, render }: InitContext): Promise<ExitCode> {
+  const config = configAt(directory)
+  if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
+  if (config === undefined) throw new UsageError(`--accept needs ${configPath}; run kubewire init --ci first`)
+  const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
+  // run-cli.ts leaves this flag `undefined` unless it was given, and a boolean is needed here.
+  const allowsDownloads = given.has('allow-downloads') && values['allow-downloads']
+  return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
+}
+
+function rejectExistingConfig({ values, configPath }: InitContext): void {
+  if (existsSync(configPath) && !values['dry-run'])
+    throw new UsageError(`${configPath} already exists; --dry-run prints a new proposal`)
+}
+
+/** Renders every environment, and prints the outcome of each, followed by advice on what needs the user's attention. */
+function renderWithAdvice(config: Config, { output, directory, render }: InitContext): readonly Rendered[] {
+  const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
+  if (rendered.length === 0) throw new InputError(`found no chart, kustomization or manifest in ${directory}`)
+  const inputs = rendered.flatMap(({ input }) => input ?? [])
+  noteLines(output, [...rendered.flatMap(({ lines }) => lines), ...adviceOn(config, inputs)])
+  return rendered
+}
 
 /** Returns a function that renders an environment. Environments that differ only in name are rendered once. */
 function cachedRenderer(output: Output): Render {
@@ -178,29 +217,25 @@ function configGaps(declared: readonly Rendered[], proposal: Config, render: Ren
 }
 
 /**
- * Writes one file, or prints it with `--dry-run`. With `--ci`, an existing file is kept, and `gaps` says how it is out
- * of date. If `content` is not a string, it maps file names to bytes, and `path` is the directory for the copy of
- * kubewire that the workflow runs.
+ * Writes one file of `--ci`, or prints it with `--dry-run`. An existing file is kept, and `gaps` says how it is out of
+ * date. If `content` is not a string, it maps file names to bytes, and `path` is the directory for the copy of kubewire
+ * that the workflow runs.
  */
-function writeOrPrint(
-  { path, content, gaps }: StarterFile,
-  { ci, 'dry-run': isDryRun }: { readonly ci: boolean; readonly 'dry-run': boolean },
-  output: Output,
-): void {
-  if (ci && existsSync(path)) {
+function writeCiFile({ path, content, gaps }: StarterFile, { values, output }: InitContext): void {
+  if (existsSync(path)) {
     const state = gaps.length > 0 ? `is out of date: ${gaps.join('; ')}` : 'exists'
     noteLines(output, [`kept ${path}, which ${state}`])
     return
   }
   const isText = typeof content === 'string'
-  if (isDryRun) {
-    if (isText) output.data(ci ? `--- # ${path}\n${content}` : content)
+  if (values['dry-run']) {
+    if (isText) output.data(`--- # ${path}\n${content}`)
     else noteLines(output, [`would copy kubewire to ${path}`])
     return
   }
   if (isText) writeNewFile(path, content)
   else for (const [name, bytes] of content) writeNewFile(join(path, name), bytes)
-  noteLines(output, [`wrote ${path}${ci ? '' : '; review it, then run kubewire lint'}`])
+  noteLines(output, [`wrote ${path}`])
 }
 
 function writeNewFile(file: string, content: string | Buffer): void {

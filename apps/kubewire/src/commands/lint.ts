@@ -15,7 +15,7 @@ import {
   unreadFindings,
   unreadPath,
 } from '@kubewire/analysis/internal'
-import { type Config, severities } from '@kubewire/manifests/internal'
+import { type Config, type Environment, severities } from '@kubewire/manifests/internal'
 import { type CliCommand, defineCommand, type Invocation } from '../command.ts'
 import { type ExitCode, exitCode, InputError, UsageError } from '../exit-code.ts'
 import { matchBaseline, updateBaseline } from '../input/baseline.ts'
@@ -70,6 +70,7 @@ export const command: CliCommand = defineCommand({
   },
 })
 
+/** `values` has the value of every flag, and `given` has the names of those that the user set. */
 type LintInvocation = Omit<Invocation<typeof flags>, 'args'>
 
 async function runLint(
@@ -78,30 +79,13 @@ async function runLint(
 ): Promise<ExitCode> {
   const environments = chosenEnvironments(flagValues, { takesAll: true })
   const values = withSettings(flagValues, given, environments[0]?.config)
-  const levels: readonly string[] = severities
-  // `severities` starts with the most severe, so this is `--fail-on` and everything above it.
-  const failingSeverities = levels.slice(0, levels.indexOf(values['fail-on']) + 1)
-  if (failingSeverities.length === 0) throw new UsageError('expected --fail-on error, warning or note')
+  const failingSeverities = severitiesAtLeast(values['fail-on'])
   const isFiltered = Boolean(values.namespace || values.selector)
   if (values['update-baseline'] && (values.baseline === '' || isFiltered))
     throw new UsageError(
       '--update-baseline needs --baseline FILE or lint.baseline in kubewire.yaml, and neither -n nor -l',
     )
-  const results: LintResult[] = []
-  /** The error message of each environment that failed to render, by environment name. */
-  const unrendered = new Map<string | undefined, string>()
-  // Without a kubewire.yaml, the loop runs once, with no environment.
-  for (const environment of environments.length > 0 ? environments : [undefined]) {
-    try {
-      results.push(
-        await lintEnvironment({ values: inEnvironment(values, given, environment), given, output }, environment?.name),
-      )
-    } catch (error) {
-      // With several environments, one that fails to render does not stop the others from being checked.
-      if (!(error instanceof InputError) || environments.length < 2) throw error
-      unrendered.set(environment?.name, error.message)
-    }
-  }
+  const { results, renderErrors } = await lintEnvironments(environments, { values, given, output })
   const allFindings = results.flatMap((result) => result.findings)
   const problems = results.flatMap((result) => result.problems)
   // The findings that the baseline applies to. Those suppressed by an annotation are excluded, and so are notes, except
@@ -110,7 +94,8 @@ async function runLint(
     ({ suppression, severity }) =>
       suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
   )
-  const baselined = knownFindings(values, unsuppressed, new Set(unrendered.keys()), output)
+  const baselined = knownFindings(values, unsuppressed, new Set(renderErrors.keys()), output)
+  // The report shows a finding of the baseline as suppressed, with no expiry date (`until`).
   const findings = allFindings.map((finding) =>
     baselined.has(finding)
       ? { ...finding, suppression: { until: '', reason: `listed in ${values.baseline}` } }
@@ -119,7 +104,7 @@ async function runLint(
   // Machine-readable reports also list unreadable input as findings. With text output, standard error shows it.
   const inputErrorFindings = [
     ...unreadFindings(problems),
-    ...[...unrendered.values()].map((message) => unreadPath(message)),
+    ...[...renderErrors.values()].map((message) => unreadPath(message)),
   ]
   output.data(printFindings([...(format === 'text' ? [] : inputErrorFindings), ...findings], format, version))
   const code = reportProblems(output, problems)
@@ -127,13 +112,50 @@ async function runLint(
   noteLines(output, [
     ...(suppressed === 0 ? [] : [`findings suppressed by annotations: ${suppressed}`]),
     ...results.flatMap((result) => result.notes),
-    ...[...unrendered.values()].map((message) => `not checked: ${message}`),
+    ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
   ])
-  if (unrendered.size > 0) return exitCode.unreadable
-  const fails =
-    problems.some(isRejection) ||
-    unsuppressed.some((finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity))
+  if (renderErrors.size > 0) return exitCode.unreadable
+  const hasFailingFinding = unsuppressed.some(
+    (finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity),
+  )
+  const fails = problems.some(isRejection) || hasFailingFinding
   return code === exitCode.fine && fails ? exitCode.findings : code
+}
+
+/** Returns the severity of `--fail-on` and all that are more severe. */
+function severitiesAtLeast(failOn: string): readonly string[] {
+  const mostSevereFirst: readonly string[] = severities
+  const index = mostSevereFirst.indexOf(failOn)
+  if (index < 0) throw new UsageError('expected --fail-on error, warning or note')
+  return mostSevereFirst.slice(0, index + 1)
+}
+
+interface LintRun {
+  readonly results: readonly LintResult[]
+  /** The error message of each environment that failed to render, by environment name. */
+  readonly renderErrors: ReadonlyMap<string | undefined, string>
+}
+
+/**
+ * Lints each environment, or the input that the flags name if there is none. With several environments, one that fails
+ * to render does not stop the others from being checked.
+ */
+async function lintEnvironments(
+  environments: readonly Environment[],
+  { values, given, output }: LintInvocation,
+): Promise<LintRun> {
+  const results: LintResult[] = []
+  const renderErrors = new Map<string | undefined, string>()
+  for (const environment of environments.length > 0 ? environments : [undefined]) {
+    try {
+      const environmentValues = inEnvironment(values, given, environment)
+      results.push(await lintEnvironment({ values: environmentValues, given, output }, environment?.name))
+    } catch (error) {
+      if (!(error instanceof InputError) || environments.length < 2) throw error
+      renderErrors.set(environment?.name, error.message)
+    }
+  }
+  return { results, renderErrors }
 }
 
 /**

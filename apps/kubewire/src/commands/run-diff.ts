@@ -1,6 +1,11 @@
 // The common part of `diff`, `dns diff`, `proxy diff` and `ingress diff`: reads the old and the new side, compares them
 // for each environment of kubewire.yaml, and merges the results. With `--live`, the old side is a running cluster, and
 // the new side is that cluster with the files applied.
+//
+// An environment is a named set of manifests, such as `staging`. Whatever kubewire cannot evaluate is listed under
+// `notCompared`. An entry there that differs between the sides is an "uncompared change", and fails the diff, unless
+// only "harmless" values differ: those that match a pattern in `diff.harmlessValues` of kubewire.yaml, such as
+// `image.tag`.
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
 import { isUnreadable, titledListLines } from '@kubewire/analysis/internal'
@@ -67,9 +72,12 @@ export async function compareSides<
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
   const { pairs } = sides
-  // `rest` has the edits that no environment renders, such as those of files that none reads. `harmless` lists the
-  // edits of harmless values only, and `paths` are suggestions for `diff.harmlessValues`.
-  const { differing: unrenderedEdits = [], harmless = [], paths = [] } = sides.rest ?? {}
+  // The edits that no environment renders, such as those of files that none reads.
+  const {
+    differing: unrenderedEdits = [],
+    harmless: harmlessEdits = [],
+    paths: suggestedPatterns = [],
+  } = sides.outsideChanges ?? {}
   output.progress?.('comparing', true)
   const results: { readonly name: string | undefined; readonly result: Result }[] = []
   for (const { before, after, environment } of pairs)
@@ -87,25 +95,30 @@ export async function compareSides<
   const problems = results.flatMap(({ result }) => result.problems)
   // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
   // than as errors.
-  const isRepaired = !pairs.some(({ after }) => after.problems.some(isUnreadable))
-  const repaired = isRepaired ? problems.map(({ position, object }) => position?.file ?? printRef(object)) : []
-  // The changes that are known without comparing an environment, and whose effect is therefore not determined.
-  const differing = [
-    ...titledListLines('what only the old side cannot read', [...new Set(repaired)]),
+  const isNewSideReadable = !pairs.some(({ after }) => after.problems.some(isUnreadable))
+  const repairedFiles = isNewSideReadable
+    ? problems.map(({ position, object }) => position?.file ?? printRef(object))
+    : []
+  // The uncompared changes that do not come from an environment's result.
+  const otherUncomparedChanges = [
+    ...titledListLines('what only the old side cannot read', [...new Set(repairedFiles)]),
     ...unrenderedEdits,
   ]
   return {
     format,
     sides,
-    uncomparedValues: [...new Set([...paths, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])])],
+    uncomparedValues: [
+      ...new Set([...suggestedPatterns, ...results.flatMap(({ result }) => result.uncomparedValues ?? [])]),
+    ],
     changesIn: (select) =>
       results.flatMap(({ name, result }) =>
         select(result).map((change) => (name === undefined ? change : { ...change, environment: name })),
       ),
-    notCompared: [...differing, ...linesOf((result) => result.notCompared), ...harmless],
-    uncomparedChanges: [...differing, ...linesOf((result) => result.uncomparedChanges ?? [])],
-    hasUncomparedChanges: differing.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
-    problems: isRepaired ? [] : problems,
+    notCompared: [...otherUncomparedChanges, ...linesOf((result) => result.notCompared), ...harmlessEdits],
+    uncomparedChanges: [...otherUncomparedChanges, ...linesOf((result) => result.uncomparedChanges ?? [])],
+    hasUncomparedChanges:
+      otherUncomparedChanges.length > 0 || results.some(({ result }) => result.hasUncomparedChanges),
+    problems: isNewSideReadable ? [] : problems,
   }
 }
 

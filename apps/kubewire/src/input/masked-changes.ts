@@ -52,6 +52,15 @@ interface Layering {
   readonly overrides: readonly string[]
 }
 
+/** A layering that may show a masked change. */
+interface Candidate {
+  readonly layering: Layering
+  /** This layering in every environment that has it. They differ in the values files that it omits. */
+  readonly sameLayerings: readonly Layering[]
+  /** An environment that deploys only this layering, for the old side and for the new side. */
+  readonly environments: readonly [before: Environment, after: Environment]
+}
+
 /** The chart or values file whose change is masked, and the fields that the change would edit. */
 export interface MaskedChange {
   readonly name: string
@@ -67,40 +76,51 @@ export function maskedChanges(
   pairs: readonly Rendered[],
   render: (environment: Environment) => Input,
 ): readonly MaskedChange[] {
-  const [{ config }] = sides
-  const isExcluded = excludedBy(config)
-  const layerings = groupBy(
-    pairs.flatMap((pair) => layeringsOf(pair, config)),
-    ({ chart, values }) => JSON.stringify([chart, values]),
-  )
-  // Keep the layerings that no environment already deploys, and whose files differ between the sides.
-  const candidates = [...layerings.values()].flatMap((sameLayerings) => {
-    // Several environments can share a layering. They differ in the values files that it omits.
-    const [layering] = sameLayerings
-    if (layering === undefined || isDeclared(layering, config)) return []
-    if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
-    const environments = sides.map((side) => environmentOf(layering, side.config))
-    const digests = environments.map((environment, i) => sides[i]?.index.digestOf(environment))
-    return digests[0] === digests[1] ? [] : { layering, sameLayerings, environments }
-  })
+  const candidates = findCandidates(sides, pairs)
   if (candidates.length === 0) return []
   // Object names differ between environments, so edits are matched only by field path and values.
   const keyOf = ({ path, before, after }: EditedField): string => JSON.stringify([path, before, after])
   const effectiveEdits = new Set(pairs.flatMap(({ before, after }) => editedFields(before, after)).map(keyOf))
-  return candidates.flatMap(({ layering, sameLayerings, environments }) => {
-    const [before, after] = environments.map((environment) => tryRender(() => render(environment)))
-    const name = layering.values.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
-    if (before === undefined || after === undefined) {
-      const hasNoEffect = effectiveEdits.size === 0
-      const edits = overriddenValues(sides, layering, sameLayerings, hasNoEffect)
-      return edits.length > 0 ? { name, edits } : []
-    }
+  const maskedEditsOf = (candidate: Candidate): readonly EditedField[] => {
+    const [before, after] = candidate.environments.map((environment) => tryRender(render, environment))
+    if (before === undefined || after === undefined)
+      return overriddenValues(sides, candidate, { hasNoEffect: effectiveEdits.size === 0 })
     const edits = editedFields(before, after).filter((edit) => !effectiveEdits.has(keyOf(edit)))
-    if (edits.length === 0) return []
-    const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(layering.environment) }))
-    // The section `changes` lists the differences that do not affect access.
-    return sections.some((section) => section !== 'changes') ? { name, edits } : []
+    return edits.length > 0 && affectsAccess(before, after, candidate.layering.environment) ? edits : []
+  }
+  return candidates
+    .map((candidate) => ({ name: nameOf(candidate.layering), edits: maskedEditsOf(candidate) }))
+    .filter(({ edits }) => edits.length > 0)
+}
+
+/** Returns the layerings that no environment deploys as they are, and whose files differ between the sides. */
+function findCandidates(
+  [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
+  pairs: readonly Rendered[],
+): readonly Candidate[] {
+  const { config } = oldSide
+  const isExcluded = excludedBy(config)
+  const layerings = pairs.flatMap((pair) => layeringsOf(pair, config))
+  const byChartAndValues = groupBy(layerings, ({ chart, values }) => JSON.stringify([chart, values]))
+  return [...byChartAndValues.values()].flatMap((sameLayerings): Candidate[] => {
+    const [layering] = sameLayerings
+    if (layering === undefined || isDeclared(layering, config)) return []
+    if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
+    const before = environmentOf(layering, oldSide.config)
+    const after = environmentOf(layering, newSide.config)
+    if (oldSide.index.digestOf(before) === newSide.index.digestOf(after)) return []
+    return [{ layering, sameLayerings, environments: [before, after] }]
   })
+}
+
+function affectsAccess(before: Input, after: Input, environment: Environment): boolean {
+  const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(environment) }))
+  // The report's section `changes` lists the differences that do not affect access.
+  return sections.some((section) => section !== 'changes')
+}
+
+function nameOf(layering: Layering): string {
+  return layering.values.length === 0 ? `the defaults of chart ${layering.chart}` : lastValuesFile(layering)
 }
 
 /**
@@ -114,11 +134,13 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
     // One layering for each proper prefix of the values files, and always one with none of them.
     return Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
       environment,
+      // `join` normalizes the path, so that `./web/` equals `web`.
       chart: join(chart, '.'),
       values: values.slice(0, count),
       overrides: values.slice(count),
     }))
   })
+  // A chart that both sides read, although no source names it, was reached through a Flux or Argo CD object.
   const gitOpsCharts = (before.readPaths ?? [])
     .filter((path) => after.readPaths?.includes(path) && isChart(join(root, path)))
     .map((path) => relative(directory, resolve(root, path)) || '.')
@@ -141,9 +163,9 @@ function environmentOf({ environment, chart, values }: Layering, config: Config)
   return { ...environment, config, sources: [{ chart, values: [...values] }] }
 }
 
-function tryRender(render: () => Input): Input | undefined {
+function tryRender(render: (environment: Environment) => Input, environment: Environment): Input | undefined {
   try {
-    return render()
+    return render(environment)
   } catch (error) {
     if (error instanceof InputError) return undefined
     throw error
@@ -157,16 +179,17 @@ function tryRender(render: () => Input): Input | undefined {
  */
 function overriddenValues(
   [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],
-  layering: Layering,
-  sameLayerings: readonly Layering[],
-  hasNoEffect: boolean,
+  { layering, sameLayerings }: Candidate,
+  { hasNoEffect }: { readonly hasNoEffect: boolean },
 ): readonly EditedField[] {
+  // Returns a digest of each value in the file, by its path, such as `ingress.hosts[0]`.
   const valuesIn = ({ config }: IndexedConfig, file: string): ReturnType<typeof leafDigests> => {
     const path = join(config.directory, file)
     return existsSync(path) ? leafDigests(parseOrText(readFileText(path))) : {}
   }
   // Helm replaces a list as a whole, so all items of a list share one key.
   const keyOf = (path: string): string => path.replace(/\[\d+\].*/, '')
+  // For each environment, the keys that its later values files set.
   const overridden = sameLayerings.map(
     ({ overrides }) =>
       new Set(overrides.flatMap((overrideFile) => Object.keys(valuesIn(newSide, overrideFile))).map(keyOf)),

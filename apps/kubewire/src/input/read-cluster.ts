@@ -209,21 +209,13 @@ async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeOb
   const objects: KubeObject[] = []
   for (const resource of served) objects.push(...(await listAllowed(readContext, resource)))
   if (values.namespace === '') return objects
-  const referenced = routesOf(snapshotOf(objects)).flatMap((route) => [
-    ...(route.spec?.parentRefs ?? []),
-    ...routeServices(route),
-  ])
-  const parents = [...((snapshotOf(objects) as GatewaySnapshot).listenerSets ?? [])].flatMap(
-    ({ spec }) => spec?.parentRef ?? [],
-  )
   const needed = [
     Services,
     EndpointSlices,
     ConfigMaps,
     ...served.filter(({ kind, isNamespaced }) => isNamespaced && !kind.endsWith('Route')),
   ]
-  const referencedNamespaces = new Set([...referenced, ...parents].flatMap((reference) => reference.namespace ?? []))
-  for (const namespace of referencedNamespaces) {
+  for (const namespace of referencedNamespaces(objects)) {
     if (namespace === values.namespace) continue
     for (const resource of needed)
       objects.push(...(await listAllowed({ ...readContext, values: { ...values, namespace } }, resource)))
@@ -231,16 +223,26 @@ async function listGatewayApi(readContext: ReadContext): Promise<readonly KubeOb
   return objects
 }
 
+/** Returns the namespaces that routes name for their parents and backends, and ListenerSets for their Gateways. */
+function referencedNamespaces(objects: readonly KubeObject[]): ReadonlySet<string> {
+  const snapshot = snapshotOf(objects)
+  const routeRefs = routesOf(snapshot).flatMap((route) => [...(route.spec?.parentRefs ?? []), ...routeServices(route)])
+  const listenerSets = [...((snapshot as GatewaySnapshot).listenerSets ?? [])]
+  const gatewayRefs = listenerSets.flatMap(({ spec }) => spec?.parentRef ?? [])
+  return new Set([...routeRefs, ...gatewayRefs].flatMap((reference) => reference.namespace ?? []))
+}
+
 /**
  * Lists a kind in the namespace of `-n`, or else cluster-wide. If a cluster-wide list is forbidden, it tries each
- * fallback namespace.
+ * fallback namespace. Unless the kind was listed cluster-wide, the namespaces that could be listed are added to
+ * `partial`.
  */
 async function listAllowed(readContext: ReadContext, resource: Resource<KubeObject>): Promise<readonly KubeObject[]> {
   const { values, fallbackNamespaces, partial, output } = readContext
   const { kind, group, plural, isNamespaced } = resource
   const key = partialKey(group, kind)
   if (values.namespace === '' || !isNamespaced) {
-    const clusterWide = await listAll(readContext, resource, '')
+    const clusterWide = await listAll(readContext, resource, allNamespaces)
     if (clusterWide !== undefined) return clusterWide
   }
   const lists: (readonly KubeObject[])[] = []
@@ -253,14 +255,16 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
     lists.push(objects ?? [])
   }
   // Report the gap, unless `-n` was given and its namespace could be listed.
-  if (!listedNamespaces.includes(values.namespace))
-    output.note(
-      `no permission to list ${plural}${listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`}; continuing without them\n`,
-    )
+  if (!listedNamespaces.includes(values.namespace)) {
+    const exceptions = listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`
+    output.note(`no permission to list ${plural}${exceptions}; continuing without them\n`)
+  }
   return lists.flat()
 }
 
-/** Lists all pages of a kind in a namespace (`''` for all). Returns `undefined` if the request is forbidden. */
+const allNamespaces = ''
+
+/** Lists all pages of a kind in a namespace or `allNamespaces`. Returns `undefined` if the request is forbidden. */
 async function listAll(
   { cluster, output }: ReadContext,
   resource: Resource<KubeObject>,
@@ -269,7 +273,7 @@ async function listAll(
   const { kind, plural } = resource
   const source = cluster.source(resource, {
     retries: true,
-    ...(namespace === '' ? {} : { namespace }),
+    ...(namespace === allNamespaces ? {} : { namespace }),
     // Secrets of other types are read by name, and only if something references them.
     ...(kind === 'Secret' ? { fieldSelector: 'type=kubernetes.io/tls' } : {}),
   })

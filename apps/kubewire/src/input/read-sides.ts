@@ -2,7 +2,10 @@
 // one pair of inputs for each environment whose files differ. Without it, there is a single pair.
 //
 // An environment is a named set of charts, kustomizations and manifests. If only the new side can be rendered, the
-// change is a "repair", which is reported as not compared instead of as an error.
+// change is a "repair", which is reported as not compared instead of as an error. A side without a kubewire.yaml
+// "borrows" the environments of the other side's file, or of the work tree's. The file of accepted changes lists
+// findings that are intended, and so do not fail the diff. A file's `id` is its path from the repository root.
+
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { type Input, readManifests } from '@kubewire/analysis'
@@ -70,7 +73,7 @@ export interface InputPair {
 export interface DiffSides {
   readonly pairs: readonly InputPair[]
   /** The differences that no pair shows, such as edits of files that no environment reads. */
-  readonly rest?: OutsideChanges
+  readonly outsideChanges?: OutsideChanges
   readonly accepted?: AcceptedFile | undefined
   /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
   readonly settings?: ProjectSettings['diff']
@@ -97,6 +100,7 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
       exclude: [...(flagValues.exclude ?? []), ...(accepted?.patterns ?? [])],
     }
     const configs = values.kustomize || ownConfigs.some(Boolean) ? ownConfigs : configsOfWorkTree(sides, output)
+    // The old side's kubewire.yaml, or else the new side's.
     const config = configs.find(Boolean)
     // Reject `--values`, `--set` and `--release` unless a side is itself a Helm chart.
     checkChartValues(values, config || values.kustomize ? [] : sides.map(({ path }) => path))
@@ -107,13 +111,16 @@ export async function readSides(args: readonly string[], flagValues: SideValues,
       const environment = config && chooseEnvironment(config, values.env)
       return { ...(await readOnePair(sides, values, environment, output)), settings: config?.settings.diff, accepted }
     }
-    const declared = (side: DiffSide, at: 0 | 1): DeclaredSide => ({
-      side,
-      config: configs[at] ?? borrowedConfig(config, side.path),
-      written: ownConfigs[at]?.settings,
-      isBorrowed: configs[at] === undefined,
-    })
-    return { ...(await readEnvironments(declared(oldSide, 0), declared(newSide, 1), values, output)), accepted }
+    const withConfig = (side: DiffSide): ConfiguredSide => {
+      const index = sides.indexOf(side)
+      return {
+        side,
+        config: configs[index] ?? borrowedConfig(config, side.path),
+        ownSettings: ownConfigs[index]?.settings,
+        isBorrowed: configs[index] === undefined,
+      }
+    }
+    return { ...(await readEnvironments(withConfig(oldSide), withConfig(newSide), values, output)), accepted }
   } catch (error) {
     if (!(error instanceof InputError)) throw error
     const message = sides.reduce((text, side) => side.displayPaths(text), error.message)
@@ -144,16 +151,11 @@ function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly
   })
 }
 
-async function readOnePair(
-  sides: readonly DiffSide[],
-  values: SideValues,
-  environment: Environment | undefined,
-  output: Output,
-): Promise<DiffSides> {
-  // `versionOf` returns a side's copy of a Helm values file (`--values`), or `undefined` if its revision lacks the
-  // file.
-  const { values: valuesFiles = [] } = values
-
+/**
+ * Rejects a Helm values file (`--values`) that no side has, and warns of those that both sides share. `versionOf`
+ * returns the path of a side's copy of a file, or `undefined` if its revision lacks the file.
+ */
+function checkValuesFiles(valuesFiles: readonly string[], sides: readonly DiffSide[], output: Output): void {
   const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
@@ -164,7 +166,21 @@ async function readOnePair(
     output,
     commonValuesFiles.map((file) => `both sides are rendered with the same ${file}, so a change of it does not show`),
   )
-  const files: Input[] = []
+}
+
+/**
+ * Reads each side as one input. With `--live`, `sides` has only NEW, and `environment` may say what to read from it.
+ */
+async function readOnePair(
+  sides: readonly DiffSide[],
+  values: SideValues,
+  environment: Environment | undefined,
+  output: Output,
+): Promise<DiffSides> {
+  const valuesFiles = values.values ?? []
+  checkValuesFiles(valuesFiles, sides, output)
+  // The inputs in the order of `sides`.
+  const inputs: Input[] = []
   // Read the new side first. If it renders and the old side does not, the change is a repair rather than an error.
   for (const side of sides.toReversed()) {
     const { path, versionOf, read } = side
@@ -176,21 +192,27 @@ async function readOnePair(
       ...(environment && { environment }),
     }
     try {
-      files.unshift(await read(() => readFiles(source, output)))
+      inputs.unshift(await read(() => readFiles(source, output)))
     } catch (error) {
       const needsRendering = ['Chart.yaml', 'kustomization.yaml'].some((name) => existsSync(join(path, name)))
-      const [newInput] = files
+      const [newInput] = inputs
       const isNewSideReadable = newInput !== undefined && !newInput.problems.some(isUnreadable)
       if (!needsRendering || !isNewSideReadable) throw error
       return {
         pairs: [],
-        rest: { differing: [describeRepair(side, error)], harmless: [], paths: [], edits: files.flatMap(allFieldsOf) },
+        outsideChanges: {
+          differing: [describeRepair(side, error)],
+          harmless: [],
+          paths: [],
+          edits: allFieldsOf(newInput),
+        },
       }
     }
   }
-  return { pairs: [pairOf(values.live ? await liveInputs(files, values, output) : files, values, environment)] }
+  return { pairs: [pairOf(values.live ? await liveInputs(inputs, values, output) : inputs, values, environment)] }
 }
 
+/** Applies the filters `-n` and `-l` to the old and the new input. */
 function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): InputPair {
   const [before, after] = selectInputs(inputs, values)
   if (before === undefined || after === undefined) throw new Error('two inputs are compared')
@@ -198,11 +220,11 @@ function pairOf(inputs: readonly Input[], values: SideValues, environment: Envir
 }
 
 /** A side with the kubewire.yaml that applies to it. */
-interface DeclaredSide {
+interface ConfiguredSide {
   readonly side: DiffSide
   readonly config: Config
   /** The content of this side's own kubewire.yaml, if it has one. */
-  readonly written: ProjectSettings | undefined
+  readonly ownSettings: ProjectSettings | undefined
   /** Whether this side has no kubewire.yaml, and uses the environments of the other side. */
   readonly isBorrowed: boolean
 }
@@ -215,12 +237,13 @@ interface IndexedSide extends Omit<SideFiles, 'unread'> {
   /** The paths and commits of the submodules that are not checked out, as one string to compare. */
   readonly submodules: string
   readonly byName: ReadonlyMap<string, Environment>
-  /** This list and `readPaths` are filled while the environments are rendered. */
+  /** The Helm templates of the rendered environments. `renderPairs` fills this list. */
   readonly templates: SideFiles['templates'][number][]
+  /** The files and directories that the rendered environments read. `renderPairs` fills this list. */
   readonly readPaths: string[]
 }
 
-function indexSide({ side, config, isBorrowed }: DeclaredSide): IndexedSide {
+function indexSide({ side, config, isBorrowed }: ConfiguredSide): IndexedSide {
   const index = indexFiles(config)
   return {
     side,
@@ -258,17 +281,25 @@ function changedEnvironments(
   return changed
 }
 
-/** Renders a pair for each changed environment, and collects the differences that no pair shows in `rest`. */
-async function readEnvironments(
-  oldSide: DeclaredSide,
-  newSide: DeclaredSide,
+/** The result of rendering the changed environments. */
+interface RenderedPairs {
+  readonly pairs: readonly InputPair[]
+  /** A report line for each environment that only the new side renders. */
+  readonly repairs: readonly string[]
+  /** All fields of those environments, which count as edited. */
+  readonly repairEdits: readonly EditedField[]
+}
+
+/** Renders each changed environment on both sides, and records in each side the templates and files that it read. */
+async function renderPairs(
+  sides: readonly [IndexedSide, IndexedSide],
   values: SideValues,
   output: Output,
-): Promise<DiffSides> {
-  const sides = [indexSide(oldSide), indexSide(newSide)] as const
-  const [oldIndexed, newIndexed] = sides
+): Promise<RenderedPairs> {
+  const [oldSide, newSide] = sides
   const changed = changedEnvironments(sides, values.env, output)
   const isExcluded = excludedBy(oldSide.config, values.exclude)
+  // A side that does not declare the environment gives an empty input.
   const render = async ({ side, byName, templates, readPaths }: IndexedSide, name: string): Promise<Input> => {
     const environment = byName.get(name)
     // Templates are collected per side, not per pair, because a template without output here may have output in another
@@ -283,59 +314,82 @@ async function readEnvironments(
     return input
   }
   const pairs: InputPair[] = []
-  const repaired: string[] = []
-  const edits: EditedField[] = []
+  const repairs: string[] = []
+  const repairEdits: EditedField[] = []
   for (const name of changed) {
     output.progress?.(`rendering ${name}`, true)
-    const after = await render(newIndexed, name)
+    const after = await render(newSide, name)
     try {
-      const before = await render(oldIndexed, name)
-      pairs.push(pairOf([before, after], values, sides.map(({ byName }) => byName.get(name)).find(Boolean)))
+      const before = await render(oldSide, name)
+      pairs.push(pairOf([before, after], values, oldSide.byName.get(name) ?? newSide.byName.get(name)))
     } catch (error) {
       if (after.problems.some(isUnreadable)) throw error
-      // Only the new side renders. All its fields count as edited, and its files count as read on the old side too.
-      repaired.push(describeRepair(oldSide.side, error))
-      edits.push(...allFieldsOf(after))
-      oldIndexed.readPaths.push(...(after.readPaths ?? []))
+      // Only the new side renders. Its files count as read on the old side too.
+      repairs.push(describeRepair(oldSide.side, error))
+      repairEdits.push(...allFieldsOf(after))
+      oldSide.readPaths.push(...(after.readPaths ?? []))
     }
   }
-  // Every environment that may read a changed file has now been rendered. So `filesOf` can treat a changed file that is
-  // missing from `readPaths` as read by no environment.
-  const acceptedId = relative(oldSide.config.root, join(oldSide.config.directory, values.accepted ?? ''))
+  return { pairs, repairs, repairEdits }
+}
+
+/**
+ * Returns the edits of Helm templates without output, and of files that no environment reads. Call it after
+ * `renderPairs`, so that a changed file that is missing from `readPaths` is known to be unread.
+ */
+function unrenderedChangesOf(
+  [oldSide, newSide]: readonly [IndexedSide, IndexedSide],
+  values: SideValues,
+): OutsideChanges {
+  const { root, directory, settings } = oldSide.config
+  const acceptedFileId = relative(root, join(directory, values.accepted ?? ''))
   const differs = (id: string): boolean =>
-    id !== acceptedId && oldIndexed.index.hashOf(id) !== newIndexed.index.hashOf(id)
+    id !== acceptedFileId && oldSide.index.hashOf(id) !== newSide.index.hashOf(id)
   const filesOf = (side: IndexedSide): SideFiles => ({
     ...side,
+    // With `--env`, the other environments were not rendered, so it is unknown which files are unread.
     unread: values.env === '' ? side.index.unread(side.readPaths, differs) : [],
   })
-  const settings = oldSide.config.settings.diff
-  const unread = unreadChanges(filesOf(oldIndexed), filesOf(newIndexed), settings)
+  return unreadChanges(filesOf(oldSide), filesOf(newSide), settings.diff)
+}
+
+/** Renders a pair for each changed environment, and collects the differences that no pair shows. */
+async function readEnvironments(
+  oldSide: ConfiguredSide,
+  newSide: ConfiguredSide,
+  values: SideValues,
+  output: Output,
+): Promise<DiffSides> {
+  const sides = [indexSide(oldSide), indexSide(newSide)] as const
+  const { pairs, repairs, repairEdits } = await renderPairs(sides, values, output)
+  const unrendered = unrenderedChangesOf(sides, values)
   // A masked change is an edit of a Helm chart or values file that later values files override or turn off in every
   // environment.
   const masked =
     values.env === ''
       ? maskedChanges(sides, pairs, (environment) => loadWholeEnvironment(environment, environmentOptions(values)))
       : []
-  const written = writtenSettings(oldSide, newSide)
-  const rest = {
-    ...unread,
+  const [oldSettings, newSettings] = settingsDigests(oldSide, newSide)
+  // `differing` has the lines for the report, and `edits` has the edited fields that they describe.
+  const outsideChanges = {
+    ...unrendered,
     differing: [
-      ...repaired,
-      ...changedValues(...written).differing,
-      ...unread.differing,
+      ...repairs,
+      ...changedValues(oldSettings, newSettings).differing,
+      ...unrendered.differing,
       ...titledListLines(
         'changes that take effect in no environment',
         masked.map(({ name }) => name),
       ),
     ],
     edits: [
-      ...edits,
-      ...editedValues(...written),
-      ...(unread.edits ?? []),
+      ...repairEdits,
+      ...editedValues(oldSettings, newSettings),
+      ...(unrendered.edits ?? []),
       ...masked.flatMap((change) => change.edits),
     ],
   }
-  return { pairs, rest, settings }
+  return { pairs, outsideChanges, settings: oldSide.config.settings.diff }
 }
 
 /**
@@ -352,13 +406,13 @@ const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readM
 type ValueDigests = Parameters<typeof changedValues>[0]
 
 /**
- * Returns the values of each side's kubewire.yaml. They are compared too, because an edit of sources or exclusions
- * could hide a change. A newly added file without exclusions is not compared.
+ * Returns a digest of each value in each side's kubewire.yaml. They are compared too, because an edit of sources or
+ * exclusions could hide a change. A newly added file without exclusions is not compared.
  */
-function writtenSettings(oldSide: DeclaredSide, newSide: DeclaredSide): readonly [ValueDigests, ValueDigests] {
+function settingsDigests(oldSide: ConfiguredSide, newSide: ConfiguredSide): readonly [ValueDigests, ValueDigests] {
   if (oldSide.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]
-  const digestsOf = ({ written }: DeclaredSide): ValueDigests =>
-    written === undefined ? [] : [[configName, leafDigests(written)]]
+  const digestsOf = ({ ownSettings }: ConfiguredSide): ValueDigests =>
+    ownSettings === undefined ? [] : [[configName, leafDigests(ownSettings)]]
   return [digestsOf(oldSide), digestsOf(newSide)]
 }
 
@@ -371,13 +425,21 @@ async function liveInputs(files: readonly Input[], values: ClusterValues, output
     readsWorkloads: true,
   })
   const applied = overlayObjects(live, planned)
-  return [live, applied].map((objects) => ({
+  const inputOf = (objects: Input['objects']): Input => ({
     objects,
+    // Fill in what a cluster would add: API defaults, addresses and endpoints.
     snapshot: snapshotOf(assumeObjects(objects.filter(isReadKind).map(withApiDefaults)).objects),
-    problems: objects === live ? [] : files.flatMap(({ problems }) => problems.filter(isUnreadable)),
-    // Keep the parts of the files that were not rendered, because they may differ from the cluster.
-    skipped: objects === live ? [] : files.flatMap(({ skipped = [] }) => skipped),
+    problems: [],
+    skipped: [],
     positions: new Map(),
-    ...(objects === live && wasAskedFor ? { wasAskedFor } : {}),
-  }))
+  })
+  // `wasAskedFor` tells an object that does not exist in the cluster from one that was merely not listed.
+  const before = { ...inputOf(live), ...(wasAskedFor && { wasAskedFor }) }
+  const after = {
+    ...inputOf(applied),
+    problems: files.flatMap(({ problems }) => problems.filter(isUnreadable)),
+    // Keep the parts of the files that were not rendered, because they may differ from the cluster.
+    skipped: files.flatMap(({ skipped = [] }) => skipped),
+  }
+  return [before, after]
 }

@@ -35,8 +35,12 @@ export interface SideFiles {
 }
 
 /**
- * The differences outside the compared objects. `edits` lists the edited fields. Their digest identifies the change in
- * the file of accepted changes (`--accepted`).
+ * The differences outside the compared objects.
+ *
+ * - `differing`: report lines for the changes that may affect access.
+ * - `harmless`: report lines for the other changes, such as of values listed in `diff.harmlessValues` of kubewire.yaml.
+ * - `paths`: suggested additions to `diff.harmlessValues`.
+ * - `edits`: the edited fields. Their digest identifies the change in the file of accepted changes (`--accepted`).
  */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
@@ -67,8 +71,10 @@ export function unreadChanges(
       .filter((file) => !valuesFiles.has(file.id))
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
     unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
-  const templateChanges = unrenderedChanges([templatesOf(oldSide), templatesOf(newSide)])
-  const valueChanges = changedValues(valuesOf(oldSide), valuesOf(newSide), settings?.harmlessValues)
+  const [oldTemplates, newTemplates] = [templatesOf(oldSide), templatesOf(newSide)]
+  const [oldValues, newValues] = [valuesOf(oldSide), valuesOf(newSide)]
+  const templateChanges = unrenderedChanges([oldTemplates, newTemplates])
+  const valueChanges = changedValues(oldValues, newValues, settings?.harmlessValues)
   const title = 'changed values files that no environment reads'
   return {
     differing: [...templateChanges.differing, ...titledListLines(title, valueChanges.differing)],
@@ -79,13 +85,14 @@ export function unreadChanges(
     ],
     paths: valueChanges.paths,
     edits: [
-      ...changedTemplates(templatesOf(oldSide), templatesOf(newSide)).differing.map((id) => ({
+      // A template is not compared value by value, so its edit has the empty path, which means the whole content.
+      ...changedTemplates(oldTemplates, newTemplates).differing.map((id) => ({
         name: id,
         path: '',
         before: digestWithIncludes(oldSide, id),
         after: digestWithIncludes(newSide, id),
       })),
-      ...editedValues(valuesOf(oldSide), valuesOf(newSide), settings?.harmlessValues),
+      ...editedValues(oldValues, newValues, settings?.harmlessValues),
     ],
   }
 }

@@ -36,8 +36,8 @@ export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<P
 }
 
 /**
- * Runs kubectl or Node.js. If the command has both, kubectl is a port-forward, and the Node.js script connects to its
- * local port.
+ * Runs kubectl or Node.js. `kubectl` has the arguments of the one, and `node` returns those of the other. If the
+ * command has both, kubectl is a port-forward, and `node` is given its local port to connect to.
  */
 async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
   if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
@@ -51,8 +51,10 @@ async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal
     if (port !== undefined) onListening(port)
   })
   const portOrResult = await Promise.race([listening, forward.ended])
+  // kubectl ended before it listened.
   if (typeof portOrResult !== 'string') return portOrResult
   const result = await start(process.execPath, node(portOrResult), deadline).ended
+  // Without an HTTP response, kubectl may be about to print the reason.
   if (!/^HTTP\//m.test(result.stdout)) await Promise.race([forward.ended, delay(forwardErrorMs, 0, { ref: false })])
   forward.stop()
   return { ...result, stderr: (await forward.ended).stderr }

@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
-import { Document, isMap, isNode, isScalar, isSeq, parseDocument, visit } from 'yaml'
+import { Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument, visit } from 'yaml'
 
 /** The assertions of one environment, by their top-level key in the scenario file. */
 export type GeneratedAssertions = { readonly [listKey in (typeof assertionKeys)[number]]: readonly object[] }
@@ -76,13 +76,6 @@ function updateList(
   const document = parseDocument(text)
   const { contents, errors } = document
   if (errors.length > 0 || !isMap(contents) || contents.flow) return undefined
-  const lineStart = (offset: number): number => text.lastIndexOf('\n', offset - 1) + 1
-  // `offset` is the exclusive end of a node, which may already be just past its newline.
-  const lineEnd = (offset: number): number => {
-    const newline = text.indexOf('\n', offset - 1)
-    return newline < 0 ? text.length : newline + 1
-  }
-  const withFinalNewline = (part: string): string => (part.endsWith('\n') ? part : `${part}\n`)
   const pair = contents.items.find(({ key }) => isScalar(key) && key.value === listKey)
   if (pair === undefined) {
     const lines = wanted.map((assertion) => printLine(listKey, assertion, '  ')).join('')
@@ -90,34 +83,46 @@ function updateList(
   }
   if (!isSeq(pair.value) || pair.value.flow) return undefined
   const items = pair.value.items.filter(isNode).map((node) => {
-    const [start = 0, end = 0] = node.range ?? []
-    const from = lineStart(start)
-    const to = lineEnd(end)
+    const { from, to } = linesOf(text, node)
     const value = node.toJS(document)
     const line = text.slice(from, to).trim()
-    return {
-      from,
-      to,
-      digest: digestOf(value),
-      isGenerated: line.startsWith('- {') && line.endsWith(checksumComment(listKey, value)),
-    }
+    const isGenerated = line.startsWith('- {') && line.endsWith(checksumComment(listKey, value))
+    return { from, to, digest: digestOf(value), isGenerated }
   })
+
+  // Assertions are compared by the digest of their content, so their formatting does not matter.
   const present = new Set(items.map(({ digest }) => digest))
   const wantedDigests = new Set(wanted.map(digestOf))
   const stale = items.filter(({ isGenerated, digest }) => isGenerated && !wantedDigests.has(digest))
   const listStart = pair.value.range[0]
-  const indent = ' '.repeat(listStart - lineStart(listStart))
+  const indent = ' '.repeat(listStart - lineStart(text, listStart))
   const added = wanted
     .filter((assertion) => !present.has(digestOf(assertion)))
     .map((assertion) => printLine(listKey, assertion, indent))
-  const end = items.at(-1)?.to ?? text.length
-  const keyLine = { from: lineStart(pair.key.range[0]), to: lineEnd(pair.key.range[1]) }
+
+  // Append after the last item first, and then remove from the end, so that the offsets of the items stay valid.
+  const listEnd = items.at(-1)?.to ?? text.length
+  let updated = text
+  if (added.length > 0) updated = withFinalNewline(text.slice(0, listEnd)) + added.join('') + text.slice(listEnd)
   // If the list becomes empty, remove its key too.
-  const removed = stale.length === items.length && added.length === 0 ? [keyLine, ...stale] : stale
-  const extended = added.length === 0 ? text : withFinalNewline(text.slice(0, end)) + added.join('') + text.slice(end)
-  return {
-    // Remove from the end, so that the earlier offsets stay valid.
-    text: removed.reduceRight((rest, { from, to }) => rest.slice(0, from) + rest.slice(to), extended),
-    kept: items.filter(({ isGenerated }) => !isGenerated).length,
-  }
+  const becomesEmpty = stale.length === items.length && added.length === 0
+  const removed = becomesEmpty ? [linesOf(text, pair.key), ...stale] : stale
+  for (const { from, to } of removed.toReversed()) updated = updated.slice(0, from) + updated.slice(to)
+  return { text: updated, kept: items.filter(({ isGenerated }) => !isGenerated).length }
+}
+
+/** Returns the offsets in `text` of the whole lines that a YAML node occupies. `to` is exclusive. */
+function linesOf(text: string, node: Pick<Node, 'range'>): { readonly from: number; readonly to: number } {
+  const [start = 0, end = 0] = node.range ?? []
+  // A node's end is exclusive, and may already be just past its newline.
+  const newline = text.indexOf('\n', end - 1)
+  return { from: lineStart(text, start), to: newline < 0 ? text.length : newline + 1 }
+}
+
+function lineStart(text: string, offset: number): number {
+  return text.lastIndexOf('\n', offset - 1) + 1
+}
+
+function withFinalNewline(text: string): string {
+  return text.endsWith('\n') ? text : `${text}\n`
 }

@@ -1,9 +1,21 @@
 // The schema of ingress scenario files (`requests`), which `kubewire test` validates against.
-// test/conformance/cases/ingress/README.md describes the keys.
+// A scenario has a cluster, and assertions about how the ingress controller serves it:
 //
-// `mapping` and `lenientMapping` take the required keys first, and then the optional ones. `lenientMapping` drops an
-// optional key whose value is blank and invalid, unless `assertions` lists that key. A "blank" is null, `''`, `[]`,
-// `{}`, `false` or `0`; see values.ts.
+//     manifests: [k8s]
+//     requests:
+//       - { host: shop.example.org, path: /tea, expect: { status: 200, backend: tea } }
+//
+// test/conformance/cases/ingress/README.md describes every key. The schemas are built from these helpers:
+//
+// - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
+// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertions` lists that key. A
+//   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
+// - `orBlank` reads a blank as `{}`, and `withoutBlanks` drops the blank items of a list.
+// - `normalized(convert, schema)` converts alternative spellings before it validates.
+// - `assertion` rejects an expectation that would compare nothing.
+// - `text`, `texts` and `textsByName` are a string, a list and a mapping of strings. `settingTexts` and
+//   `settingsByName` also drop null entries. `count` is an integer, and `presenceFlag` is a boolean for which `{}`
+//   means true.
 
 import { mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import type { IngressCase } from '@kubewire/nginx-gen/cases'
@@ -38,6 +50,7 @@ const range = normalized(
 )
 const ranges = mappingOf(range)
 
+/** The request as the backend must receive it. `true` or an empty value asserts only that some backend receives it. */
 const upstream = normalized(
   (value) => (value === true || isEmpty(value) ? {} : value),
   mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
@@ -54,11 +67,14 @@ const response = mapping(
     headers: textsByName,
     absentHeaders: texts,
     upstream,
+    // By header name, text that the backend must not receive.
     upstreamLacks: textsByName,
+    // The last request that a named backend must have received, and the backends that must receive none.
     seen: sequenceOf(
       mapping({ backend: text }, { method: text, path: text, headers: textsByName, body: text, bodyEmpty: boolean }),
     ),
     notSeen: texts,
+    // For a request with `repeat`: how often each backend and each status must occur, and whether one backend gets all.
     distribution: ranges,
     statuses: ranges,
     sameBackend: boolean,
@@ -81,6 +97,7 @@ const response = mapping(
     httpVersion: text,
     bodyLacks: textOrTexts,
     locationLacks: textOrTexts,
+    // The outcome of a `tcp` or `udp` request.
     reply: text,
     refused: boolean,
   },
@@ -107,11 +124,14 @@ const requests = sequenceOf(
       bodySize: count,
       client: normalized((value) => (isEmpty(value) ? '' : value), text),
       repeat: v.pipe(count, v.minValue(1)),
+      // The name of a cookie jar, which the scenario's requests can share.
       jar: text,
       sni: text,
       clientCert: text,
       rawPath: boolean,
+      // The HTTP version, such as `2`.
       http: text,
+      // Instead of an HTTP request: a TCP or UDP port, and the data to send to it.
       tcp: count,
       udp: count,
       send: text,
@@ -119,6 +139,7 @@ const requests = sequenceOf(
   ),
 )
 
+/** Assertions about the generated nginx.conf. */
 const config = mapping(
   {},
   {
@@ -132,6 +153,10 @@ const config = mapping(
   },
 )
 
+/**
+ * Objects for the admission webhook, each with the expected decision. The second form, a single mapping, needs the real
+ * webhook server, so `kubewire test` skips it and the error message does not offer it.
+ */
 const admission = v.union(
   [
     sequenceOf(
@@ -158,6 +183,7 @@ export const ingressSchema = lenientMapping(
   {},
   {
     ...fileKeys,
+    // The conformance suite marks a scenario that applies only to ingress-ts, or only on one platform, with these keys.
     deviation: v.unknown(),
     platform: v.unknown(),
     flags: settingTexts,
@@ -171,6 +197,7 @@ export const ingressSchema = lenientMapping(
         ),
       ),
     ),
+    // The simulated servers. The role `gate` is an authentication service, and with `refuse` nothing listens.
     backends: withoutBlanks(
       sequenceOf(
         lenientMapping(
@@ -180,6 +207,7 @@ export const ingressSchema = lenientMapping(
       ),
     ),
     requests,
+    // Each step changes the cluster, and may assert whether nginx reloads and how it then answers.
     steps: sequenceOf(
       orBlank(
         lenientMapping(
@@ -194,6 +222,7 @@ export const ingressSchema = lenientMapping(
     metrics: sequenceOf(mapping({}, { has: text, subset: boolean, type: text, absent: text })),
     status: sequenceOf(mapping({ kind: text, name: text, loadBalancer: sequenceOf(v.unknown()) }, { namespace: text })),
     flagErrors: sequenceOf(mapping({ flags: texts, message: text }, {})),
+    // Marks a security scenario, in which hostile objects must be either rejected or neutralized.
     safety: orBlank(lenientMapping({}, { outcome: text, apiServerAccepts: boolean })),
   },
   { assertions: ['requests', 'config', 'admission', 'metrics', 'status', 'flagErrors'] },

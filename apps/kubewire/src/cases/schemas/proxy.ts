@@ -1,10 +1,20 @@
 // The schema of proxy scenario files (`flows`), which `kubewire test` validates against.
-// test/conformance/cases/proxy/README.md describes the keys.
+// A scenario has a cluster and kube-proxy's `config`. Each of its `flows` asserts what happens to a new connection:
 //
-// `mapping` and `lenientMapping` take the required keys, then the optional ones. `lenientMapping` drops an optional key
-// whose value is invalid but "blank" (null, `''`, `[]`, `{}`, `false` or `0`), unless the key is listed in
-// `assertions`. `assertion` rejects an expectation that would compare nothing. `remarks` are ignored keys such as
-// `note`. See values.ts.
+//     from: { kind: pod, ip: 10.244.0.5 }
+//     to: { ip: 10.96.0.20, port: 80, protocol: TCP }
+//     expect: { dnat: ['10.244.1.7:8080'], masquerade: false }
+//
+// test/conformance/cases/proxy/README.md describes every key. The schemas are built from these helpers:
+//
+// - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
+// - `lenientMapping` also drops an optional key whose value is blank and invalid, unless `assertions` lists that key. A
+//   "blank" is null, `''`, `[]`, `{}`, `false` or `0`.
+// - `orBlank` reads a blank as `{}`, and `withoutBlanks` drops the blank items of a list.
+// - `normalized(convert, schema)` converts alternative spellings before it validates.
+// - `assertion` rejects an expectation that would compare nothing. `remarks` are ignored keys such as `note`.
+// - `text` is a string, `texts` and `settingTexts` are lists of strings, and `count` is an integer.
+
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
 import { mapping, mappingOf, sequenceOf } from '@kubewire/manifests/internal'
@@ -28,21 +38,21 @@ import {
   withoutBlanks,
 } from './values.ts'
 
-const family = v.picklist(['IPv4', 'IPv6'])
-/**
- * The schema of a `family:` value, which is case-insensitive and IPv4 if blank. The constant `family` above is the
- * strict form, for the keys of a mapping.
- */
-const ruleFamily = normalized((value) => (isBlank(value) ? 'IPv4' : value), keyword(family.options))
+/** An IP family as the key of a mapping, which must be spelled exactly. */
+const familyKey = v.picklist(['IPv4', 'IPv6'])
+/** An IP family as the value of `family:`, which is case-insensitive and IPv4 if blank. */
+const familyValue = normalized((value) => (isBlank(value) ? 'IPv4' : value), keyword(familyKey.options))
 const table = v.picklist(['filter', 'nat', 'mangle', 'raw'])
 const protocol = v.pipe(
   text,
   v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
 )
-/** Expected iptables rules, by family, table and chain. */
-const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), family)
+/**
+ * Expected rules as iptables-save prints them, by family, table and chain. In `savedChanges`, null is a deleted chain.
+ */
+const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), familyKey)
 /** Expected nftables objects, by family, object type and name. */
-const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), family)
+const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), familyKey)
 
 /**
  * Any word other than `node` and `pod`, such as `outside`, means `external`. A word within one edit of `node` or `pod`
@@ -86,25 +96,29 @@ const flow = mapping(
 const stateKeys = {
   ...remarks,
   flows: sequenceOf(flow),
+  // The whole content of a chain, as the input of iptables-restore (`rules`) or the output of iptables-save (`saved`).
   chains: sequenceOf(
     v.pipe(
       assertion(
-        mapping({ table, chain: text }, { ...remarks, family: ruleFamily, rules: texts, saved: texts }),
+        mapping({ table, chain: text }, { ...remarks, family: familyValue, rules: texts, saved: texts }),
         ({ rules, saved }) => rules !== undefined || saved !== undefined,
       ),
       v.transform((chain) => ({ rules: [], ...chain })),
     ),
   ),
-  rules: sequenceOf(lenientMapping({ table, rule: text }, { ...remarks, family: ruleFamily, saved: text })),
+  // Single rules that must exist, and chains or rules that must not.
+  rules: sequenceOf(lenientMapping({ table, rule: text }, { ...remarks, family: familyValue, saved: text })),
   absent: sequenceOf(
     assertion(
-      mapping({ table }, { ...remarks, family: ruleFamily, chain: text, contains: text, rule: text }),
+      mapping({ table }, { ...remarks, family: familyValue, chain: text, contains: text, rule: text }),
       ({ chain, contains, rule }) => hasContent([chain, contains, rule]),
     ),
   ),
+  // The open health check node ports, and the number of local endpoints that each reports.
   openPorts: listOf(count),
   healthCounts: mappingOf(count),
   noLocalEndpoints: mapping({}, { internal: count, external: count }),
+  // HTTP requests to the health check node ports.
   requests: sequenceOf(
     v.pipe(
       lenientMapping(
@@ -132,8 +146,12 @@ const sync = lenientMapping(
   },
   { assertions: ['rulesTotal'] },
 )
-/** The fields of an entry of a step's `conntrackTable`. */
-const conntrackEntryKeys = {
+
+// A step can create conntrack entries with either `conntrackTable` or `seed`, whose field names differ. Its `conntrack`
+// asserts which of them the sync keeps or deletes, and `remaining` lists the IDs that must be left.
+
+/** The fields of an entry of `conntrackTable`. */
+const conntrackTableKeys = {
   id: count,
   protocol,
   origSrc: text,
@@ -143,9 +161,10 @@ const conntrackEntryKeys = {
   replySrc: text,
   replyPort: count,
 }
-const seededSourceKeys = { src: text, srcPort: count }
-/** The required fields of a conntrack entry that a step's `seed` creates. */
-const seededKeys = {
+/** The optional fields of an entry of `seed`. */
+const optionalSeedKeys = { src: text, srcPort: count }
+/** The required fields of an entry of `seed`. */
+const requiredSeedKeys = {
   protocol,
   origDst: text,
   origDstPort: count,
@@ -154,14 +173,14 @@ const seededKeys = {
 }
 
 /** An expected entry may use the field names of either `conntrackTable` or `seed`, which differ. */
-const conntrackKeys = { ...conntrackEntryKeys, ...seededKeys, ...seededSourceKeys }
+const expectedEntryKeys = { ...conntrackTableKeys, ...requiredSeedKeys, ...optionalSeedKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
 const conntrackOutcome = assertion(
   lenientMapping(
     {},
-    { op: keyword(['keep', 'delete']), ...remarks, ...conntrackKeys },
-    { assertions: Object.keys(conntrackKeys) },
+    { op: keyword(['keep', 'delete']), ...remarks, ...expectedEntryKeys },
+    { assertions: Object.keys(expectedEntryKeys) },
   ),
   ({ op, id, origDst }) => hasContent([op, id, origDst]),
 )
@@ -176,13 +195,14 @@ const step = lenientMapping(
     forceFullSync: boolean,
     sync,
     sync6: sync,
+    // Text that the sync's input to iptables-restore must contain, or must not.
     restoreContains: texts,
     restoreLacks: texts,
     largeClusterMode: boolean,
     conntrackTable: sequenceOf(
-      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackEntryKeys, remarks)),
+      withDefaults({ origSrc: '0.0.0.0', origSrcPort: 0 }, mapping(conntrackTableKeys, remarks)),
     ),
-    seed: withoutBlanks(sequenceOf(lenientMapping(seededKeys, { ...remarks, ...seededSourceKeys }))),
+    seed: withoutBlanks(sequenceOf(lenientMapping(requiredSeedKeys, { ...remarks, ...optionalSeedKeys }))),
     conntrack: sequenceOf(conntrackOutcome),
     remaining: listOf(count),
     savedChanges: orBlank(savedRules),
@@ -239,6 +259,6 @@ const config = lenientMapping(
 /** The schema of a whole proxy scenario file. */
 export const proxySchema = lenientMapping(
   { config },
-  { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, family), steps: sequenceOf(orBlank(step)) },
+  { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, familyKey), steps: sequenceOf(orBlank(step)) },
   { assertions: [...Object.keys(stateKeys), 'ruleset'] },
 ) satisfies v.GenericSchema<unknown, ProxyCase>
