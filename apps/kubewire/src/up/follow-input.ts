@@ -38,17 +38,13 @@ export function followInput(server: Server, input: DemoInput, report: (text: str
   let digest = digestOfFiles(input)
   // The objects on the server, by `printRef`, as the files defined them at the last load.
   let applied: ReadonlyMap<string, KubeObject> = new Map()
-  let reported: readonly string[] = []
-  const reportNew = (lines: readonly string[]): void => {
-    for (const line of new Set(lines)) if (!reported.includes(line)) report(line)
-    reported = lines
-  }
+  const reportNew = withoutRepeats(report)
   const load = (): void => {
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
     const loaded = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
     // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
-    const wanted = new Map([...(problems.some(isUnreadable) ? applied : []), ...loaded])
+    const wanted = problems.some(isUnreadable) ? new Map([...applied, ...loaded]) : new Map(loaded)
     const rejections = writeDifference(server, applied, wanted)
     // A new object that the server rejected does not exist there, so it does not count as applied.
     applied = new Map([...wanted].filter(([key]) => applied.has(key) || !rejections.has(key)))
@@ -73,6 +69,15 @@ export function followInput(server: Server, input: DemoInput, report: (text: str
   load()
   let timer = setTimeout(poll, pollMs).unref()
   return { close: () => clearTimeout(timer) }
+}
+
+/** Returns a function that reports a list of lines, except those that were also in the previous list. */
+function withoutRepeats(report: (text: string) => void): (lines: readonly string[]) => void {
+  let previous: readonly string[] = []
+  return (lines) => {
+    for (const line of new Set(lines)) if (!previous.includes(line)) report(line)
+    previous = lines
+  }
 }
 
 /** Reads and renders the input. A directory without manifests gives no objects, rather than an error. */

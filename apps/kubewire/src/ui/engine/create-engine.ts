@@ -3,8 +3,9 @@
 //
 // The input is either a live cluster (`isCluster`) or manifests. For manifests, what a cluster would assign, such as
 // Pods and IP addresses, is made up ("assumed"). Each trace returns a `PathAnswer`: a diagram, a headline and steps.
+// Functions such as `urlPath` and `hopPath` build one from a simulator's result.
 
-import { type Diagnosis, explain, type Input, type RuleFinding } from '@kubewire/analysis'
+import { explain, type Input, type ProxySettings, type RuleFinding } from '@kubewire/analysis'
 import { ArgumentError } from '@kubewire/analysis/errors'
 import {
   type ClusterDns,
@@ -36,7 +37,6 @@ import {
 } from '@kubewire/analysis/internal'
 import { buildRuleset, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
 import {
-  type ClusterSnapshot,
   type IpFamily,
   type KubeObject,
   keyOf,
@@ -54,12 +54,12 @@ import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { connectionPath } from '../path/connection-path.ts'
 import { hopPath } from '../path/hop-path.ts'
 import { namePath } from '../path/name-path.ts'
-import { createObjectIndex } from '../path/object-index.ts'
+import { createObjectIndex, type ObjectIndex } from '../path/object-index.ts'
 import type { PathAnswer } from '../path/path.ts'
 import { gatewayPath, urlPath } from '../path/url-path.ts'
 import { assumedAddresses, withAddressPlaceholders } from './assumed-addresses.ts'
-import { type ClusterSummary, type MapService, summarizeCluster } from './summarize-cluster.ts'
-import { type ServiceSurvey, surveyService } from './survey-service.ts'
+import { type ClusterSummary, type MapService, type ServedRoutes, summarizeCluster } from './summarize-cluster.ts'
+import { type Conclusion, type ServiceSurvey, surveyService } from './survey-service.ts'
 import {
   type ConnectionTraceRequest,
   clientName,
@@ -88,6 +88,19 @@ export interface Engine {
   object(ref: ObjectRef): unknown
 }
 
+/** One version of the input, and the models of it that the traces share. Each function caches its result. */
+interface EngineContext {
+  readonly document: ClusterDocument
+  readonly input: Input
+  /** Finds the objects that own an IP address. */
+  readonly index: () => ObjectIndex
+  readonly dns: () => ClusterDns
+  /** The ingress controller's model of nginx (`value`), and the problems that it found. */
+  readonly ingress: () => Translation
+  /** The iptables rules that have been built so far, by IP family and node. */
+  readonly rulesets: Map<string, Ruleset>
+}
+
 /** Creates the engine for one version of the input. */
 export function createEngine(document: ClusterDocument): Engine {
   const { objects, flags, isCluster } = document
@@ -104,99 +117,13 @@ export function createEngine(document: ClusterDocument): Engine {
     ...(document.partial ? { partial: document.partial } : {}),
   }
   const inputProblems = [...document.problems.filter((problem) => !isReportedByLint(problem)), ...assumptions]
-  const index = once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects))))
-  const dns = once((): ClusterDns => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot)))
-  const ingress = once(() => findController(input, flags.ingressOptions).translation)
-  // The iptables rules that have been built so far, by IP family and node.
-  const rulesets = new Map<string, Ruleset>()
-
-  const traceConnection = (traceRequest: ConnectionTraceRequest): PathAnswer => {
-    // Resolving a name returns a snapshot too, which each following step builds on.
-    const from = resolveClientOrDestination(traceRequest.from, input)
-    const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
-    const addresses = { ...traceRequest, from: from.text, to: to.text }
-    const values = {
-      clusterCidrs: flags['cluster-cidr'],
-      masqueradeAll: flags['masquerade-all'],
-      node: traceRequest.node || nodeForPacket(addresses, to.snapshot),
-    }
-    const node = nodeOf(snapshot, values)
-    const packet = packetOf(addresses, to.snapshot, node)
-    const { family } = packet.destination
-    const key = `${family} ${values.node}`
-    const ruleset = rulesets.get(key) ?? buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).ruleset
-    rulesets.set(key, ruleset)
-    const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) })
-    return connectionPath(ruleset, trace, index())
-  }
-  const traceUrl = (traceRequest: UrlTraceRequest): PathAnswer => {
-    // The client is 192.0.2.99, a documentation address that represents the internet.
-    const request = requestOf([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
-    const { value: model } = ingress()
-    // `gatewayTrace` is set if a Gateway of this controller handles the request. Otherwise either another controller
-    // does, or this controller's Ingresses do.
-    const { gateway: gatewayTrace, branches } = simulateController(model, request)
-    const otherControllerResult =
-      gatewayTrace === undefined ? explainOtherController(input, model, request, flags.ingressOptions) : undefined
-    if (otherControllerResult !== undefined) return hopPath('', traceRequest.url, otherControllerResult)
-    const answer =
-      gatewayTrace === undefined
-        ? urlPath(model, request, branches[0], index())
-        : gatewayPath(model, request, gatewayTrace, branches, index())
-    return {
-      ...answer,
-      remarks: [...routeHints(snapshot, model, request, gatewayTrace).map(({ what }) => what), ...answer.remarks],
-    }
-  }
-  const traceName = async (traceRequest: NameTraceRequest): Promise<PathAnswer> => {
-    const { server } = dns()
-    const listener = plainListener(server)
-    const client = resolveClientOrDestination(traceRequest.client, input)
-    const answer = await simulateLookup(listener, client.snapshot, { ...traceRequest, client: client.text })
-    if (answer.tried.length === 0)
-      throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
-    return namePath(listener, traceRequest.type, answer, index())
-  }
-  const options = { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
-  const diagnose = ({ from, to: target }: ExplainTraceRequest): Promise<Diagnosis> => {
-    // The text is `[METHOD] URL`, so the URL is the last word.
-    const [to = '', method = 'GET'] = target.split(/\s+/).reverse()
-    return explain(input, { from, to, method }, options)
-  }
-  // Returns the verdict for a client on the internet. `unknown` is replaced with `login` if the route requires
-  // authentication, or with `restricted` if it admits only some source ranges.
-  const verdictFromOutside: Parameters<typeof surveyService>[2] = async (to) => {
-    const found = await explainVerdict(input, { from: '', to }, options)
-    if (found.verdict !== 'unknown') return found
-    const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
-    if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
-    const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
-    return isRestricted ? { ...found, verdict: 'restricted' } : found
-  }
-  const traceByKind = async (traceRequest: TraceRequest): Promise<PathAnswer> => {
-    switch (traceRequest.kind) {
-      case 'explain':
-        return hopPath(traceRequest.from, traceRequest.to, await diagnose(traceRequest))
-      case 'name':
-        return traceName(traceRequest)
-      case 'connection':
-        return traceConnection(traceRequest)
-      case 'url':
-        return traceUrl(traceRequest)
-    }
-  }
-  // Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers.
-  const gatewayRoutes = (): { rules: ReturnType<typeof servedRules>; streams: ReturnType<typeof servedStreams> } => {
-    if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
-    const { value: model } = ingress()
-    // `missingGateways` has the keys of the Gateways that are not in the input.
-    const { resolution, assumed: missingGateways } = resolveOtherGateways(snapshot, model.gateway?.resolution)
-    const rules = [...servedRules(model), ...servedRules({ gateway: { ports: resolution.gateways } })]
-    const gateways = [...(model.gateway?.resolution.gateways ?? []), ...resolution.gateways]
-    return {
-      rules,
-      streams: gateways.flatMap((gateway) => servedStreams(gateway, missingGateways.has(keyOf(gateway.object)))),
-    }
+  const context: EngineContext = {
+    document,
+    input,
+    index: once(() => createObjectIndex(snapshot, isCluster ? [] : assumedPods(appliedObjects(objects)))),
+    dns: once(() => startClusterDns(snapshot, flags.corefile ?? corefileOf(snapshot))),
+    ingress: once(() => findController(input, flags.ingressOptions).translation),
+    rulesets: new Map(),
   }
   const paths = sortedObjects(snapshot.ingresses).flatMap(servedPaths(input, flags.ingressOptions))
   const clients = podIndex(input.objects).all.map(({ ref }) => clientName(ref))
@@ -204,39 +131,148 @@ export function createEngine(document: ClusterDocument): Engine {
   // `withAddressPlaceholders` substitutes the placeholders, so that the page never shows an invented address.
   const assumed = isCluster ? new Map<string, string>() : assumedAddresses(input.objects, snapshot)
   const callersOf = once(() => callersOfServices(input))
-  const { rules, streams } = gatewayRoutes()
+  const routes = { paths, ...gatewayRoutes(context) }
   return {
-    summary: {
-      clients: [...new Set(clients)],
-      ...summarizeCluster(document, snapshot, assumed, paths, rules, streams),
-    },
-    trace: async (traceRequest) => withAddressPlaceholders(await traceByKind(traceRequest), assumed),
+    summary: { clients: [...new Set(clients)], ...summarizeCluster(document, snapshot, assumed, routes) },
+    trace: async (traceRequest) => withAddressPlaceholders(await trace(context, traceRequest), assumed),
     survey: async (service) => {
       const callers = callersOf()(service.ref)
-      return withAddressPlaceholders(await surveyService(service, callers, verdictFromOutside), assumed)
+      const survey = await surveyService(service, callers, (to) => verdictFromOutside(context, to))
+      return withAddressPlaceholders(survey, assumed)
     },
-    problems: () => uniqueProblems([...inputProblems, ...generatorProblems(snapshot, flags, dns, ingress)]),
+    problems: () => uniqueProblems([...inputProblems, ...generatorProblems(context)]),
     findings: () => document.findings ?? [],
-    object: ({ kind, namespace, name }) => {
-      const collection = snapshotKinds[kind] ?? gatewayKinds[kind as GatewayKind]
-      const isWanted = (object: KubeObject): boolean =>
-        object.kind === kind && object.metadata?.name === name && (object.metadata.namespace ?? namespace) === namespace
-      const found = input.objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
+    object: (ref) => {
+      const found = findObject(input, ref)
       return found && withAddressPlaceholders(found, assumed)
     },
   }
 }
 
-function generatorProblems(
-  snapshot: ClusterSnapshot,
-  flags: DocumentFlags,
-  dns: () => ClusterDns,
-  ingress: () => Translation,
-): readonly Problem[] {
+async function trace(context: EngineContext, traceRequest: TraceRequest): Promise<PathAnswer> {
+  switch (traceRequest.kind) {
+    case 'explain':
+      return traceEndToEnd(context, traceRequest)
+    case 'name':
+      return traceName(context, traceRequest)
+    case 'connection':
+      return traceConnection(context, traceRequest)
+    case 'url':
+      return traceUrl(context, traceRequest)
+  }
+}
+
+/** Follows a connection through every layer, as `kubewire explain` does. */
+async function traceEndToEnd(
+  { document, input }: EngineContext,
+  { from, to }: ExplainTraceRequest,
+): Promise<PathAnswer> {
+  // `to` is `[METHOD] DESTINATION`, so the destination is the last word.
+  const [destination = '', method = 'GET'] = to.split(/\s+/).reverse()
+  const diagnosis = await explain(input, { from, to: destination, method }, explainOptionsOf(document))
+  return hopPath(from, to, diagnosis)
+}
+
+function explainOptionsOf({ flags }: ClusterDocument): NonNullable<Parameters<typeof explain>[2]> {
+  return { ingress: flags.ingressOptions ?? {}, corefile: flags.corefile }
+}
+
+async function traceName({ input, dns, index }: EngineContext, traceRequest: NameTraceRequest): Promise<PathAnswer> {
+  const listener = plainListener(dns().server)
+  const client = resolveClientOrDestination(traceRequest.client, input)
+  const answer = await simulateLookup(listener, client.snapshot, { ...traceRequest, client: client.text })
+  if (answer.tried.length === 0)
+    throw new ArgumentError(`this Pod does not use the cluster DNS (${answer.notes.join('; ')})`)
+  return namePath(listener, traceRequest.type, answer, index())
+}
+
+function traceConnection(context: EngineContext, traceRequest: ConnectionTraceRequest): PathAnswer {
+  const { document, input, index, rulesets } = context
+  const { objects, flags } = document
+  const { snapshot } = input
+  // Resolving a workload's name gives the name of a Pod (`text`), and a snapshot in which that Pod exists.
+  const from = resolveClientOrDestination(traceRequest.from, input)
+  const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
+  const resolvedRequest = { ...traceRequest, from: from.text, to: to.text }
+  const nodeName = traceRequest.node || nodeForPacket(resolvedRequest, to.snapshot)
+  const settings = proxySettingsOf(flags, nodeName)
+  const node = nodeOf(snapshot, settings)
+  const packet = packetOf(resolvedRequest, to.snapshot, node)
+  const { family } = packet.destination
+  const key = `${family} ${nodeName}`
+  const ruleset = rulesets.get(key) ?? buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, family)).ruleset
+  rulesets.set(key, ruleset)
+  return connectionPath(ruleset, simulatePacket(ruleset, packet, { localAddresses: localAddresses(node) }), index())
+}
+
+function proxySettingsOf(flags: DocumentFlags, node: string): ProxySettings {
+  return { clusterCidrs: flags['cluster-cidr'], masqueradeAll: flags['masquerade-all'], node }
+}
+
+function traceUrl({ document, input, ingress, index }: EngineContext, traceRequest: UrlTraceRequest): PathAnswer {
+  // The client is 192.0.2.99, a documentation address that represents the internet.
+  const request = requestOf([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
+  const { value: model } = ingress()
+  // `gatewayTrace` is set if a Gateway of this controller handles the request. Otherwise either another controller
+  // does, or this controller's Ingresses do.
+  const { gateway: gatewayTrace, branches } = simulateController(model, request)
+  if (gatewayTrace === undefined) {
+    const diagnosis = explainOtherController(input, model, request, document.flags.ingressOptions)
+    const fromInternet = ''
+    if (diagnosis !== undefined) return hopPath(fromInternet, traceRequest.url, diagnosis)
+  }
+  const answer =
+    gatewayTrace === undefined
+      ? urlPath(model, request, branches[0], index())
+      : gatewayPath(model, request, gatewayTrace, branches, index())
+  const hints = routeHints(input.snapshot, model, request, gatewayTrace).map(({ what }) => what)
+  return { ...answer, remarks: [...hints, ...answer.remarks] }
+}
+
+/**
+ * Returns the verdict for a client on the internet. `unknown` is replaced with `login` if the route requires
+ * authentication, or with `restricted` if it admits only some source ranges.
+ */
+async function verdictFromOutside({ document, input }: EngineContext, to: string): Promise<Conclusion> {
+  const options = explainOptionsOf(document)
+  const found = await explainVerdict(input, { from: '', to }, options)
+  if (found.verdict !== 'unknown') return found
+  const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
+  if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
+  const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
+  return isRestricted ? { ...found, verdict: 'restricted' } : found
+}
+
+/** Returns the HTTP rules and the TCP/UDP/TLS ports of all Gateways, including those of other controllers. */
+function gatewayRoutes({ input: { snapshot }, ingress }: EngineContext): Pick<ServedRoutes, 'rules' | 'streams'> {
+  if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
+  const { value: model } = ingress()
+  const own = model.gateway?.resolution
+  // `missingGateways` has the keys of the Gateways that are not in the input.
+  const { resolution: others, assumed: missingGateways } = resolveOtherGateways(snapshot, own)
+  // `servedRules` takes a controller's model, of which it reads only the listeners.
+  const rules = [...servedRules(model), ...servedRules({ gateway: { ports: others.gateways } })]
+  const gateways = [...(own?.gateways ?? []), ...others.gateways]
+  return {
+    rules,
+    streams: gateways.flatMap((gateway) => servedStreams(gateway, missingGateways.has(keyOf(gateway.object)))),
+  }
+}
+
+/** Returns the object as written in the input, or else the inferred one from the snapshot. */
+function findObject({ objects, snapshot }: Input, { kind, namespace, name }: ObjectRef): unknown {
+  const collection = snapshotKinds[kind] ?? gatewayKinds[kind as GatewayKind]
+  const isWanted = (object: KubeObject): boolean =>
+    object.kind === kind && object.metadata?.name === name && (object.metadata.namespace ?? namespace) === namespace
+  return objects.findLast(isWanted) ?? (snapshot as GatewaySnapshot)[collection]?.get(name, namespace)
+}
+
+/** Returns the problems that the DNS server, kube-proxy and the ingress controller find in the input. */
+function generatorProblems({ document, input: { snapshot }, dns, ingress }: EngineContext): readonly Problem[] {
   const families: readonly IpFamily[] = [4, 6]
-  const values = { clusterCidrs: flags['cluster-cidr'], masqueradeAll: flags['masquerade-all'], node: '' }
+  const settings = proxySettingsOf(document.flags, '')
   const proxyProblems = families.flatMap(
-    (family) => buildRuleset(snapshot, proxyOptionsOf(snapshot, values, family)).problems,
+    (family) => buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, family)).problems,
   )
   const ingressProblems = snapshot.ingresses.size === 0 ? [] : ingress().problems
   return [...corefileProblems(dns), ...proxyProblems, ...ingressProblems]

@@ -27,6 +27,7 @@ import type { ClusterDocument } from '../cluster-document.ts'
 /** A Service as shown on the map. */
 export interface MapService {
   readonly ref: ObjectRef
+  /** The `spec.type`, or a label such as `not found` if the Service is missing. */
   readonly type: string
   /** The first cluster IP if the input states it, `headless`, or the external name. */
   readonly address: string
@@ -89,64 +90,48 @@ export interface ClusterSummary {
   readonly pods: readonly string[]
 }
 
+/** The routes from outside the cluster that Ingresses and Gateways serve. */
+export interface ServedRoutes {
+  /** The paths of the Ingresses. */
+  readonly paths: readonly ServedPath[]
+  /** The rules of HTTPRoutes and GRPCRoutes. */
+  readonly rules: readonly ServedRule[]
+  /** The TCP, UDP and TLS routes. */
+  readonly streams: readonly ServedStream[]
+}
+
 /**
- * Builds the summary. The keys of `assumed` are the IP addresses that were made up for the simulation. A made-up
- * cluster IP is omitted, and so are a Service's endpoints if all their addresses are made up.
- *
- * @param paths - the paths of the Ingresses
- * @param rules - the rules of HTTPRoutes and GRPCRoutes
- * @param streams - the TCP, UDP and TLS routes
+ * Builds the summary. Manifests lack the IP addresses that a cluster would assign, so the simulation makes them up.
+ * They are the keys of `assumed`. A made-up cluster IP is omitted, and so are a Service's endpoints if all their
+ * addresses are made up.
  */
 export function summarizeCluster(
   document: ClusterDocument,
   snapshot: GatewaySnapshot,
   assumed: ReadonlyMap<string, string>,
-  paths: readonly ServedPath[],
-  rules: readonly ServedRule[] = [],
-  streams: readonly ServedStream[] = [],
+  routes: ServedRoutes,
 ): ClusterSummary {
-  // These maps are keyed by the `namespace/name` of the backend Service. A path or rule without one has no valid key.
-  const pathsByService = groupBy(
-    paths,
-    ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
-  )
+  const entryPoints = entryPointsByService(snapshot, routes)
   const slices = slicesByService(snapshot)
-  const rulesByService = groupBy(rules, (rule) => backendKey(snapshot, rule))
-  const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
-  const entryPointsOf = (key: string): readonly MapEntryPoint[] =>
-    distinctEntryPoints([
-      ...(pathsByService.get(key) ?? []).map(ingressEntryPoint),
-      ...(rulesByService.get(key) ?? []).map(routeEntryPoint),
-      ...(streamsByService.get(key) ?? []).map(streamEntryPoint),
-    ])
   const services = sortedObjects(snapshot.services).map((service) => {
-    const full = mapService(service, entryPointsOf(keyOf(service)), slices.get(keyOf(service)) ?? [])
+    const key = keyOf(service)
+    const full = mapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
     const { endpoints = [], ...withoutEndpoints } = full
     const hasRealEndpoints = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
     return { ...(hasRealEndpoints ? full : withoutEndpoints), address: assumed.has(full.address) ? '' : full.address }
   })
-  const referencedKeys = new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])
-  const missing = [...referencedKeys].flatMap((key): MapService[] => {
-    const [namespace = '', name] = key?.split('/') ?? []
-    if (key === undefined || name === undefined || snapshot.services.get(name, namespace) !== undefined) return []
-    const type = document.isCluster ? 'not found' : 'not in the files'
-    const ref = { kind: 'Service', namespace, name }
-    return [
-      { ref, type, address: '', ports: [], firstPort: undefined, entryPoints: entryPointsOf(key), isMissing: true },
-    ]
-  })
+  const missing = missingServices(document, snapshot, entryPoints)
   const allServices = [...services, ...missing].sort(
     (a, b) => compareText(a.ref.namespace ?? '', b.ref.namespace ?? '') || compareText(a.ref.name, b.ref.name),
   )
 
+  const skippedManifests = (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')
+  const maxNamesPerGap = 1
   return {
     source: document.source,
     generation: document.generation,
     failure: document.failure,
-    gaps: describeSkipped(
-      (document.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest'),
-      1,
-    ),
+    gaps: describeSkipped(skippedManifests, maxNamesPerGap),
     counts: objectCounts(document, snapshot, allServices),
     services: allServices,
     nodes: sortedObjects(snapshot.nodes).map(({ metadata }) => metadata?.name ?? ''),
@@ -154,6 +139,46 @@ export function summarizeCluster(
       .filter(({ status }) => status?.podIP !== undefined)
       .map((pod) => keyOf(pod)),
   }
+}
+
+/** Returns the entry points of the routes, by the `namespace/name` of their backend Service. */
+function entryPointsByService(
+  snapshot: GatewaySnapshot,
+  { paths, rules, streams }: ServedRoutes,
+): ReadonlyMap<string, readonly MapEntryPoint[]> {
+  const pathsByService = groupBy(
+    paths,
+    ({ ingress, service }) => service && `${ingress.metadata?.namespace}/${service}`,
+  )
+  const rulesByService = groupBy(rules, (rule) => backendKey(snapshot, rule))
+  const streamsByService = groupBy(streams, ({ backend }) => `${backend.namespace}/${backend.name}`)
+  const byService = new Map<string, readonly MapEntryPoint[]>()
+  for (const key of new Set([...pathsByService.keys(), ...rulesByService.keys(), ...streamsByService.keys()])) {
+    // Skip the paths and rules that name no Service.
+    if (key === undefined) continue
+    const entryPoints = [
+      ...(pathsByService.get(key) ?? []).map(ingressEntryPoint),
+      ...(rulesByService.get(key) ?? []).map(routeEntryPoint),
+      ...(streamsByService.get(key) ?? []).map(streamEntryPoint),
+    ]
+    byService.set(key, distinctEntryPoints(entryPoints))
+  }
+  return byService
+}
+
+/** Returns a placeholder for each Service that a route refers to, but that is not in the input. */
+function missingServices(
+  { isCluster }: ClusterDocument,
+  snapshot: ClusterSnapshot,
+  byService: ReadonlyMap<string, readonly MapEntryPoint[]>,
+): readonly MapService[] {
+  const type = isCluster ? 'not found' : 'not in the files'
+  return [...byService].flatMap(([key, entryPoints]): MapService[] => {
+    const [namespace = '', name] = key.split('/')
+    if (name === undefined || snapshot.services.get(name, namespace) !== undefined) return []
+    const ref = { kind: 'Service', namespace, name }
+    return [{ ref, type, address: '', ports: [], firstPort: undefined, entryPoints, isMissing: true }]
+  })
 }
 
 function objectCounts(

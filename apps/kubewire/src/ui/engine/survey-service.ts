@@ -18,7 +18,8 @@ export interface ServiceSurvey extends ServiceCallers {
   readonly verdicts: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
 }
 
-type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
+/** The verdict for one entry point, with the backends that it reaches. */
+export type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
 
 /** Calls `explain` for each entry point of the Service. If that fails, the verdict is `unknown`. */
 export async function surveyService(

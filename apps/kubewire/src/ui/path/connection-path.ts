@@ -16,31 +16,35 @@ const packetCardId = 'question'
 
 /** Returns the diagram, headline and steps of a packet trace. */
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
-  // The chains that the packet visits in any outcome, and its transitions between them.
+  // A trace has several outcomes if a rule picks an endpoint at random. `walk` has the chains that the packet visits in
+  // any outcome, and its transitions between them.
   const walk = walkChains(trace.outcomes, packetCardId, endId)
   const explanation = explainPacket(trace)
   const steps = stepsByLocation(explanation)
-  const ends = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
-  const dim = dimmedChains(ruleset, walk)
+  const endCards = new Map(trace.outcomes.map((outcome) => [endId(outcome), endCard(outcome, index)]))
+  const dimmed = dimmedChains(ruleset, walk)
   const drafts: readonly CardDraft[] = [
     packetCard(trace, index),
     ...[...walk.visits.values()].map((visit) =>
       chainCard(ruleset, visit, jumpComment(ruleset, walk, visit), (location) => steps.get(location)),
     ),
-    ...dim.cards,
-    ...ends.values(),
+    ...dimmed.cards,
+    ...endCards.values(),
   ]
-  const wires = [...litWires(walk), ...dim.wires]
-  const ids = drafts.map(({ id }) => id)
+  const wires = [...litWires(walk), ...dimmed.wires]
+  const cards = assignColumns(drafts, wires, new Set(endCards.keys()))
+  return { ...summary(trace, index), path: collapsePath({ cards, wires }), explanation }
+}
+
+/** Gives each card its column (`layer`), which a `CardDraft` still lacks. The cards in `endIds` go in the last one. */
+function assignColumns(drafts: readonly CardDraft[], wires: readonly Wire[], endIds: ReadonlySet<string>): Card[] {
+  // `span` is the minimum number of columns by which a wire advances.
   const layers = layersOf(
-    ids,
+    drafts.map(({ id }) => id),
     wires.map(({ from, to }): LayerWire => ({ from, to, span: startsAtHook(from, to) ? 0 : 1 })),
   )
   const lastLayer = Math.max(...layers.values())
-  const cards = drafts.map((draft): Card => {
-    return { ...draft, layer: ends.has(draft.id) ? lastLayer : (layers.get(draft.id) ?? 0) }
-  })
-  return { ...summary(trace, index), path: collapsePath({ cards, wires }), explanation }
+  return drafts.map((draft) => ({ ...draft, layer: endIds.has(draft.id) ? lastLayer : (layers.get(draft.id) ?? 0) }))
 }
 
 /**
@@ -86,9 +90,10 @@ function jumpComment(
 ): string | undefined {
   for (const { from } of transitions.filter(({ to }) => to === id)) {
     const visit = visits.get(from)
-    const rules = visit === undefined ? [] : (ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? [])
+    if (visit === undefined) continue
+    const rules = ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? []
     // `visit.rules` has positions in the chain, which start at 1.
-    const jump = [...(visit?.rules ?? [])]
+    const jump = [...visit.rules]
       .map((position) => rules[position - 1])
       .find((rule) => rule?.target?.kind === 'jump' && rule.target.chain === chain)
     const comment = commentOf(jump)
@@ -155,20 +160,16 @@ function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {
 }
 
 function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
-  const endpointNames = [
-    ...new Set(
-      outcomes
-        .filter(isTranslated)
-        .map(({ packet }) => index.endpoint(packet.destination.text, packet.destinationPort).name),
-    ),
-  ]
-  const untranslatedOutcomes = [
-    ...new Set(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated)),
-  ]
+  const endpointNames = distinct(
+    outcomes
+      .filter(isTranslated)
+      .map(({ packet }) => index.endpoint(packet.destination.text, packet.destinationPort).name),
+  )
+  const untranslatedOutcomes = distinct(outcomes.filter((outcome) => !isTranslated(outcome)).map(describeUntranslated))
   const reaches =
     endpointNames.length === 1 ? `reaches ${endpointNames[0]}` : `reaches one of ${endpointNames.length} endpoints`
   const text = [...(endpointNames.length === 0 ? [] : [reaches]), ...untranslatedOutcomes].join(', or ')
-  const assumptions = [...new Set(outcomes.flatMap((outcome) => outcome.assumptions))]
+  const assumptions = distinct(outcomes.flatMap((outcome) => outcome.assumptions))
   const acceptedTone = endpointNames.length > 0 ? 'good' : 'plain'
   return {
     headline: text === '' ? 'Result unknown' : `${text.charAt(0).toUpperCase()}${text.slice(1)}`,
@@ -179,6 +180,10 @@ function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswe
       ...(isCut ? ['some branches are omitted'] : []),
     ],
   }
+}
+
+function distinct(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts)]
 }
 
 function describeUntranslated({ verdict, rejectsWith, packet }: Outcome): string {

@@ -3,7 +3,8 @@
 // dimmed.
 //
 // A `Trace` lists the steps that the simulated nginx took, and a `Decision` classifies the result, such as `proxied` or
-// `denied`. With weighted backends, a request has several branches, each with its own trace and decision.
+// `denied`. With weighted backends, a request has several branches, each with its own trace and decision. The `Model`
+// is the controller's translation of the Kubernetes objects into nginx servers, locations and backends.
 
 import { explainAnswer, explainGateway, printMatch } from '@kubewire/analysis/internal'
 import { groupBy, joinHostPort, type ObjectRef, printPercent, printRef } from '@kubewire/kube-model'
@@ -30,12 +31,19 @@ import { type Card, type CardLine, type PathAnswer, plainCard, type Tone, type W
 
 /**
  * A diagram under construction. Wires are the lines between cards. A card's `layer` is its column, and `isLit` means
- * that the request passes it. The request's own card has the ID `question`.
+ * that the request passes it. The `draw` functions add to it, and connect their cards to the card with the ID `from`.
  */
 interface Drawing {
   readonly cards: Card[]
   readonly wires: Wire[]
 }
+
+/** The ID of the first card, which shows the request. */
+const requestCardId = 'question'
+// The most cards that a column shows.
+const maxServers = 3
+const maxLocations = 5
+const maxRules = 5
 
 /** Returns the diagram, headline and steps of a request that Ingresses serve. */
 export function urlPath(
@@ -64,15 +72,31 @@ export function gatewayPath(
   branches: ControllerResult['branches'],
   index: ObjectIndex,
 ): PathAnswer {
-  const { listener, rules } = gatewayTrace
   const explanation = explainGateway(model, request, gatewayTrace)
-  const drawing: Drawing = {
-    cards: [requestCard(request)],
-    wires: [{ from: 'question', to: 'listener', isLit: true }],
+  const drawing: Drawing = { cards: [requestCard(request)], wires: [] }
+  const listener = drawListener(drawing, gatewayTrace)
+  const rule = drawRules(drawing, gatewayTrace, branches[0].trace, listener)
+  // A branch that nginx answers itself, such as the share of an invalid backend, determines the tone and remarks.
+  const answeredByNginx = branches.find((branch) => upstreamOf(branch) === '')
+  if (answeredByNginx !== undefined) drawNginxResponse(drawing, answeredByNginx.trace, rule)
+  drawBackends(drawing, weightedBackends(branches), rule, index)
+  const { trace, decision } = answeredByNginx ?? branches[0]
+  const { tone, remarks } = summary(trace, decision)
+  return {
+    headline: explanation.what.replace(/^./, (first) => first.toUpperCase()),
+    tone,
+    remarks: [...branches.flatMap(({ target }) => target?.failure ?? []), ...remarks],
+    path: collapsePath(drawing),
+    explanation,
   }
+}
+
+/** Adds the card of the Gateway's listener, and returns its ID. */
+function drawListener(drawing: Drawing, { listener }: GatewayTrace): string {
+  const id = 'listener'
   drawing.cards.push({
     ...plainCard,
-    id: 'listener',
+    id,
     kind: 'server',
     label: `listener ${listener.object.name}`,
     title: `${listener.hostname}:${listener.object.port}`,
@@ -80,7 +104,13 @@ export function gatewayPath(
     layer: 1,
     objects: [listener.ref],
   })
-  for (const [at, { route, rule, match }] of rules.slice(0, 5).entries()) {
+  drawing.wires.push({ from: requestCardId, to: id, isLit: true })
+  return id
+}
+
+/** Adds cards for the matching rules, of which the first wins. Returns the ID of its card, or else `from`. */
+function drawRules(drawing: Drawing, { rules }: GatewayTrace, trace: Trace, from: string): string {
+  for (const [at, { route, rule, match }] of rules.slice(0, maxRules).entries()) {
     const id = `rule ${at}`
     const isLit = at === 0
     drawing.cards.push({
@@ -92,40 +122,32 @@ export function gatewayPath(
       note: printMatch(match),
       isLit,
       layer: 2,
-      lines: isLit ? stepLines(withoutRoutingSteps(branches[0].trace)) : [],
+      lines: isLit ? stepLines(withoutRoutingSteps(trace)) : [],
       objects: [route],
     })
-    drawing.wires.push({ from: 'listener', to: id, isLit })
+    drawing.wires.push({ from, to: id, isLit })
   }
-  const from = rules.length > 0 ? 'rule 0' : 'listener'
-  // A branch is one possible outcome of the request. Group them by upstream, with `''` for those that nginx answers
-  // itself.
-  const byUpstream = groupBy(branches, ({ trace: { outcome } }) => (outcome.kind === 'proxy' ? outcome.upstream : ''))
-  const answered = byUpstream.get('')?.[0]
-  if (answered !== undefined) drawNginxResponse(drawing, answered.trace, from)
-  // The branches of one upstream have the same backends, so take those of the first, with the summed probability.
-  const serving = [...byUpstream.values()].flatMap((group) => {
+  return rules.length > 0 ? 'rule 0' : from
+}
+
+/** Returns the name of the upstream that a branch is proxied to, or `''` if nginx answers it itself. */
+function upstreamOf({ trace: { outcome } }: RequestBranch): string {
+  return outcome.kind === 'proxy' ? outcome.upstream : ''
+}
+
+/** Returns the backends of each upstream, with the summed probability of the branches that lead to it. */
+function weightedBackends(branches: ControllerResult['branches']): readonly ServingBackend[] {
+  return [...groupBy(branches, upstreamOf).values()].flatMap((group) => {
     const probability = group.reduce((sum, branch) => sum + branch.probability, 0)
-    return (group[0] ?? branches[0]).decision.backends.map(({ backend }) => ({
-      backend,
-      probability,
-    }))
+    // The branches of one upstream have the same backends.
+    const backends = group[0]?.decision.backends ?? []
+    return backends.map(({ backend }) => ({ backend, probability }))
   })
-  drawBackends(drawing, serving, from, index)
-  const { trace, decision } = answered ?? branches[0]
-  const { tone, remarks } = summary(trace, decision)
-  return {
-    headline: explanation.what.replace(/^./, (first) => first.toUpperCase()),
-    tone,
-    remarks: [...branches.flatMap(({ target }) => target?.failure ?? []), ...remarks],
-    path: collapsePath(drawing),
-    explanation,
-  }
 }
 
 /**
- * Returns the trace without the routing steps, which the rule's card already represents. Routing ends with the jump to
- * the settings class, the nginx location that routes with the same directives share.
+ * Returns the trace without the routing steps, which the rule's card already represents. The last routing step
+ * (`enters-class`) is the jump to the nginx location that has the directives of the chosen rule.
  */
 function withoutRoutingSteps(trace: Trace): Trace {
   const last = trace.steps.findLastIndex(({ fact }) => fact === 'enters-class')
@@ -134,24 +156,26 @@ function withoutRoutingSteps(trace: Trace): Trace {
 
 function requestCard({ scheme = 'http', method = 'GET', host, path = '/' }: SimulatedRequest): Card {
   const title = `${host}${path}`
-  return { ...plainCard, id: 'question', kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
+  return { ...plainCard, id: requestCardId, kind: 'question', label: `${method} ${scheme}`, title, layer: 0 }
 }
 
 /**
  * Returns the chosen server block with its neighbours. A host that only redirects is not among the model's servers, so
  * it has no neighbours.
  */
-function serversAround(model: Model, { server: chosen }: Trace, { server }: Decision): readonly SourceNode[] {
-  if (chosen === undefined) return []
-  if (server === undefined) return [chosen]
-  return neighbours(model.servers, model.servers.indexOf(server), 3).flatMap(([, other]) =>
-    other === server ? chosen : (hostBlock(model, other.host)?.server ?? []),
+function serversAround(model: Model, trace: Trace, decision: Decision): readonly SourceNode[] {
+  // The trace has the parsed `server` block, and the decision has the model's entry for the same host.
+  const chosenBlock = trace.server
+  if (chosenBlock === undefined) return []
+  if (decision.server === undefined) return [chosenBlock]
+  return neighbours(model.servers, model.servers.indexOf(decision.server), maxServers).flatMap(([, server]) =>
+    server === decision.server ? chosenBlock : (hostBlock(model, server.host)?.server ?? []),
   )
 }
 
 /** Adds a card for each server. Returns the ID of the chosen server's card, or else of the request's card. */
 function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Trace): string {
-  let chosen = 'question'
+  let chosen = requestCardId
   for (const [at, server] of servers.entries()) {
     const isLit = server === trace.server
     const id = `server ${at}`
@@ -169,21 +193,18 @@ function drawServers(drawing: Drawing, servers: readonly SourceNode[], trace: Tr
       lines: directiveLines(server),
       objects: [],
     })
-    drawing.wires.push({ from: 'question', to: id, isLit })
+    drawing.wires.push({ from: requestCardId, to: id, isLit })
   }
   return chosen
 }
 
-/**
- * Adds cards for the chosen location and its neighbours. Returns the ID of the chosen location's card, or else
- * `server`, the ID of the server's card.
- */
-function drawLocations(drawing: Drawing, trace: Trace, server: string): string {
+/** Adds cards for the chosen location and its neighbours. Returns the ID of its card, or else `from`. */
+function drawLocations(drawing: Drawing, trace: Trace, from: string): string {
   const chosen = trace.location[0]
   const locations = (trace.server?.children ?? []).filter(({ name }) => name === 'location')
-  if (locations.length === 0) return server
-  let last = server
-  for (const [at, location] of neighbours(locations, chosen === undefined ? 0 : locations.indexOf(chosen), 5)) {
+  const centre = chosen === undefined ? 0 : locations.indexOf(chosen)
+  let chosenId = from
+  for (const [at, location] of neighbours(locations, centre, maxLocations)) {
     const isLit = location === chosen
     const id = `location ${at}`
     const step = trace.steps.find(({ phase, node }) => phase === 'location' && node === location)
@@ -199,10 +220,10 @@ function drawLocations(drawing: Drawing, trace: Trace, server: string): string {
       lines: [...(isLit ? stepLines(trace) : []), ...directiveLines(location)],
       objects: originOf(location),
     })
-    drawing.wires.push({ from: server, to: id, isLit })
-    if (isLit) last = id
+    drawing.wires.push({ from, to: id, isLit })
+    if (isLit) chosenId = id
   }
-  return last
+  return chosenId
 }
 
 function drawBackends(drawing: Drawing, serving: readonly ServingBackend[], from: string, index: ObjectIndex): void {

@@ -1,7 +1,8 @@
 // Computes the positions of the boxes and arrows in the web UI's map, which flows from left to right. The text is
 // monospaced, so its width follows from its length.
 //
-// A box is either the Services of a namespace, a group of client Pods (`clients`), or the external clients (`outside`).
+// A box is either a group of Services, a group of client Pods (`clients`), or the external clients (`outside`). dagre
+// arranges the boxes in columns. This file then widens them and computes the arrows.
 import { Graph, layout } from '@dagrejs/dagre'
 import type { Box, MapArrow, MapGraph } from './map-graph.ts'
 
@@ -59,20 +60,16 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   const pathOf = ({ from, to }: MapArrow): string => {
     const start = graph.node(from)
     const end = graph.node(to)
-    const points: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
-    // Where an arrow passes through a column of boxes, it runs straight across that column's width.
-    const direction = Math.sign(end.x - start.x)
-    const bends = points.flatMap(({ x, y }) => {
-      const halfWidth = (direction * (columnWidths.get(x) ?? 0)) / 2
-      if (halfWidth === 0) return []
-      return [
-        { x: x - halfWidth, y },
-        { x: x + halfWidth, y },
-      ]
-    })
-    const startPoint = sideFacing(placed.get(from), bends[0] ?? end)
-    const endPoint = sideFacing(placed.get(to), bends.at(-1) ?? start)
-    return curveThrough([...startPoint, ...bends, ...endPoint])
+    // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
+    const waypoints: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
+    const bends = columnCrossings(waypoints, Math.sign(end.x - start.x), columnWidths)
+    const fromBox = placed.get(from)
+    const toBox = placed.get(to)
+    return curveThrough([
+      ...(fromBox ? [sideFacing(fromBox, bends[0] ?? end)] : []),
+      ...bends,
+      ...(toBox ? [sideFacing(toBox, bends.at(-1) ?? start)] : []),
+    ])
   }
   return {
     width,
@@ -80,6 +77,27 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
     boxes: [...placed.values()],
     arrows: arrows.map((arrow) => ({ ...arrow, path: pathOf(arrow) })),
   }
+}
+
+/**
+ * Returns the points at which an arrow enters and leaves each column that it crosses, so that it runs straight between
+ * that column's boxes. Waypoints between columns are dropped.
+ *
+ * @param direction - 1 for an arrow that points right, -1 for one that points left
+ */
+function columnCrossings(
+  waypoints: readonly Point[],
+  direction: number,
+  columnWidths: ReadonlyMap<number, number>,
+): readonly Point[] {
+  return waypoints.flatMap(({ x, y }) => {
+    const halfWidth = (direction * (columnWidths.get(x) ?? 0)) / 2
+    if (halfWidth === 0) return []
+    return [
+      { x: x - halfWidth, y },
+      { x: x + halfWidth, y },
+    ]
+  })
 }
 
 function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
@@ -96,10 +114,9 @@ function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
  * Returns the point on a box's left or right side that faces `bend`. dagre's own end points aim at the centre of the
  * box, which would make arrows cross neighbouring boxes.
  */
-function sideFacing(box: PlacedBox | undefined, bend: Point | undefined): readonly Point[] {
-  if (box === undefined || bend === undefined) return []
+function sideFacing(box: PlacedBox, bend: Point): Point {
   const y = Math.min(Math.max(bend.y, box.y + boxSizes.padding), box.y + box.height - boxSizes.padding)
-  return [{ x: bend.x < box.x ? box.x : box.x + box.width, y }]
+  return { x: bend.x < box.x ? box.x : box.x + box.width, y }
 }
 
 /** Returns an SVG path through the points that is horizontal at each of them. */

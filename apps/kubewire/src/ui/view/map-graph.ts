@@ -1,7 +1,10 @@
-// Builds the boxes and arrows of the web UI's map. An arrow means that NetworkPolicy allows a call, or that a Service
-// has an entry point (a URL) from outside the cluster. A click on an arrow opens a trace: the view that follows one
-// connection hop by hop. A verdict is the outcome of such a connection, such as `reaches`, `fails` or `login` (the
-// client needs credentials). A folded namespace is one that is collapsed into a single box.
+// Builds the boxes and arrows of the web UI's map. A box is a group of Services or of clients. An arrow means that
+// NetworkPolicy allows a call, or that a Service has an entry point (a URL) from outside the cluster.
+//
+// - A verdict is the outcome of a connection, such as `reaches`, `fails` or `login` (the client needs credentials).
+// - A trace is the view that follows one connection hop by hop. A click on an arrow opens it.
+// - A folded namespace is collapsed into a single box.
+import type { Callers } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import type { EntryPointVerdict, ServiceSurvey } from '../engine/survey-service.ts'
@@ -50,6 +53,7 @@ export type Surveyed = MapService & ServiceSurvey
 /** One client's connection to a Service: from outside through an entry point, or from a group of Pods. */
 interface Call {
   readonly service: Surveyed
+  /** The box to draw for the client, unless it already belongs to another box. */
   readonly client: Box
   /** The client's `printRef`, if the client is a single workload. */
   readonly workload?: string | undefined
@@ -63,7 +67,9 @@ const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unkno
 
 /** Builds the graph: a box for each group of Services and for each other client, and the arrows between them. */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
-  const callsTo = new Map(services.map((service) => [service, callsOf(service)]))
+  const callsTo = new Map(
+    services.map((service) => [service, [...callsFromOutside(service), ...callsFromPods(service)]]),
+  )
   const boxes = new Map<string, Box>()
   // The box of each Service and workload, by `printRef`.
   const boxByRef = new Map<string | undefined, Box>()
@@ -76,17 +82,18 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
     for (const ref of group.flatMap((service) => [service.ref, ...service.workloads])) boxByRef.set(printRef(ref), box)
   }
   const arrows = new Map<string, MapArrow>()
-  // The first call between two boxes determines their arrow.
+  // Sort the most permissive calls first, because the first call between two boxes determines their arrow.
   const sortedCalls = [...callsTo.values()]
     .flat()
     .sort((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
   for (const { service, client, workload, verdict, connection } of sortedCalls) {
     // A client gets a box of its own only if it is neither behind a Service nor in a folded namespace.
-    const from = boxByRef.get(workload) ?? boxes.get(`folded ${client.namespace}`) ?? client
+    const clientBox = boxByRef.get(workload) ?? boxes.get(foldedBoxId(client.namespace)) ?? client
+    boxes.set(clientBox.id, clientBox)
+    const from = clientBox.id
     const to = boxByRef.get(printRef(service.ref))?.id ?? ''
-    boxes.set(from.id, from)
-    if (from.id !== to && !arrows.has(`${from.id} ${to}`))
-      arrows.set(`${from.id} ${to}`, { from: from.id, to, verdict, connection })
+    const key = `${from} ${to}`
+    if (from !== to && !arrows.has(key)) arrows.set(key, { from, to, verdict, connection })
   }
   return { boxes: [...boxes.values()], arrows: [...arrows.values()] }
 }
@@ -119,48 +126,54 @@ function groupServices(
   return groupBy(services, groupKey).values()
 }
 
-function callsOf(service: Surveyed): readonly Call[] {
+function callsFromOutside(service: Surveyed): readonly Call[] {
   const outside: Box = { id: 'outside', kind: 'outside', lines: [{ text: 'outside' }] }
-  return [
-    ...service.entryPoints.map(
-      ({ url }): Call => ({
+  return service.entryPoints.map(({ url }) => ({
+    service,
+    client: outside,
+    verdict: service.verdicts[url]?.verdict ?? 'unknown',
+    connection: { from: '', to: url },
+  }))
+}
+
+/**
+ * Returns a call for each group of Pods that NetworkPolicy does not deny. `service.called` lists the Service's ports
+ * with these groups (`Callers`). A group's `scope` says whether it is one workload or one namespace, and is absent for
+ * a wider group such as "any Pod". Its `example` is one workload in the group, if there is any.
+ */
+function callsFromPods(service: Surveyed): readonly Call[] {
+  const calls: Call[] = []
+  for (const { ports, callers } of service.called) {
+    for (const group of callers) {
+      const { name, scope, access, example } = group
+      if (access === 'denied') continue
+      const namespace = scope === undefined ? undefined : example?.namespace
+      calls.push({
         service,
-        client: outside,
-        verdict: service.verdicts[url]?.verdict ?? 'unknown',
-        connection: { from: '', to: url },
-      }),
-    ),
-    // `called` has the Service's ports, grouped by the clients that they allow. A caller's `scope` says whether it is
-    // the workload `example` or that workload's whole namespace. Wider groups, such as "any Pod", have no `scope`.
-    ...service.called.flatMap(({ ports, callers }) =>
-      callers.flatMap(({ name, scope, access, example }): readonly Call[] => {
-        if (access === 'denied') return []
-        let text = name
-        if (scope === 'workload') text = example?.name ?? name
-        else if (scope === 'namespace') text = 'all its Pods'
-        return [
-          {
-            service,
-            client: {
-              id: `clients ${name}`,
-              kind: 'clients',
-              namespace: scope && example?.namespace,
-              lines: [{ text }],
-            },
-            workload: scope === 'workload' ? example && printRef(example) : undefined,
-            verdict: verdictOfAccess[access],
-            connection: example && { from: clientName(example), to: serviceAddress(service.ref, ports[0]) },
-          },
-        ]
-      }),
-    ),
-  ]
+        client: { id: `clients ${name}`, kind: 'clients', namespace, lines: [{ text: callersLabel(group) }] },
+        workload: scope === 'workload' && example ? printRef(example) : undefined,
+        verdict: verdictOfAccess[access],
+        connection: example && { from: clientName(example), to: serviceAddress(service.ref, ports[0]) },
+      })
+    }
+  }
+  return calls
+}
+
+/** Returns the text of a client box. It omits the namespace, which is the box's caption. */
+function callersLabel({ name, scope, example }: Callers): string {
+  if (scope === 'workload') return example?.name ?? name
+  return scope === 'namespace' ? 'all its Pods' : name
+}
+
+function foldedBoxId(namespace: string | undefined): string {
+  return `folded ${namespace}`
 }
 
 function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
   const published = services.filter(({ entryPoints }) => entryPoints.length > 0).length
   const text = `${services.length} ${services.length === 1 ? 'Service' : 'Services'}${published > 0 ? `, ${published} published` : ''}`
-  return { id: `folded ${namespace}`, kind: 'folded', namespace, lines: [{ text }] }
+  return { id: foldedBoxId(namespace), kind: 'folded', namespace, lines: [{ text }] }
 }
 
 function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {

@@ -1,5 +1,9 @@
 // Generates the checks of `kubewire up` for arbitrary manifests, from their Services and Ingresses. examples/shop has a
 // fixed list instead (see registry.ts).
+//
+// `kubewire up` runs a demo cluster on one machine, with mock Pods. A check is a command and its expected output. The
+// command runs in the network namespace of a Pod (`client`) or of an external client (`outside`). A check with
+// `isInTour` is also printed after startup, for the user to try. One with `needsNode` needs kube-proxy-ts, and so root.
 
 import { readyEndpoints, sampleUrl, slicesOf } from '@kubewire/analysis/internal'
 import type { Cluster, Resource } from '@kubewire/informer'
@@ -79,10 +83,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const { name = '', namespace = '' } = service.metadata ?? {}
   const dnsName = `${name}.${namespace}.svc.cluster.local`
   const isReady = readyEndpoints(slicesOf(snapshot, service)).length > 0
-  // `isInTour` prints the check's command after startup, for the user to try. `needsNode` marks a check that needs the
-  // network namespaces and kube-proxy-ts, and therefore root.
   const dnsOptions = { isInTour: true }
-  const connectionOptions = { isInTour: true, needsNode: true }
   if (type === 'ExternalName') {
     const target = service.spec?.externalName ?? ''
     const reduceOutput = (output: string): string => output.split('\n')[0] ?? ''
@@ -102,19 +103,23 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const port = ports.find(({ protocol = 'TCP' }) => protocol === 'TCP')?.port
   if (port === undefined) return checks
   const url = `http://${joinHostPort(clusterIP, port)}/`
-  const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
-  // curl runs in the network namespace `client`. A mock Pod replies `NAME at ADDRESS got GET / host …`, and curl's exit
-  // code 7 means that it could not connect.
-  const connectionCheck = isReady
-    ? programCheck(`${namespace}/${name} answers`, 'client', [...curl, url], / got GET \/ host /, connectionOptions)
-    : programCheck(
-        `${namespace}/${name} has no endpoints and refuses connections`,
-        'client',
-        [...curl, '-o', '/dev/null', '-w', 'exit %{exitcode}', url],
-        'exit 7',
-        { needsNode: true },
-      )
-  return [...checks, connectionCheck]
+  const serviceName = `${namespace}/${name}`
+  return [...checks, isReady ? respondsCheck(serviceName, url) : refusesCheck(serviceName, url)]
+}
+
+const curl = ['curl', '-sS', '-g', '--max-time', '10'] as const
+
+/** Checks that a mock Pod replies, which it does with `NAME at ADDRESS got GET / host …`. */
+function respondsCheck(serviceName: string, url: string): DemoCheck {
+  const options = { isInTour: true, needsNode: true }
+  return programCheck(`${serviceName} answers`, 'client', [...curl, url], / got GET \/ host /, options)
+}
+
+/** Checks that curl cannot connect, which it reports with exit code 7. */
+function refusesCheck(serviceName: string, url: string): DemoCheck {
+  const title = `${serviceName} has no endpoints and refuses connections`
+  const command = [...curl, '-o', '/dev/null', '-w', 'exit %{exitcode}', url] as const
+  return programCheck(title, 'client', command, 'exit 7', { needsNode: true })
 }
 
 type Settings = { readonly [key: string]: string }
@@ -155,7 +160,7 @@ export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): read
     const { protocol, host } = new URL(url)
     const httpsRedirectPattern = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''
     const expected = new RegExp(`^(?:${statuses})\\b${httpsRedirectPattern}`)
-    // `outside` is the network namespace of the external client.
+
     const check = programCheck(`${keyOf(ingress)} serves ${url}`, 'outside', command, expected, { isInTour: true })
     return { ...check, needsIngress: true }
   })
