@@ -1,6 +1,7 @@
 // Implements `kubewire dns compare`. It sends sample queries to a running DNS server, and compares the replies with
 // those that dns-core computes from the same Corefile and objects. In this file, `theirs` is the running server's reply
-// and `ours` is Kubewire's.
+// and `ours` is Kubewire's. Each query gets a verdict: `same`, `different` or `not compared`. With the last two, the
+// `witness` is the query and both replies, as the report prints them.
 
 import {
   type DnsRecord,
@@ -93,36 +94,51 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
     printVersion('CoreDNS', version),
     ...noteOn('files from its ConfigMap and coredns-custom', Object.keys(files)),
   ]
-  const sampleResults: SampleResult[] = []
-  // The differences that the next round must confirm. Undefined before the first round.
-  let pending: QueryResult[] | undefined
-  for (let round = 1; ; round++) {
-    const previousResults = new Map(
-      pending?.map(({ sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]),
-    )
-    const toRepeat = pending?.map(({ sampleQuery }) => sampleQuery)
-    const { results, notes } = await runRound(ports, round === 1 ? first : await ports.read(), changes, toRepeat)
-    if (round === 1) inputNotes.push(...notes)
-    pending = []
-    for (const result of results) {
-      const { sampleQuery, compared } = result
-      const isConfirmed = previousResults.get(sampleQuery) === JSON.stringify(compared)
-      if (compared.verdict === 'same' || isConfirmed) sampleResults.push(compared)
-      else if (round < maxRounds) pending.push(result)
-      else sampleResults.push({ ...compared, verdict: 'not compared', cause: 'the answers keep changing' })
-    }
-    if (pending.length === 0) break
-    const maxTtlSeconds = pending.reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
-    const seconds = 1 + Math.min(maxTtlSeconds, maxWaitSeconds)
-    ports.progress(`${pending.length} answers differ; asking again in ${seconds} s`, true)
-    await ports.sleep(seconds * 1000)
-  }
-  return comparisonOf('queries', sampleResults, {
+  const { results, notes } = await runRound(ports, first, changes)
+  return comparisonOf('queries', await confirmDifferences(ports, results, changes), {
     limits: limitations,
-    read: inputNotes,
+    read: [...inputNotes, ...notes],
     // Each entry is `[change, affectedObjects?]`.
     changes: version ? changes.map((change) => [change]) : [],
   })
+}
+
+/**
+ * Repeats each query whose verdict is not `same`, until two consecutive rounds give the same result or `maxRounds` is
+ * reached. Returns the final result of every query.
+ */
+async function confirmDifferences(
+  ports: DnsComparePorts,
+  firstResults: readonly QueryResult[],
+  changes: readonly VersionChange[],
+): Promise<readonly SampleResult[]> {
+  const finalResults: SampleResult[] = []
+  let results = firstResults
+  // The results of the previous round, as JSON.
+  let previousResults = new Map<SampleQuery, string>()
+  for (let round = 1; ; round++) {
+    const unconfirmed: QueryResult[] = []
+    for (const result of results) {
+      const { sampleQuery, compared } = result
+      const isConfirmed = previousResults.get(sampleQuery) === JSON.stringify(compared)
+      if (compared.verdict === 'same' || isConfirmed) finalResults.push(compared)
+      else if (round < maxRounds) unconfirmed.push(result)
+      else finalResults.push({ ...compared, verdict: 'not compared', cause: 'the answers keep changing' })
+    }
+    if (unconfirmed.length === 0) return finalResults
+    await waitForCacheExpiry(ports, unconfirmed)
+    previousResults = new Map(unconfirmed.map(({ sampleQuery, compared }) => [sampleQuery, JSON.stringify(compared)]))
+    const toRepeat = unconfirmed.map(({ sampleQuery }) => sampleQuery)
+    results = (await runRound(ports, await ports.read(), changes, toRepeat)).results
+  }
+}
+
+async function waitForCacheExpiry(ports: DnsComparePorts, results: readonly QueryResult[]): Promise<void> {
+  const maxTtlSeconds = results.reduce((max, { ttlSeconds }) => Math.max(max, ttlSeconds), 0)
+  const seconds = 1 + Math.min(maxTtlSeconds, maxWaitSeconds)
+  const isSlow = true
+  ports.progress(`${results.length} answers differ; asking again in ${seconds} s`, isSlow)
+  await ports.sleep(seconds * 1000)
 }
 
 function noteOn(title: string, names: readonly string[]): readonly string[] {
@@ -137,7 +153,7 @@ async function runRound(
   ports: DnsComparePorts,
   { input, corefile }: Awaited<ReturnType<DnsComparePorts['read']>>,
   changes: readonly VersionChange[],
-  toRepeat: readonly SampleQuery[] | undefined,
+  toRepeat?: readonly SampleQuery[],
 ): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
@@ -151,26 +167,14 @@ async function runRound(
     const sampleQueries = toRepeat ?? dnsSampleQueries(zones, [...input.snapshot.services], blocks, files)
     // The Services whose cluster IP or endpoints are not in the input, and were inferred.
     const inferredServices = assumedServices(input)
-    const results: (QueryResult | undefined)[] = []
-    // The concurrent workers share this iterator, so each query is sent once.
-    const remaining = sampleQueries.entries()
-    const sendRemaining = async (): Promise<void> => {
-      for (const [index, sampleQuery] of remaining) {
-        ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
-        const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
-        const answer = await listener.answer(query)
-        if (answer.kind === 'reply' && !needsUpstream(sampleQuery, answer.reply)) {
-          const isAssumed = inferredServices.has(sampleQuery.service ?? '')
-          results[index] = resultOf(sampleQuery, await ports.ask(query), answer.reply, { isAssumed, changes })
-        } else if (sampleQuery.isClusterRecord) {
-          // Other queries that need an upstream server are skipped.
-          const witness = witnessOf(sampleQuery, 'not asked', 'not known')
-          const compared = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
-          results[index] = { sampleQuery, compared, ttlSeconds: 0 }
-        }
-      }
-    }
-    await Promise.all(Array.from({ length: concurrentQueries }, sendRemaining))
+    const results = await mapConcurrently(sampleQueries, async (sampleQuery, index) => {
+      ports.progress(`asking ${index + 1} of ${sampleQueries.length} queries`)
+      const query = queryOf(sampleQuery.name, sampleQuery.type, { transport: 'tcp' })
+      const answer = await listener.answer(query)
+      if (answer.kind !== 'reply' || needsUpstream(sampleQuery, answer.reply)) return upstreamResult(sampleQuery)
+      const isAssumed = inferredServices.has(sampleQuery.service ?? '')
+      return resultOf(sampleQuery, await ports.ask(query), answer.reply, { isAssumed, changes })
+    })
     const answered = new Set(results.map((result) => result?.sampleQuery.name))
     // The names from a Service or the Corefile for which every query was skipped.
     const forwarded = sampleQueries.flatMap(({ name, isConfiguredName }) =>
@@ -184,6 +188,29 @@ async function runRound(
   } finally {
     server.close()
   }
+}
+
+/** Maps the items with up to `concurrentQueries` calls at a time. The results are in the order of the items. */
+async function mapConcurrently<T, R>(items: readonly T[], map: (item: T, index: number) => Promise<R>): Promise<R[]> {
+  const results: R[] = []
+  // The workers share this iterator, so each item is taken once.
+  const remaining = items.entries()
+  const work = async (): Promise<void> => {
+    for (const [index, item] of remaining) results[index] = await map(item, index)
+  }
+  await Promise.all(Array.from({ length: concurrentQueries }, work))
+  return results
+}
+
+/**
+ * Returns the result of a query that needs an upstream server, and is therefore not sent. The report lists it only if
+ * it is for a record of the cluster, and any other gets no result.
+ */
+function upstreamResult(sampleQuery: SampleQuery): QueryResult | undefined {
+  if (!sampleQuery.isClusterRecord) return undefined
+  const witness = witnessOf(sampleQuery, 'not asked', 'not known')
+  const compared = { verdict: 'not compared', cause: 'the answer depends on another server', witness } as const
+  return { sampleQuery, compared, ttlSeconds: 0 }
 }
 
 /**
@@ -306,7 +333,8 @@ function printOtherSections({ authority, additional }: Reply): string {
  */
 function printData(records: readonly DnsRecord[]): readonly string[] {
   const folded = records.map((record) => ({ ...record, name: record.name.toLowerCase() }))
-  return comparableRecords(folded, false).map((line) =>
+  const keepsTtl = false
+  return comparableRecords(folded, keepsTtl).map((line) =>
     line.replace(' 0 IN ', ' ').replace(/(?<= SOA ).*/, (data) => data.toLowerCase()),
   )
 }

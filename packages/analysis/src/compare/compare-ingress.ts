@@ -10,10 +10,11 @@ import {
   modelLua,
   renderConfig,
   type SimulatedRequest,
+  type SourceNode,
   sourceTree,
 } from '@kubewire/nginx-gen'
 import { effectiveDirectives } from '@kubewire/nginx-gen/internal'
-import { classifyHost } from '../diff/classify/compare-host.ts'
+import { classifyHost, type RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import type { RequestEvaluator } from '../diff/evaluate/entry-points.ts'
 import { type HostRequests, sampleRequests, serverSamples } from '../diff/samples/sample-requests.ts'
@@ -29,7 +30,14 @@ import type { IngressOptions } from '../input/ingress-input.ts'
 import type { Input } from '../input/input.ts'
 import { ingressChanges } from '../versions/ingress-changes.ts'
 import { isWithin, printVersion, runningVersions } from '../versions/running-version.ts'
-import { type Comparison, comparisonOf, type Dump, type SampleResult, sameResult } from './comparison.ts'
+import {
+  type ComparedSample,
+  type Comparison,
+  comparisonOf,
+  type Dump,
+  type SampleResult,
+  sameResult,
+} from './comparison.ts'
 import { type ConfigResult, configSimulator, listenPort } from './config-simulator.ts'
 import { type DirectiveDifference, differingDirectives, notSet } from './directives.ts'
 import { luaDifferences, mapDifferences, streamDifferences } from './global-settings.ts'
@@ -74,9 +82,7 @@ export function compareIngress(
   { config, flags = {}, runningVersion, isPartial, progress }: IngressCompareOptions,
 ): Comparison {
   const running = readNginxConf(config)
-  const ipv6 = serversOf(running).some(({ children }) =>
-    effectiveDirectives([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
-  )
+  const ipv6 = listensOnIpv6(running)
   // The first call detects the controller's flags in the input. The second translates the Ingresses with those flags,
   // the IPv6 setting of the running nginx.conf, and the user's flags, which take precedence.
   const detected = findController(input, flags)
@@ -119,6 +125,12 @@ export function compareIngress(
   return comparisonOf('requests', results, { limits: limitations, read: inputNotes, changes: context.changes })
 }
 
+function listensOnIpv6(config: readonly SourceNode[]): boolean {
+  return serversOf(config).some(({ children }) =>
+    effectiveDirectives([children], 'listen').some(({ args }) => args[0]?.startsWith('[')),
+  )
+}
+
 function describeConfigMap(
   { partial }: Input,
   { snapshot, options: { configMap } }: InferredController,
@@ -151,14 +163,47 @@ function withEndpoints(model: Model): LuaPort {
 
 /**
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
- * that apply to the request.
+ * that apply to the request. In a result, `witness` is the request with both outcomes, as the report prints it.
  */
 function compareHost(samples: HostRequests, simulators: Simulators, context: IngressCompareContext): SampleResult[] {
-  const subject = samples.hostname
-  const describeRequest = (request: SimulatedRequest, address = request.clientAddress): string =>
-    `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
-  // `classifyHost` is the comparison of `diff`. It decides which requests to send, but returns only the differences. So
-  // record every request with its two results: first the running side's, then Kubewire's.
+  // Caches the directive differences, which are the same for all requests that reach the same locations.
+  const differencesAt = new Map<string, readonly DirectiveDifference[]>()
+  return simulateHost(samples, simulators).flatMap(({ requestText, theirs, ours, finding }) => {
+    const sample = {
+      subject: samples.hostname,
+      question: requestText,
+      running: printResult(theirs),
+      kubewire: printResult(ours),
+    }
+    const cause = theirs.uncertainty ?? ours.uncertainty
+    if (cause !== undefined) return { verdict: 'not compared' as const, cause, witness: sample }
+    if (finding !== undefined) return explainRequestDifference(finding, theirs, ours, context)
+    const contextKey = theirs.contextKey + ours.contextKey
+    const differences =
+      differencesAt.get(contextKey) ??
+      differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
+    differencesAt.set(contextKey, differences)
+    if (differences.length > 0)
+      return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
+    return compareSnippetRules(theirs, ours, sample)
+  })
+}
+
+/** One request from one client address, with the result of each nginx.conf. */
+interface SimulatedPair {
+  readonly requestText: string
+  readonly theirs: ConfigResult
+  readonly ours: ConfigResult
+  /** The first difference between the two outcomes, if there is any. */
+  readonly finding: RequestFinding | undefined
+}
+
+/**
+ * Simulates the requests of one host on both sides. `classifyHost`, the comparison of `diff`, decides which requests to
+ * send, but returns only the differences. So the simulators that it calls also record every result.
+ */
+function simulateHost(samples: HostRequests, simulators: Simulators): readonly SimulatedPair[] {
+  // Each request has two results: first the running side's, then Kubewire's.
   const resultsByRequest = new Map<string, ConfigResult[]>()
   const recording =
     (simulate: Simulator): RequestEvaluator =>
@@ -173,33 +218,28 @@ function compareHost(samples: HostRequests, simulators: Simulators, context: Ing
     classifyHost(samples, [recording(simulators.theirs), recording(simulators.ours)], { isExact: true }),
     ({ request, client }) => describeRequest(request, client.address),
   )
-  // Caches the directive differences, which are the same for all requests that reach the same locations.
-  const differencesAt = new Map<string, readonly DirectiveDifference[]>()
-  return [...resultsByRequest].flatMap(([requestText, [theirs, ours]]): SampleResult | SampleResult[] => {
+  return [...resultsByRequest].map(([requestText, [theirs, ours]]) => {
     if (theirs === undefined || ours === undefined) throw new Error('both sides are asked')
-    const cause = theirs.uncertainty ?? ours.uncertainty
-    const sample = { subject, question: requestText, running: printResult(theirs), kubewire: printResult(ours) }
-    // `witness` is the example request that the report shows, with both results.
-    if (cause !== undefined) return { verdict: 'not compared', cause, witness: sample }
-    const [first] = findings.get(requestText) ?? []
-    if (first !== undefined) return explainRequestDifference(first, theirs, ours, context)
-    const contextKey = theirs.contextKey + ours.contextKey
-    const differences =
-      differencesAt.get(contextKey) ??
-      differingDirectives(theirs.directives(), ours.directives()).filter((one) => isReportable(one, context))
-    differencesAt.set(contextKey, differences)
-    if (differences.length > 0)
-      return differences.map((one) => explainDirectiveDifference(one, sample, context, theirs))
-    // A snippet's `if` may test something that no sample request satisfies, such as a method or a user agent.
-    const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
-    if (rule === undefined) return sameResult
-    const annotated = { ...sample, running: `also has a condition on ${rule.variable}` }
-    return {
-      verdict: 'not compared',
-      cause: 'only nginx.conf has a rule for some of these requests',
-      witness: annotated,
-    }
+    return { requestText, theirs, ours, finding: findings.get(requestText)?.[0] }
   })
+}
+
+function describeRequest(request: SimulatedRequest, address = request.clientAddress): string {
+  return `${printRequest(request).request}${address === outsideAddress ? '' : ` from ${address}`}`
+}
+
+/**
+ * Returns `not compared` if only the running nginx.conf has some `if` from a snippet. It may test something that no
+ * sample request satisfies, such as a method or a user agent.
+ */
+function compareSnippetRules(theirs: ConfigResult, ours: ConfigResult, sample: ComparedSample): SampleResult {
+  const rule = theirs.snippetRules.find((one) => !ours.snippetRules.some(({ text }) => text === one.text))
+  if (rule === undefined) return sameResult
+  return {
+    verdict: 'not compared',
+    cause: 'only nginx.conf has a rule for some of these requests',
+    witness: { ...sample, running: `also has a condition on ${rule.variable}` },
+  }
 }
 
 function printResult({ uncertainty, accessPath }: ConfigResult): string {

@@ -1,6 +1,10 @@
 // Simulates a request against a parsed nginx.conf, and extracts its outcome, access checks and directives. `ingress
 // compare` reads both ingress-nginx's configuration and Kubewire's with this code, so that it compares only what the
 // two files say.
+//
+// `Levels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
+// locations. `effectiveDirectives(levels, name)` returns the directives of that name from the innermost level that has
+// any, as nginx inherits them. With one level, as in `[children]`, it searches only that block.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import {
@@ -69,6 +73,7 @@ export function configSimulator(
   config: readonly SourceNode[],
   lua: LuaPort,
 ): (request: SimulatedRequest) => ConfigResult {
+  // The configuration without the servers' checks of a client certificate's subject, which would end the simulation.
   const http = httpLevel(config).map((node) => ({ ...node, children: node.children.map(withoutSubjectCheck) }))
   const nodes = effectiveDirectives([config], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
@@ -76,8 +81,7 @@ export function configSimulator(
     // Send a dummy password, so that the simulation continues past basic authentication.
     const headers = { ...request.headers, authorization: 'Basic any' }
     const trace = simulateSource(nodes, { ...request, headers, port: ports[request.scheme ?? 'http'] }, { lua })
-    // The blocks that apply, outermost first: `http`, `server`, then the matched locations. Helpers below rely on this
-    // order.
+
     const levels = [http, trace.server?.children ?? [], ...trace.location.map(({ children }) => children)]
     const simulatedFilter = addressFilterOf(levels)
     const satisfiesAny = argumentOf(levels, 'satisfy') === 'any'
@@ -149,7 +153,10 @@ function argumentOf(levels: Levels, name: string): string | undefined {
   return effectiveDirectives(levels, name)[0]?.args[0]
 }
 
-/** Converts a trace to the form that `diff` compares. */
+/**
+ * Converts a trace to the form that `diff` compares. `admitted` means that the request reaches its backend. `guards`
+ * are the protections that still apply to it, and `details` the settings that do not affect access.
+ */
 function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): AccessAnswer {
   const { outcome, steps, responseHeaders } = trace
   if (outcome.kind !== 'proxy') {
@@ -234,14 +241,15 @@ function subrequestUrl(levels: Levels, path: string | undefined): string {
     /^\$(?:auth_|mirror_)?target$/.test(args[0] ?? ''),
   )
   const url = withoutPassword(target?.args[1] ?? argumentOf([location], 'proxy_pass')) ?? path ?? ''
-  const resolveUpstream = (host: string): string => {
-    const upstream = effectiveDirectives(levels.slice(0, 1), 'upstream').find(({ args }) => args[0] === host)
-    // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
-    const authUpstream = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
-      ?.args[1]
-    return authUpstream?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
-  }
-  return withoutDefaultPort(url.replace(/(?<=:\/\/)[^/?]+/, resolveUpstream))
+  return withoutDefaultPort(url.replace(/(?<=:\/\/)[^/?]+/, (host) => realHost(levels, location, host)))
+}
+
+/** Resolves the name of an `upstream` block in a subrequest's location to the real host. Other hosts are kept. */
+function realHost([http = []]: Levels, location: readonly SourceNode[], host: string): string {
+  // Kubewire names the real host in `$auth_upstream`. ingress-nginx names it in the `upstream` block.
+  const assignment = effectiveDirectives([location], 'set').find(({ args }) => args[0] === '$auth_upstream')
+  const upstream = effectiveDirectives([http], 'upstream').find(({ args }) => args[0] === host)
+  return assignment?.args[1]?.replace('external-auth:', '') ?? argumentOf([upstream?.children ?? []], 'server') ?? host
 }
 
 /**

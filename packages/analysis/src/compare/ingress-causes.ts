@@ -1,11 +1,12 @@
 // Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
 // to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
 // so `oldAnswer` is that of ingress-nginx, and `newAnswer` that of Kubewire. A result's `witness` is the example that
-// the report shows, and `knownAs` adds the version changes that explain it.
+// the report shows, and `knownAs` adds the version changes that explain it. ingress-ts is Kubewire's controller, and a
+// request's `owner` is the Ingress whose location matched it.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
-import { claimsOf, simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { claimsOf, type Decision, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import type { RequestFinding } from '../diff/classify/compare-host.ts'
 import { printRequest } from '../diff/classify/witness.ts'
 import { notServed } from '../diff/evaluate/answer.ts'
@@ -13,7 +14,7 @@ import { isListed, outsideAddress, printClient } from '../engine/client.ts'
 import type { InferredController } from '../input/find-controller.ts'
 import type { Input } from '../input/input.ts'
 import type { VersionChange } from '../versions/version-changes.ts'
-import { type ComparedSample, knownAs, type SampleResult } from './comparison.ts'
+import { type ComparedSample, type DifferenceCause, knownAs, type SampleResult } from './comparison.ts'
 import type { ConfigResult } from './config-simulator.ts'
 import type { DirectiveDifference } from './directives.ts'
 
@@ -35,52 +36,58 @@ export function explainRequestDifference(
   context: IngressCompareContext,
 ): SampleResult {
   const { owner } = theirs
-  const { hostname, request, client, oldAnswer, newAnswer, finding } = requestFinding
+  const { hostname, request, client } = requestFinding
   const { value: model, problems } = context.translation
-  const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
-  const requestText = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
-  // If both answers read the same, print the detail in which they differ instead.
-  const [running, kubewire] =
-    oldAnswer.text === newAnswer.text ? [finding.before, finding.after] : [oldAnswer.text, newAnswer.text]
-  const sample = { subject: hostname, question: requestText, running, kubewire }
+  const sample = sampleOf(requestFinding)
   const port = request.scheme === 'https' ? model.options.httpsPort : model.options.httpPort
   const { decision } = simulateIngresses(model, { ...request, port, clientAddress: client.address }, problems)
   // The configuration error for which ingress-ts denies this request or, failing that, rejects the whole Ingress.
   const denyingProblem = decision.kind === 'denied' && decision.by === 'problem' ? decision.problems[0] : undefined
   const problem = denyingProblem ?? rejectionOf(hostname, owner, context)
   if (problem !== undefined) return explainRejection(problem, sample, context)
-  if (newAnswer.deniedBy === 'source ranges' && isListed(model.settings['block-cidrs'], client.address))
-    return {
-      verdict: 'different',
-      cause: 'block-cidrs also applies beside source ranges',
-      intended: stricterLink,
-      witness: sample,
-    }
-  // ingress-nginx either serves the canary Ingress as an ordinary one, or lacks a path whose backend has a canary.
-  const isRunning404 = theirs.accessPath.answer === notServed || oldAnswer.status === 404
-  if (isCanary(owner, context) || (isRunning404 && decision.targets[0]?.backend.canary !== undefined))
-    return {
-      verdict: 'different',
-      cause: 'a canary shares its Service with another Ingress',
-      intended: improvementsLink,
-      witness: sample,
-    }
-  const bothRequireAuth = [oldAnswer, newAnswer].every(({ deniedBy }) => deniedBy === 'external authentication')
-  if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
-    return {
-      verdict: 'different',
-      cause: 'an auth-url without a path is asked for /',
-      intended: improvementsLink,
-      witness: sample,
-    }
-  if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours))
+  const intended = intendedCause(requestFinding, theirs, ours, decision, context)
+  if (intended !== undefined) return { verdict: 'different', ...intended, witness: sample }
+  if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours)) {
+    const { running, kubewire } = sample
     return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, sample, context)
+  }
   return {
     verdict: 'different',
     cause: causeOf(requestFinding, theirs, ours),
     ...knownAs(changesAffecting(owner, context.changes)),
     witness: sample,
   }
+}
+
+/** Describes the request and both answers for the report. */
+function sampleOf({ hostname, request, client, oldAnswer, newAnswer, finding }: RequestFinding): ComparedSample {
+  const isPlainClient = client.address === outsideAddress && client.credentials.length === 0
+  const question = `${printRequest(request).request}${isPlainClient ? '' : ` from ${printClient(client)}`}`
+  // If both answers read the same, print the detail in which they differ instead.
+  const [running, kubewire] =
+    oldAnswer.text === newAnswer.text ? [finding.before, finding.after] : [oldAnswer.text, newAnswer.text]
+  return { subject: hostname, question, running, kubewire }
+}
+
+/** Recognizes the documented differences of ingress-ts. `decision` is how ingress-ts handles the request. */
+function intendedCause(
+  { client, oldAnswer, newAnswer }: RequestFinding,
+  theirs: ConfigResult,
+  ours: ConfigResult,
+  decision: Decision,
+  context: IngressCompareContext,
+): DifferenceCause | undefined {
+  const blockedCidrs = context.translation.value.settings['block-cidrs']
+  if (newAnswer.deniedBy === 'source ranges' && isListed(blockedCidrs, client.address))
+    return { cause: 'block-cidrs also applies beside source ranges', intended: stricterLink }
+  // ingress-nginx either serves the canary Ingress as an ordinary one, or lacks a path whose backend has a canary.
+  const isRunning404 = theirs.accessPath.answer === notServed || oldAnswer.status === 404
+  if (isCanary(theirs.owner, context) || (isRunning404 && decision.targets[0]?.backend.canary !== undefined))
+    return { cause: 'a canary shares its Service with another Ingress', intended: improvementsLink }
+  const bothRequireAuth = [oldAnswer, newAnswer].every(({ deniedBy }) => deniedBy === 'external authentication')
+  if (bothRequireAuth && onlyAddsRootPath(authUrlOf(theirs), authUrlOf(ours)))
+    return { cause: 'an auth-url without a path is asked for /', intended: improvementsLink }
+  return undefined
 }
 
 function authUrlOf({ accessPath }: ConfigResult): string | undefined {

@@ -57,9 +57,10 @@ function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
  */
 function convertInlineLua(node: SourceNode, code: string): SourceNode | readonly SourceNode[] {
   const set = (...args: readonly string[]): SourceNode => ({ name: 'set', args, children: [], source: node.source })
-  // Recognize the code of `from-to-www-redirect`, and then that of an auth subrequest.
+  // The code of `from-to-www-redirect` ends in `redirectScheme,"HOST",":PORT",request_uri)`, with an optional port.
   const [, host, port = ''] = /redirectScheme,"([^"]+)",(?:"(:\d+)",)?request_uri\)$/.exec(code) ?? []
   if (host !== undefined) return set('$redirect_to', `$scheme://${host}${port}$slashless_uri`)
+  // The code of an auth subrequest starts with `local res = ngx.location.capture('/_external-auth-…'`.
   const authPath = /^localres=ngx\.location\.capture\('(\/_external-auth-[^']*)'/.exec(code)?.[1]
   return authPath === undefined ? { ...node, code } : [set('$auth_path', authPath), { ...node, code: 'kubewire.ask()' }]
 }
@@ -145,21 +146,23 @@ export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
     const locations = effectiveDirectives([children], 'location').filter(
       (location) => !location.args[0]?.startsWith('@') && !location.children.some(isNotForClients),
     )
-    return names.flatMap((name) => {
-      // Convert ingress-nginx's regular expression for a wildcard host back to `*.example.com`.
-      const host = name.replace(
-        /^~\^\(\?<subdomain>\[\\w-\]\+\)(.*)\$$/,
-        (_, rest: string) => `*${rest.replaceAll('\\', '')}`,
-      )
-      const paths = locations.length === 0 ? [['/']] : locations.map(({ args }) => args)
-      return paths.map((args) => {
-        const isRegex = args[0]?.startsWith('~') ?? false
-        // `hasTls` only decides whether HTTP or HTTPS is sampled first.
-        const hasTls = false
-        return pathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
-      })
-    })
+    const locationArgs = locations.length === 0 ? [['/']] : locations.map(({ args }) => args)
+    return names.map(hostOf).flatMap((host) => locationArgs.map((args) => locationSample(host, args)))
   })
+}
+
+/** Converts ingress-nginx's regular expression for a wildcard host back to `*.example.com`. Other names are kept. */
+function hostOf(serverName: string): string {
+  const wildcard = /^~\^\(\?<subdomain>\[\\w-\]\+\)(.*)\$$/
+  return serverName.replace(wildcard, (_, rest: string) => `*${rest.replaceAll('\\', '')}`)
+}
+
+/** Returns the sample for a location with the arguments `[MODIFIER] PATH`. */
+function locationSample(host: string, args: readonly string[]): Sample {
+  const isRegex = args[0]?.startsWith('~') ?? false
+  // `hasTls` only decides whether HTTP or HTTPS is sampled first.
+  const hasTls = false
+  return pathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
 }
 
 /** Excludes `www._`, which `from-to-www-redirect` generates for a rule without a host, and which no client sends. */

@@ -1,6 +1,10 @@
 // Implements `diff`, which reviews a change to a set of manifests. It reports changes of access first, then every other
 // change, and finally what could not be compared. The old and the new input are called the two sides.
 //
+// An entry is one change of access, with the `section` of the report that lists it: `exposed`, `lostProtections`, `cut`
+// (no longer works), `opened` (newly allowed by NetworkPolicy) or `changes`. An "effect" is one setting or sample with
+// its value, and `diffEffects` lists those that differ.
+//
 // Changes that no simulation covers come in two lists. Those in `differing` may affect access, and set
 // `hasUncomparedChanges`. Those in `harmless` cannot, and are only mentioned in `notCompared`.
 
@@ -53,15 +57,7 @@ export function diff(
     directory,
     result: compare(environmentInputs, options),
   }))
-  const sections = sectionNames.map((section) => {
-    const reportedChanges = new Set(mainResult[section].map((change) => JSON.stringify(change)))
-    const environmentChanges = environments.flatMap(({ directory, result }) =>
-      result[section]
-        .filter((change) => !reportedChanges.has(JSON.stringify(change)))
-        .map((change) => ({ ...change, subject: `${change.subject} in ${directory}` })),
-    )
-    return [section, [...mainResult[section], ...environmentChanges]] as const
-  })
+  const sections = sectionNames.map((section) => [section, mergedSection(section, mainResult, environments)] as const)
   const suggestedValues = [mainResult, ...environments.map(({ result }) => result)].flatMap(
     (one) => one.uncomparedValues ?? [],
   )
@@ -80,6 +76,21 @@ export function diff(
     hasUncomparedChanges,
     ...(hasUncomparedChanges && { uncomparedChanges }),
   }
+}
+
+/** Returns one section of the main result, followed by the changes that only an environment has, with its directory. */
+function mergedSection(
+  section: (typeof sectionNames)[number],
+  mainResult: NetworkDiff,
+  environments: readonly { readonly directory: string; readonly result: NetworkDiff }[],
+): readonly EffectChange[] {
+  const reportedChanges = new Set(mainResult[section].map((change) => JSON.stringify(change)))
+  const environmentChanges = environments.flatMap(({ directory, result }) =>
+    result[section]
+      .filter((change) => !reportedChanges.has(JSON.stringify(change)))
+      .map((change) => ({ ...change, subject: `${change.subject} in ${directory}` })),
+  )
+  return [...mainResult[section], ...environmentChanges]
 }
 
 /** Compares one pair of inputs. `uncertainties` lists the changes that may affect access but could not be evaluated. */
@@ -103,12 +114,6 @@ function compare(
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
-  const uncertainties = [...unsimulated.differing]
-  if (doubtful.length > 0) {
-    const subjects = doubtful.map(({ subject }) => subject)
-    uncertainties.unshift(`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`)
-  }
-
   const oldUnrendered = unrenderedOnlyIn(before, after)
   const sections = {
     exposed: inSection(entries, 'exposed').map((change) => withUnknownSide(change, 'before', oldUnrendered)),
@@ -121,6 +126,7 @@ function compare(
         after: change.after ?? 'unknown: something that is not evaluated may serve it',
       })),
       ...inSection(entries, 'changes'),
+      // The Pods' DNS settings, and then the NetworkPolicies.
       ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
       ...diffEffects(policyEffects(before), policyEffects(after)),
       // Lost protections already have their own section.
@@ -129,7 +135,7 @@ function compare(
   }
   // The changed settings of the applications themselves, as opposed to those of the cluster's network.
   const applications = applicationChanges(inputs, new Set(sections.changes.map(({ subject }) => subject)))
-  uncertainties.push(...applications.differing)
+  const uncertainties = [...describeDoubtful(doubtful), ...unsimulated.differing, ...applications.differing]
   // The separate Ingress, proxy and DNS diffs list NetworkPolicies as not compared. This function does compare them, so
   // that line is removed.
   const policyLines = policiesNotCompared(inputs)
@@ -155,6 +161,12 @@ function compare(
     // Every component reports the same unreadable documents, so the first is enough.
     problems: componentResults[0]?.problems ?? [],
   }
+}
+
+function describeDoubtful(doubtful: readonly EffectChange[]): readonly string[] {
+  if (doubtful.length === 0) return []
+  const subjects = doubtful.map(({ subject }) => subject)
+  return [`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`]
 }
 
 /** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway. */

@@ -6,7 +6,7 @@ import { keyOf, type Problem, printRef } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
 import type { Corefile } from '../input/cluster-dns.ts'
 import { describeSkipped, listNames } from '../input/describe-skipped.ts'
-import { findController } from '../input/find-controller.ts'
+import { findController, type InferredController } from '../input/find-controller.ts'
 import type { IngressOptions } from '../input/ingress-input.ts'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { checkNode, type ProxySettings } from '../input/proxy-input.ts'
@@ -100,7 +100,6 @@ export function ingressResult(
   const oldController = findController(inputs[0], options)
   const newController = findController(withOldAddresses(inputs[0])(inputs[1]), options)
   const comparesOtherClasses = options.ingressClass === undefined
-  const otherClassIngresses = [...oldController.ignoredIngresses, ...newController.ignoredIngresses].map(keyOf)
   const changes = [
     ...ingressChanges(oldController, newController),
     // Also compare what the controller's model omits: Ingresses with errors, TLS Secrets that are not in the input and,
@@ -110,20 +109,32 @@ export function ingressResult(
       foreignEffects(newController, comparesOtherClasses),
     ),
   ]
-  const hasSettings = [oldController, newController].some(({ snapshot, translation }) =>
-    [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
-  )
-  const couldHaveSettings = options.configMap !== undefined || newController.snapshot.configMaps.size > 0
   // The sample requests already cover a host that moved between an Ingress and a route.
   const allChanges = [...routeChanges, ...changes.filter(({ subject }) => !gateways?.moved.has(subject))]
-  const notCompared = [...(gateways?.notCompared ?? [])]
-  if (otherClassIngresses.length > 0)
-    notCompared.push(
-      `${comparesOtherClasses ? 'the behaviour of ' : ''}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
-    )
-  if (couldHaveSettings && !hasSettings)
-    notCompared.push("the controller's ConfigMap, which was not found (see --configmap)")
+  const notCompared = [...(gateways?.notCompared ?? []), ...ingressesNotCompared(oldController, newController, options)]
   return resultOf(inputs, allChanges, notCompared)
+}
+
+/** Returns the `notCompared` lines for Ingresses of other classes, and for a missing controller ConfigMap. */
+function ingressesNotCompared(
+  before: InferredController,
+  after: InferredController,
+  options: IngressOptions,
+): readonly string[] {
+  const lines: string[] = []
+  const otherClassIngresses = [...before.ignoredIngresses, ...after.ignoredIngresses].map(keyOf)
+  // Without `ingressClass`, their fields are compared, so only their behaviour is not.
+  const prefix = options.ingressClass === undefined ? 'the behaviour of ' : ''
+  if (otherClassIngresses.length > 0)
+    lines.push(
+      `${prefix}Ingresses of another class or of none (see --ingress-class, --watch-ingress-without-class): ${listNames(otherClassIngresses)}`,
+    )
+  const hasSettings = [before, after].some(({ snapshot, translation }) =>
+    [...snapshot.configMaps].some((one) => keyOf(one) === translation.value.options.configMap),
+  )
+  const couldHaveSettings = options.configMap !== undefined || after.snapshot.configMaps.size > 0
+  if (couldHaveSettings && !hasSettings) lines.push("the controller's ConfigMap, which was not found (see --configmap)")
+  return lines
 }
 
 /** Returns a `notCompared` line that names the changed NetworkPolicies, which only `diff` compares. */

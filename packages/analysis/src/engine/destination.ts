@@ -3,7 +3,9 @@
 // a list of results (hops) and next steps. `after(plan, then)` runs `plan`, and passes its hops to `then`.
 //
 // An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
-// the host, and `throughBest` continues through those with the lowest rank.
+// the host, from best to worst: `exactHostRank`, a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
+//
+// The client (`from`) is a `pod`, a Pod that is not in the input (`unseen`), or an `address`, such as a node's.
 
 import { contains, type Ip, joinHostPort, keyOf, type ObjectRef, parseCidr, type Service } from '@kubewire/kube-model'
 import { closestNamed } from '@kubewire/kube-model/internal'
@@ -98,32 +100,35 @@ export function namedService(
   }
 }
 
+const loopbackNetworks = ['127.0.0.0/8', '::1/128'].flatMap((text) => parseCidr(text) ?? [])
+
+/** Continues through the entry points that have the lowest rank. */
+function throughEntryPoints(entryPoints: readonly EntryPoint[], from: Peer, request: WebRequest): Plan {
+  return [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
+}
+
 /** Handles an IP address, and continues to the Service, node port, controller or Pod that owns it. */
 export function addressHop(context: ExplainContext, step: StepInputs['address']): Plan {
   const { from, target, ip, named } = step
-  const isLoopback = ['127.0.0.0/8', '::1/128']
-    .flatMap((text) => parseCidr(text) ?? [])
-    .some((network) => contains(network, ip))
+  const isLoopback = loopbackNetworks.some((network) => contains(network, ip))
   if (isLoopback && from.kind !== 'pod') return throughPortMapping(context, step)
   const request = requestTo(from, target)
   const { port, protocol } = request
   const owners = servicesAt(context, ip.text)
-  const listening = owners.find((one) => portOf(one, port, protocol))
-  const service = listening ?? owners[0]
+  const serviceWithPort = owners.find((one) => portOf(one, port, protocol))
+  const service = serviceWithPort ?? owners[0]
   const isClusterIp = service !== undefined && !externalAddresses(service).includes(ip.text)
   const isNodeAddress = isNode(context, { kind: 'address', ip })
-  const nodePortCall = isNodeAddress && listening === undefined ? atNodePort(context, request) : undefined
+  const nodePortCall = isNodeAddress && serviceWithPort === undefined ? atNodePort(context, request) : undefined
   if (nodePortCall !== undefined) return toService(context, target, { from, ...nodePortCall, ip })
   const isGatewayService = service !== undefined && gatewayOfService(service) !== undefined
   const hasOtherOwner = isClusterIp || isGatewayService || context.pods.at(ip.text) !== undefined
+  const sharesAddress = serviceWithPort !== undefined || isNodeAddress
   // The Ingress classes and Gateways that publish this address in their status or spec.
-  const publishers = hasOtherOwner
-    ? []
-    : atAddress(entryPointsFor(context, request), ip.text, port, listening !== undefined || isNodeAddress)
+  const publishers = hasOtherOwner ? [] : atAddress(entryPointsFor(context, request), ip.text, port, sharesAddress)
   // If a Service has the address too, go through that Service, unless the controller's Pods are not in the input.
   const usesService = service !== undefined && publishers.some(({ pods }) => pods.length > 0)
-  if (publishers.length > 0 && !usesService)
-    return [throughBest(publishers, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
+  if (publishers.length > 0 && !usesService) return throughEntryPoints(publishers, from, request)
   if (service !== undefined)
     return toService(context, target, {
       from,
@@ -174,7 +179,7 @@ function throughPortMapping(context: ExplainContext, { from, target }: StepInput
   const entryPoints = entryPointsFor(context, request).filter(({ rank }) => rank < unmatchedRank)
   const plan = nodePortCall
     ? toService(context, target, { from, ...nodePortCall })
-    : [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
+    : throughEntryPoints(entryPoints, from, request)
   // The alternatives are that the port leads to the cluster, and that it does not (the empty plan).
   return [unknownHop, oneOf([plan, []], 'the port may be mapped elsewhere', unknownHop.fix ?? '')]
 }
@@ -223,7 +228,9 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   )
   const publishingService = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
   const all = entryPointsFor(context, request)
-  const withAddress = atAddress(all, name, port, publishingService !== undefined)
+  const sharesAddress = publishingService !== undefined
+  // The entry points whose own address is this name, such as that of a cloud load balancer.
+  const withAddress = atAddress(all, name, port, sharesAddress)
   // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
   // not sent to the controller, so such rules are not considered for it.
   const allowsRulesWithoutHost = from.kind === 'address' && publishingService === undefined && withAddress.length === 0
@@ -243,19 +250,26 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
     ]
   if (entryPoints.length > 0) {
     noteAssumption(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
-    const plan = [throughBest(entryPoints, (entryPoint) => next('entryPoint', { from, entryPoint, request }))]
-    // If another product's routing object also names the host, public DNS may point at that product instead.
+    const plan = throughEntryPoints(entryPoints, from, request)
+    // If another product's routing object also names the host, public DNS may point at that product instead. Report
+    // that as `unknown`, and keep only the hops that pass.
     const vendor =
       withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
     if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    // Without an exact match, an operator or an unrendered chart that names the host may create one, which would win.
-    const possibleExactMatch = entryPoints.some(({ rank }) => rank === exactHostRank)
-      ? undefined
-      : possibleExactHostHop(context, request.host)
+    if (entryPoints.some(({ rank }) => rank === exactHostRank)) return plan
+    // An operator or an unrendered chart that names the host may create an exact match, which would win.
+    const possibleExactMatch = possibleExactHostHop(context, request.host)
     return possibleExactMatch ? [possibleExactMatch] : plan
   }
   if (publishingService !== undefined)
     return toService(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
+  return toUnservedName(context, from, request, name)
+}
+
+/** Handles a public name that nothing in the input serves. */
+function toUnservedName(context: ExplainContext, from: Peer, request: WebRequest, name: string): Plan {
+  const { port, protocol } = request
+  // The hop that reports that no Ingress or route has the host. Its cause names the object with a similar one, if any.
   const unclaimed = isHttp(request) ? unclaimedHost(context, request.host, from.kind === 'address') : undefined
   // Without a similar host in the input, a Pod's request is taken to be for a host outside the cluster.
   const isMeantForCluster = from.kind === 'address' || unclaimed?.cause?.object !== undefined

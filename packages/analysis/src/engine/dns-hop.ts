@@ -4,8 +4,9 @@
 //
 // A *hop* is one reported result, and a `Plan` lists hops and the steps still to run. In a plan, `next` names a step to
 // run, `split` divides the connections among branches, and `after` runs a plan and passes its hops to a callback.
+// `passes`, `fails` and `unknown` build a hop. `zone` is the cluster domain with its final dot: `cluster.local.`.
 
-import { type Explanation, keyOf, type ObjectRef, parseIp, printRef, type Service } from '@kubewire/kube-model'
+import { type Explanation, type Ip, keyOf, type ObjectRef, parseIp, printRef, type Service } from '@kubewire/kube-model'
 import { corefileOf } from '../input/cluster-dns.ts'
 import { routesOf } from '../input/gateway-input.ts'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -43,11 +44,7 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
   const pod = from.kind === 'pod' ? from.pod : undefined
   const intended = intendedService(context, name, lookup.namespace, lookup.zone)
   const toPublicName = next('publicName', { from, target, name })
-  const podSpec = pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
-  const hostAlias = podSpec?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))
-  // For a client other than a Pod, `localhost` is treated as a public name if an Ingress or route lists it.
-  const isLocal = name === 'localhost' && (pod !== undefined || !isIngressOrRouteHost(context, name))
-  const ip = parseIp(isLocal ? '127.0.0.1' : (hostAlias?.ip ?? ''))
+  const ip = addressInHostsFile(context, pod, name)
   if (ip !== undefined)
     return [passes('dns', `/etc/hosts has ${name} as ${ip.text}`), next('address', { from, target, ip })]
   const isFromNode = isNode(context, from)
@@ -57,13 +54,9 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
       const what = `${name} resolves only if the node asks the cluster's DNS, which few nodes do`
       return [unknown('dns', { what, object: intended, fix: 'use the cluster IP, or ask with --from a Pod' })]
     }
-    return [
-      fails('dns', {
-        what: `${name} resolves only inside the cluster`,
-        object: intended,
-        fix: 'use the host of an Ingress or route, or ask with --from a Pod',
-      }),
-    ]
+    const what = `${name} resolves only inside the cluster`
+    const fix = 'use the host of an Ingress or route, or ask with --from a Pod'
+    return [fails('dns', { what, object: intended, fix })]
   }
   if (pod === undefined) return interpretLookup(context, step, intended)
   if (!usesClusterDns(pod.spec, context.snapshot))
@@ -74,90 +67,108 @@ export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan
   return [...pathToDns(context, pod), after([], () => interpretLookup(context, step, intended))]
 }
 
+/** Looks the name up in the client's /etc/hosts, which has `localhost` and the Pod's `hostAliases`. */
+function addressInHostsFile(context: ExplainContext, pod: KnownPod | undefined, name: string): Ip | undefined {
+  // For a client other than a Pod, `localhost` is treated as a public name if an Ingress or route lists it.
+  if (name === 'localhost' && (pod !== undefined || !isIngressOrRouteHost(context, name))) return parseIp('127.0.0.1')
+  const podSpec = pod?.spec as { hostAliases?: { ip?: string; hostnames?: string[] }[] } | undefined
+  return parseIp(podSpec?.hostAliases?.find(({ hostnames }) => hostnames?.includes(name))?.ip ?? '')
+}
+
+/** The `dns` hop for a lookup, followed by the steps that continue from it, if there are any. */
+type LookupPlan = readonly [hop: Hop, ...rest: Plan]
+
 /**
  * Turns the result of the lookup into a hop and the next step. `intended` is the Service that the name appears to refer
  * to.
  */
-function interpretLookup(
-  context: ExplainContext,
-  { from, target, lookup }: StepInputs['name'],
-  intended: ObjectRef | undefined,
-): Plan {
-  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address. `names` are the queries
-  // that the search list produced.
-  const { steps, addresses, resolvedName, openAlias, isForwarded, names, namespace, zone } = lookup
-  const { host: name } = target
-  const serviceOf = (fullName: string): ObjectRef | undefined => intendedService(context, fullName, namespace, zone)
-  const withSteps = (hop: Hop, ...rest: Plan): Plan => [{ ...hop, steps }, ...rest]
-  const toPublicName = (fullName: string): Plan => [
-    next('publicName', { from, target, name: fullName.replace(/\.$/, '') }),
+function interpretLookup(context: ExplainContext, step: StepInputs['name'], intended: ObjectRef | undefined): Plan {
+  const [hop, ...rest] =
+    step.lookup.addresses.length > 0 ? resolvedPlan(context, step) : unresolvedPlan(context, step, intended)
+  // `steps` are the simulated queries, which the hop shows as its details.
+  return [{ ...hop, steps: step.lookup.steps }, ...rest]
+}
+
+function resolvedPlan(context: ExplainContext, { from, target, lookup }: StepInputs['name']): LookupPlan {
+  const { addresses, resolvedName, namespace, zone } = lookup
+  const service = intendedService(context, resolvedName, namespace, zone)
+  const firstAddresses = addresses.slice(0, 3).map(({ text }) => text)
+  // Manifest files have no real addresses, so name the Service instead.
+  const result = !context.input.isCluster && service !== undefined ? printRef(service) : firstAddresses.join(', ')
+  return [
+    passes('dns', `${resolvedName.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
+    split(
+      addresses.map((ip) => [next('address', { from, target, ip, named: service })]),
+      'addresses',
+    ),
   ]
-  if (addresses.length > 0) {
-    const service = serviceOf(resolvedName)
-    // Manifest files have no real addresses, so name the Service instead.
-    const isAssumed = !context.input.isCluster && service !== undefined
-    const result = isAssumed
-      ? printRef(service)
-      : addresses
-          .slice(0, 3)
-          .map(({ text }) => text)
-          .join(', ')
-    return withSteps(
-      passes('dns', `${resolvedName.replace(/\.$/, '')} resolves to ${result}`, service ? [service] : []),
-      split(
-        addresses.map((ip) => [next('address', { from, target, ip, named: service })]),
-        'addresses',
-      ),
-    )
+}
+
+/** Handles a lookup for which the cluster DNS returned no address. */
+function unresolvedPlan(
+  context: ExplainContext,
+  step: StepInputs['name'],
+  intended: ObjectRef | undefined,
+): LookupPlan {
+  if (intended === undefined) return outsideNamePlan(context, step)
+  const service = context.snapshot.services.get(intended.name, intended.namespace)
+  if (service?.spec?.type === 'ExternalName')
+    return externalNamePlan(context, step, intended, service.spec.externalName)
+  const { from, target, lookup } = step
+  const pod = from.kind === 'pod' ? from.pod : undefined
+  return [whyNoRecord(context, target.host, intended, lookup.names, lookup.zone, pod)]
+}
+
+/** Handles a name that does not look like that of a Service. */
+function outsideNamePlan(context: ExplainContext, step: StepInputs['name']): LookupPlan {
+  const { host: name } = step.target
+  // `openAlias` is the target of a CNAME that the cluster DNS did not resolve to an address.
+  const { steps, openAlias: unresolvedCname, isForwarded, zone } = step.lookup
+  const wrongDomainHop = unresolvedCname === undefined ? inOtherDomain(context, name, zone) : undefined
+  if (wrongDomainHop) return [wrongDomainHop]
+  if (isForwarded || unresolvedCname !== undefined)
+    return [passes('dns', `${name} is left to the upstream resolvers`), publicNameStep(step, unresolvedCname ?? name)]
+  if (steps.some(isDeniedByGateway)) return [withoutGatewayAddress(context, name)]
+  return [
+    fails('dns', {
+      what: `the Corefile neither answers nor forwards ${name}`,
+      object: corednsConfigMap,
+      field: 'data.Corefile',
+      fix: 'add the forward plugin, or correct the name',
+    }),
+  ]
+}
+
+/** Handles the name of an ExternalName Service, whose `externalName` the cluster DNS did not resolve. */
+function externalNamePlan(
+  context: ExplainContext,
+  step: StepInputs['name'],
+  service: ObjectRef,
+  externalName = '',
+): LookupPlan {
+  const { openAlias: unresolvedCname, namespace, zone } = step.lookup
+  const problem = { object: service, field: 'spec.externalName' }
+  if (parseIp(externalName) !== undefined) {
+    const what = `${externalName} is an address, but an ExternalName must be a DNS name`
+    return [fails('dns', { ...problem, what, fix: 'use a Service without a selector and an EndpointSlice' })]
   }
-  const aliasTarget = openAlias === undefined ? undefined : serviceOf(openAlias)
-  const service = intended && context.snapshot.services.get(intended.name, intended.namespace)
-  if (intended && service?.spec?.type === 'ExternalName') {
-    const { externalName = '' } = service.spec
-    const problem = { object: intended, field: 'spec.externalName' }
-    if (parseIp(externalName) !== undefined)
-      return withSteps(
-        fails('dns', {
-          ...problem,
-          what: `${externalName} is an address, but an ExternalName must be a DNS name`,
-          fix: 'use a Service without a selector and an EndpointSlice',
-        }),
-      )
-    // The Service that the external name refers to, if it is a name inside the cluster.
-    const aliasedRef =
-      aliasTarget ?? (externalName.includes(`.svc.${zone.slice(0, -1)}`) ? serviceOf(externalName) : undefined)
-    if (aliasedRef === undefined)
-      return withSteps(
-        passes('dns', `${name} is an alias of ${externalName}`, [intended]),
-        ...toPublicName(externalName),
-      )
-    const aliasedService = context.snapshot.services.get(aliasedRef.name, aliasedRef.namespace)
-    return withSteps(
-      aliasedService
-        ? whyNoBackend(context, aliasedService)
-        : missingObjectHop(context, 'dns', aliasedRef, {
-            ...problem,
-            message: `it names ${printRef(aliasedRef)}, which does not exist`,
-            fix: 'correct the name',
-          }),
-    )
-  }
-  if (intended === undefined) {
-    const wrongDomainHop = openAlias === undefined && inOtherDomain(context, name, zone)
-    if (wrongDomainHop) return withSteps(wrongDomainHop)
-    if (isForwarded || openAlias !== undefined)
-      return withSteps(passes('dns', `${name} is left to the upstream resolvers`), ...toPublicName(openAlias ?? name))
-    if (steps.some(isDeniedByGateway)) return withSteps(withoutGatewayAddress(context, name))
-    return withSteps(
-      fails('dns', {
-        what: `the Corefile neither answers nor forwards ${name}`,
-        object: corednsConfigMap,
-        field: 'data.Corefile',
-        fix: 'add the forward plugin, or correct the name',
-      }),
-    )
-  }
-  return withSteps(whyNoRecord(context, name, intended, names, zone, from.kind === 'pod' ? from.pod : undefined))
+  // The Service that the alias leads to, if it is a name inside the cluster.
+  const serviceOf = (name: string): ObjectRef | undefined => intendedService(context, name, namespace, zone)
+  let aliasedRef = unresolvedCname === undefined ? undefined : serviceOf(unresolvedCname)
+  if (externalName.includes(`.svc.${zone.slice(0, -1)}`)) aliasedRef ??= serviceOf(externalName)
+  if (aliasedRef === undefined)
+    return [
+      passes('dns', `${step.target.host} is an alias of ${externalName}`, [service]),
+      publicNameStep(step, externalName),
+    ]
+  const aliasedService = context.snapshot.services.get(aliasedRef.name, aliasedRef.namespace)
+  if (aliasedService) return [whyNoBackend(context, aliasedService)]
+  const message = `it names ${printRef(aliasedRef)}, which does not exist`
+  return [missingObjectHop(context, 'dns', aliasedRef, { ...problem, message, fix: 'correct the name' })]
+}
+
+function publicNameStep({ from, target }: StepInputs['name'], name: string): Plan[number] {
+  return next('publicName', { from, target, name: name.replace(/\.$/, '') })
 }
 
 /** Returns a hop if the name refers to a known Service but uses the wrong cluster domain. */

@@ -62,12 +62,8 @@ function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceC
  * Checks whether the Pod is likely to listen on the port. Manifests cannot prove that it does not, so the verdict is
  * never `fails`.
  */
-function podHop(
-  context: ExplainContext,
-  pod: KnownPod,
-  { from, port, protocol }: Flow,
-  call: ServiceCall | undefined,
-): Hop {
+function podHop(context: ExplainContext, pod: KnownPod, flow: Flow, call: ServiceCall | undefined): Hop {
+  const { from, port } = flow
   const name = printRef(pod.ref)
   const isUnreadyPod = pod.ref.kind === 'Pod' && !pod.isReady
   const bypassesReadiness = call === undefined || call.service.spec?.publishNotReadyAddresses
@@ -92,6 +88,12 @@ function podHop(
       object: pod.ref,
       fix: 'make it listen on 0.0.0.0',
     })
+  return portHop(context, pod, flow, call)
+}
+
+/** Compares the connection's port with the ports that the Pod declares. */
+function portHop(context: ExplainContext, pod: KnownPod, { port, protocol }: Flow, call: ServiceCall | undefined): Hop {
+  const name = printRef(pod.ref)
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
   // `lacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. A Pod
   // that declares no port therefore passes.
@@ -106,19 +108,27 @@ function podHop(
     return passes('backend', `${name}, ${protocol} port ${port}`, [pod.ref])
   }
   const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')
-  const servicePort = call && portOf(call.service, call.port, protocol)
+
   return unknown('backend', {
     what: `the connection goes to port ${port} of ${name}, which declares ${declared === '' ? 'no port' : `only ${declared}`}`,
-    ...(call && servicePort
-      ? {
-          object: refOf(call.service, 'Service'),
-          field: `spec.ports[${call.service.spec?.ports?.indexOf(servicePort)}].targetPort`,
-        }
-      : { object: pod.ref }),
+    ...((call && targetPortField(call, protocol)) ?? { object: pod.ref }),
     fix: `unless the process also listens on ${port}, use ${declared}; if it does, declare the port`,
     // A selector that is too wide is the likelier cause, so it overrides the field and the fix.
     ...selectorProblem,
   })
+}
+
+/** Returns the `targetPort` field of the Service port that was called, if the Service has that port. */
+function targetPortField(
+  { service, port }: ServiceCall,
+  protocol: string,
+): Pick<HopProblem, 'object' | 'field'> | undefined {
+  const servicePort = portOf(service, port, protocol)
+  if (servicePort === undefined) return undefined
+  return {
+    object: refOf(service, 'Service'),
+    field: `spec.ports[${service.spec?.ports?.indexOf(servicePort)}].targetPort`,
+  }
 }
 
 /**

@@ -1,6 +1,9 @@
 // The checks that `explain` makes at a Gateway, apart from matching route rules: listeners, route attachment, source
 // ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
 // `unknown`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
+//
+// ingress-ts is Kubewire's controller, and only its Gateways are simulated. A Gateway's parameters are the ConfigMap in
+// its `spec.infrastructure.parametersRef`.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
@@ -150,32 +153,19 @@ export function sourceRangeHops(
   const simulatedAccess = model && access
   // With `satisfy any`, or on an ACME challenge path, nginx may admit a client that the lists would deny.
   const mayBeExempt = simulatedAccess?.satisfiesAny || path.startsWith('/.well-known/acme-challenge/')
+  // A list in the Gateway's parameters replaces the ConfigMap key of the same name.
+  const nginxList = (key: string, gatewayRanges: readonly string[] = []): Omit<RangeList, 'isDeny' | 'isCertain'> => {
+    if (gatewayRanges.length > 0)
+      return { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
+    const ranges = (settings[key] ?? '').split(/[\s,]+/).filter(Boolean)
+    return { object: { kind: 'ConfigMap', namespace, name }, field: `data.${key}`, ranges }
+  }
+  const balancerRanges = access && !hasService ? access.ranges : []
   const lists: readonly RangeList[] = [
-    {
-      object: gateway.ref,
-      field: 'spec.infrastructure',
-      isDeny: false,
-      isCertain: true,
-      ranges: access && !hasService ? access.ranges : [],
-    },
-    // A list in the Gateway's parameters replaces the ConfigMap key of the same name. `block-cidrs` exists only in the
-    // ConfigMap.
-    ...Object.entries({
-      'whitelist-source-range': simulatedAccess?.allowed,
-      'denylist-source-range': simulatedAccess?.denied,
-      'block-cidrs': undefined,
-    }).map(([key, gatewayRanges = []]) => {
-      const isDeny = key !== 'whitelist-source-range'
-      const list =
-        gatewayRanges.length > 0
-          ? { object: gateway.ref, field: 'spec.infrastructure.parametersRef', ranges: gatewayRanges }
-          : {
-              object: { kind: 'ConfigMap', namespace, name },
-              field: `data.${key}`,
-              ranges: (settings[key] ?? '').split(/[\s,]+/).filter(Boolean),
-            }
-      return { ...list, isDeny, isCertain: !mayBeExempt }
-    }),
+    { object: gateway.ref, field: 'spec.infrastructure', ranges: balancerRanges, isDeny: false, isCertain: true },
+    { ...nginxList('whitelist-source-range', simulatedAccess?.allowed), isDeny: false, isCertain: !mayBeExempt },
+    { ...nginxList('denylist-source-range', simulatedAccess?.denied), isDeny: true, isCertain: !mayBeExempt },
+    { ...nginxList('block-cidrs'), isDeny: true, isCertain: !mayBeExempt },
   ]
   return lists.flatMap((list) => rangeListHop(list, clientIp) ?? [])
 }

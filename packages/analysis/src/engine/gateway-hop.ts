@@ -1,6 +1,9 @@
 // Finds the Gateways that could take a connection in `explain`, ranks them by how closely they match the host, and
 // picks the listener. Gateways of ingress-ts's classes are simulated; all others are evaluated by the Gateway API
-// specification.
+// specification. ingress-ts is Kubewire's controller.
+//
+// A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
+// listens. A request's `lacksUrl` means that the user gave `HOST:PORT` instead of a URL.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -58,26 +61,27 @@ export function gatewayEntryPoints(context: ExplainContext, model: Model, reques
     const gateway = gatewayOfService(service)
     return gateway && printRef(gateway)
   })
-  const entryPoints = (resolution: GatewayResolution | undefined): readonly EntryPoint[] => {
-    const byParent = groupBy(
-      (resolution?.routes ?? []).flatMap((route) =>
-        (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
-      ),
-      ({ key }) => key,
-    )
-    return (resolution?.gateways ?? []).map((gateway) => {
-      const attachments = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
-      const parent = {
-        gateway,
-        routes: [...new Set(attachments.map(({ route }) => route))],
-        // Only a Gateway that ingress-ts serves has an nginx model. Below, `model === undefined` tests for that.
-        model: resolution === ownResolution ? model : undefined,
-        isAssumed: others.assumed.has(keyOf(gateway.object)),
-      }
-      return entryPointOf(context, parent, services.get(printRef(gateway.ref)) ?? [], request)
-    })
-  }
-  return [...entryPoints(ownResolution), ...entryPoints(others.resolution)]
+  const gateways = [
+    ...withRoutes(ownResolution).map((one) => ({ ...one, model })),
+    // Only a Gateway that ingress-ts serves has an nginx model. Below, `model === undefined` tests for that.
+    ...withRoutes(others.resolution).map((one) => ({ ...one, model: undefined })),
+  ]
+  return gateways.map((one) => {
+    const parent = { ...one, isAssumed: others.assumed.has(keyOf(one.gateway.object)) }
+    return entryPointOf(context, parent, services.get(printRef(one.gateway.ref)) ?? [], request)
+  })
+}
+
+/** Returns each Gateway with the routes that refer to it or to one of its ListenerSets. */
+function withRoutes(resolution: GatewayResolution | undefined): readonly Pick<ParentGateway, 'gateway' | 'routes'>[] {
+  const references = (resolution?.routes ?? []).flatMap((route) =>
+    (route.object.spec?.parentRefs ?? []).map((one) => ({ route, key: parentKey(route.ref, one) })),
+  )
+  const byParent = groupBy(references, ({ key }) => key)
+  return (resolution?.gateways ?? []).map((gateway) => {
+    const attachments = [gateway, ...gateway.listenerSets].flatMap(({ ref }) => byParent.get(printRef(ref)) ?? [])
+    return { gateway, routes: [...new Set(attachments.map(({ route }) => route))] }
+  })
 }
 
 function entryPointOf(
@@ -91,26 +95,16 @@ function entryPointOf(
   const gatewayObject = snapshot.gateways?.get(gateway.ref.name, gateway.ref.namespace)
   const className = gatewayObject?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
-  // Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
-  const traefikPorts: Record<number, number> = { 80: 8000, 443: 8443 }
-  const withListenerPort = (sent: WebRequest): WebRequest => {
-    if (!isTraefik || gateway.listeners.some(({ object }) => object.port === sent.port)) return sent
-    return { ...sent, port: traefikPorts[sent.port] ?? sent.port, publicPort: sent.port }
-  }
-  // ingress-ts and Traefik serve all Gateways from the same Pods. Other controllers create Pods that are labelled with
-  // the Gateway's name.
-  const sharedPodLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
-  const selectors =
-    model !== undefined || isTraefik ? [sharedPodLabels] : gatewayNameLabels.map((key) => ({ [key]: gateway.ref.name }))
-  const pods = selectors.flatMap((matchLabels) => context.pods.select(undefined, { matchLabels }))
+  const withListenerPort = (sent: WebRequest): WebRequest => (isTraefik ? withTraefikPort(parent, sent) : sent)
   const port = portUse(parent, withListenerPort(request))
   const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
     hasOtherController: model === undefined && !isAssumed,
+    // Without an address of its own, a Gateway of ingress-ts serves HTTP at the address of the Ingresses.
     sharesAddress: model !== undefined && !hasOwnAddress && port.trafficKind === 'requests',
     rank: rankOf(parent, port, request),
-    pods: pods.length === 0 && model !== undefined ? context.pods.select(undefined, underUpstreamChart) : pods,
+    pods: controllerPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
     privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
@@ -130,6 +124,31 @@ function entryPointOf(
       return { ...result, hops: andThen(access, () => result.hops) }
     },
   }
+}
+
+// Traefik's listeners use the ports of its Pods, 8000 and 8443. Its chart's Service maps 80 and 443 to them.
+const traefikPorts: Record<number, number> = { 80: 8000, 443: 8443 }
+
+/** Translates the request's port as Traefik's Service would, unless a listener has the port itself. */
+function withTraefikPort({ gateway }: ParentGateway, request: WebRequest): WebRequest {
+  if (gateway.listeners.some(({ object }) => object.port === request.port)) return request
+  return { ...request, port: traefikPorts[request.port] ?? request.port, publicPort: request.port }
+}
+
+/**
+ * Returns the Pods, in any namespace, that serve a Gateway. ingress-ts and Traefik serve all Gateways from the same
+ * Pods. Other controllers create Pods that are labelled with the Gateway's name.
+ */
+function controllerPods(
+  { pods }: ExplainContext,
+  { gateway, model }: ParentGateway,
+  { isTraefik }: { readonly isTraefik: boolean },
+): EntryPoint['pods'] {
+  if (model === undefined && !isTraefik)
+    return gatewayNameLabels.flatMap((key) => pods.select(undefined, { matchLabels: { [key]: gateway.ref.name } }))
+  const matchLabels = { 'app.kubernetes.io/name': isTraefik ? 'traefik' : 'ingress-ts' }
+  const sharedPods = pods.select(undefined, { matchLabels })
+  return sharedPods.length === 0 && model !== undefined ? pods.select(undefined, underUpstreamChart) : sharedPods
 }
 
 /**
@@ -163,7 +182,7 @@ function throughListener(context: ExplainContext, parent: ParentGateway, from: P
   // Without an HTTPRoute or GRPCRoute for the host, an unattached TLSRoute may be the cause to report.
   const routes = web.length === 0 && request.scheme === 'https' ? routesForHost(parent, host, ['TLSRoute']) : web
   const listenerScheme = listener?.object.protocol === 'HTTPS' ? 'https' : 'http'
-  // `lacksUrl` means that the user gave `HOST:PORT` instead of a URL, so the listener determines the scheme.
+  // Without a URL, the listener determines the scheme.
   const scheme = lacksUrl && listener ? listenerScheme : request.scheme
   return throughHttpRoutes(context, { ...parent, routes }, from, { ...request, scheme })
 }
@@ -185,16 +204,17 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
   const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
   if (isAssumed) {
     // The Gateway is not in the input, so its listeners can only be inferred from the routes.
-    const listener = usable.find((one) =>
-      one.object.protocol === 'TLS'
-        ? hasRouteForHost(one) && (lacksUrl || scheme === 'https')
-        : isStreamListener(one.object) &&
-          one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port)),
-    )
+    const takesStream = (one: ResolvedListener): boolean => {
+      if (one.object.protocol === 'TLS') return hasRouteForHost(one) && (lacksUrl || scheme === 'https')
+      if (!isStreamListener(one.object)) return false
+      return one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port))
+    }
+    const listener = usable.find(takesStream)
     if (listener) return { listener, trafficKind: 'streams' }
     return { listener, trafficKind: isHttp(request) ? 'requests' : undefined }
   }
   const onPort = usable.filter(({ object }) => object.port === port)
+  if (onPort.length === 0) return { listener: undefined, trafficKind: undefined }
   // Try the hostnames from most to least specific. A TCP or UDP listener matches any host. On a tie, prefer a listener
   // with a route that names the host.
   const [listener] = names.flatMap((name) =>
@@ -203,7 +223,7 @@ function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): Po
       .sort((a, b) => Number(hasRouteForHost(b)) - Number(hasRouteForHost(a))),
   )
   const isStream = (listener ? [listener] : onPort).every(({ object }) => isStreamListener(object))
-  if (onPort.length === 0) return { listener, trafficKind: undefined }
+
   return { listener, trafficKind: isStream ? 'streams' : 'requests' }
 }
 

@@ -2,7 +2,9 @@
 // and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
 //
 // A callee is the destination of a connection: a Service port, the cluster DNS or the internet. Its `endpoints` are the
-// Pods or addresses behind it. A `section` is the part of the report that lists a change, such as `cut`.
+// Pods or addresses behind it. An "answer" says whether one side allows a connection. `classify` compares two answers
+// and picks the `section` of the report, such as `cut`. An entry is headed by its `subject` (the destination or
+// workload) and `question` (the connection), and its `witness` is an example that demonstrates it.
 
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
@@ -24,6 +26,25 @@ export interface PolicyEntry extends AccessEntry {
   readonly affectedWorkloads: readonly string[]
   /** True if the workload was isolated in this direction and no policy selects it any more. */
   readonly isIsolationLost?: boolean
+}
+
+/** A changed result for the connections from one client to one callee. */
+interface ServiceFinding {
+  readonly section: AccessEntry['section']
+  readonly calleeKey: string
+  /** The callee on the new side. */
+  readonly callee: Callee
+  readonly clientName: string
+  readonly oldAnswer: AccessAnswer
+  readonly newAnswer: AccessAnswer
+}
+
+/** A changed result for one connection to or from a workload. */
+interface WorkloadFinding {
+  readonly section: AccessEntry['section']
+  readonly connection: PolicyChecks['connections'][number]
+  readonly oldAnswer: AccessAnswer
+  readonly newAnswer: AccessAnswer
 }
 
 /**
@@ -51,71 +72,83 @@ export function serviceEntries(
   inputs: readonly [Input, Input],
   pairBudget = 20_000,
 ): Omit<AccessComparison, 'entries'> & { readonly entries: readonly PolicyEntry[] } {
-  const [before, after] = [workloadsOf(inputs[0]), workloadsOf(inputs[1])]
-  const { pairs, limit } = servicePairs(before, after, pairBudget)
-  const findings = pairs.flatMap(([calleeKey, clientName]) => {
-    const oldCallee = before.callees.get(calleeKey)
-    const callee = after.callees.get(calleeKey)
-    const oldAnswer = pairAnswer(before, clientIn(before, clientName), oldCallee)
-    const newAnswer = pairAnswer(after, clientIn(after, clientName), callee)
-    if (callee === undefined || oldAnswer === newAnswer) return []
-    // Connections from a workload to a Service that only the workload itself backs are not reported.
-    const isOwnService =
-      workloadsBehind(callee).every((workload) => workload === clientName) &&
-      callee.endpoints.every(({ peer }) => peer.kind === 'pod')
-    // `otherNamespacesClient` represents the Pods that are not in the input. Their labels are unknown, so the outcome
-    // `unknown` is no evidence of a change.
-    const isInconclusive = clientName === otherNamespacesClient && isUncertain({ oldAnswer, newAnswer })
-    // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
-    // of the other side.
-    if (isOwnService || isInconclusive || isAssumed(oldCallee) !== isAssumed(callee)) return []
-    return classify(oldAnswer, newAnswer, { kind: 'policy' }).map(({ section }) => ({
-      section,
-      calleeKey,
-      callee,
-      clientName,
-      oldAnswer,
-      newAnswer,
-    }))
-  })
+  const sides = [workloadsOf(inputs[0]), workloadsOf(inputs[1])] as const
+  const { pairs, limit } = servicePairs(sides[0], sides[1], pairBudget)
+  const findings = pairs.flatMap(([calleeKey, clientName]) => comparePair(sides, calleeKey, clientName))
   const groups = groupBy(
     findings,
     ({ calleeKey, oldAnswer, newAnswer }) => `${calleeKey} ${oldAnswer.outcome} ${newAnswer.outcome}`,
   )
-  const entries = [...groups.values()].flatMap(([first, ...remaining]) => {
-    if (first === undefined) return []
-    const { section, calleeKey, callee, clientName, oldAnswer, newAnswer } = first
-    const clients = [first, ...remaining].map((finding) => finding.clientName)
-    const objects = (): readonly ObjectRef[] =>
-      [after, before].flatMap((side) => [
-        ...(side.callees.get(calleeKey)?.endpoints ?? []).flatMap(({ peer }) => policyObjects(side, peer, 'ingress')),
-        ...policyObjects(side, clientIn(side, clientName), 'egress'),
-        ...(callee.service ? [refOf(callee.service, 'Service')] : []),
-      ])
-    // `witnessOf` turns this sample into the example connection that the report shows for the change.
-    const sample = {
-      client: clientName,
-      request: `${callee.name} of ${callee.subject}`,
-      explain: explainArgs(callee, after.clients.get(clientName)?.ref),
-    }
-    const change = {
-      subject: callee.subject,
-      question: `${callee.name} from ${printClients(clients)}`,
-      before: oldAnswer.text,
-      after: newAnswer.text,
-      witness: witnessOf(inputs, sample, oldAnswer, newAnswer, objects),
-    }
-    const affectedWorkloads = [
-      ...workloadsBehind(callee).map((one) => `ingress ${one}`),
-      // If the callee is not a Service, such as the internet, this entry names no destination address. Do not list its
-      // clients as affected, so that `connectionEntries` also keeps their entries from `workloadEntries`, which name
-      // one.
-      ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
-    ]
-    return { section, change, affectedWorkloads }
+  const entries = [...groups.values()].flatMap((group) => {
+    const [first] = group
+    const clients = group.map(({ clientName }) => clientName)
+    return first === undefined ? [] : [serviceEntry(inputs, sides, first, clients)]
   })
   const omitted = `connections beyond the ${limit} nearest workloads of each changed one; see the changed policies`
   return { entries, notCompared: limit === undefined ? [] : [omitted] }
+}
+
+/** Compares the connection from one client to one callee. */
+function comparePair([before, after]: WorkloadSides, calleeKey: string, clientName: string): readonly ServiceFinding[] {
+  const oldCallee = before.callees.get(calleeKey)
+  const callee = after.callees.get(calleeKey)
+  const oldAnswer = pairAnswer(before, clientIn(before, clientName), oldCallee)
+  const newAnswer = pairAnswer(after, clientIn(after, clientName), callee)
+  if (callee === undefined || oldAnswer === newAnswer) return []
+  // Connections from a workload to a Service that only the workload itself backs are not reported.
+  const isOwnService =
+    workloadsBehind(callee).every((workload) => workload === clientName) &&
+    callee.endpoints.every(({ peer }) => peer.kind === 'pod')
+  if (isOwnService) return []
+  // `otherNamespacesClient` represents the Pods that are not in the input. Their labels are unknown, so the outcome
+  // `unknown` is no evidence of a change.
+  if (clientName === otherNamespacesClient && isUncertain({ oldAnswer, newAnswer })) return []
+  // If the Pods of one side are only assumed from the Service's selector, they cannot be compared with the known Pods
+  // of the other side.
+  if (isAssumed(oldCallee) !== isAssumed(callee)) return []
+  return classify(oldAnswer, newAnswer, { kind: 'policy' }).map(({ section }) => ({
+    section,
+    calleeKey,
+    callee,
+    clientName,
+    oldAnswer,
+    newAnswer,
+  }))
+}
+
+/** Builds one entry for all `clients` that have the same results. The given finding serves as its example. */
+function serviceEntry(
+  inputs: readonly [Input, Input],
+  [before, after]: WorkloadSides,
+  { section, calleeKey, callee, clientName, oldAnswer, newAnswer }: ServiceFinding,
+  clients: readonly string[],
+): PolicyEntry {
+  // The objects whose changed fields the example lists.
+  const objects = (): readonly ObjectRef[] =>
+    [after, before].flatMap((side) => [
+      ...(side.callees.get(calleeKey)?.endpoints ?? []).flatMap(({ peer }) => policyObjects(side, peer, 'ingress')),
+      ...policyObjects(side, clientIn(side, clientName), 'egress'),
+      ...(callee.service ? [refOf(callee.service, 'Service')] : []),
+    ])
+  const sample = {
+    client: clientName,
+    request: `${callee.name} of ${callee.subject}`,
+    explain: explainArgs(callee, after.clients.get(clientName)?.ref),
+  }
+  const change = {
+    subject: callee.subject,
+    question: `${callee.name} from ${printClients(clients)}`,
+    before: oldAnswer.text,
+    after: newAnswer.text,
+    witness: witnessOf(inputs, sample, oldAnswer, newAnswer, objects),
+  }
+  const affectedWorkloads = [
+    ...workloadsBehind(callee).map((one) => `ingress ${one}`),
+    // If the callee is not a Service, such as the internet, this entry names no destination address. Do not list its
+    // clients as affected, so that `connectionEntries` also keeps their entries from `workloadEntries`, which name one.
+    ...(callee.service === undefined ? [] : clients.map((one) => `egress ${one}`)),
+  ]
+  return { section, change, affectedWorkloads }
 }
 
 const maxListedClients = 5
@@ -160,17 +193,20 @@ export function workloadEntries(inputs: readonly [Input, Input]): readonly Polic
   return policyChecks(sides).flatMap((checks) => workloadEntriesFor(inputs, sides, checks))
 }
 
+// The positions of the two sides in the pairs `sides`, `ports` and `peers`.
+const oldSide = 0
+const newSide = 1
+
+/** Compares the connections of one workload (`subject`) in one direction. `other` is a connection's opposite end. */
 function workloadEntriesFor(
   inputs: readonly [Input, Input],
   sides: WorkloadSides,
   checks: PolicyChecks,
 ): readonly PolicyEntry[] {
   const { subject, direction, connections } = checks
-  // `subject` is the workload under test, and `other` is the opposite end of a connection. In `sides`, `ports` and
-  // `peers`, index 0 is the old side and index 1 the new side.
-  const oldPolicies = podPolicies(sides[0], 0, checks)
-  const newPolicies = podPolicies(sides[1], 1, checks)
-  const findings = connections.flatMap((connection) => {
+  const oldPolicies = podPolicies(sides[oldSide], oldSide, checks)
+  const newPolicies = podPolicies(sides[newSide], newSide, checks)
+  const findings = connections.flatMap((connection): readonly WorkloadFinding[] => {
     const [oldAnswer, newAnswer] = [oldPolicies.answer(connection), newPolicies.answer(connection)]
     // With `isExcluded`, admitting this peer is a lost protection: it is an arbitrary one, or the old policies excluded
     // it.
@@ -182,21 +218,11 @@ function workloadEntriesFor(
     )
   })
   const certainFirst = findings.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
-  return firstOfEach(certainFirst, ({ section }) => section).map(({ section, connection, oldAnswer, newAnswer }) => {
+  return firstOfEach(certainFirst, ({ section }) => section).map((finding) => {
+    const { section, connection, oldAnswer, newAnswer } = finding
     const { other, protocol, ports } = connection
-    const [client, destination] = direction === 'ingress' ? [other, subject] : [subject, other]
-    const port = `${protocol} ${ports[1]}`
-    const objects = (): readonly ObjectRef[] =>
-      ([1, 0] as const).flatMap((side) => policyObjects(sides[side], subject.peers[side], direction))
-    const source = sides[1].clients.get(client.name)
-    const target = destination.peers[1]
-    // An `explain` command is suggested only for a connection from a workload to an IP address.
-    const explain =
-      source && target.kind === 'address' && target.ip
-        ? [`${joinHostPort(target.ip.text, ports[1])}/${protocol.toLowerCase()}`, '--from', clientArg(source.ref)]
-        : undefined
-    const sample = { client: client.name, request: `${port} of ${destination.name}`, explain }
-    const witness = witnessOf(inputs, sample, oldAnswer, newAnswer, objects)
+    const port = `${protocol} ${ports[newSide]}`
+    const witness = workloadWitness(inputs, sides, checks, finding)
     const isIsolationLost = section === 'lostProtections' && newPolicies.names.length === 0
     const texts = isIsolationLost
       ? {
@@ -216,6 +242,27 @@ function workloadEntriesFor(
       isIsolationLost,
     }
   })
+}
+
+function workloadWitness(
+  inputs: readonly [Input, Input],
+  sides: WorkloadSides,
+  { subject, direction }: PolicyChecks,
+  { connection: { other, protocol, ports }, oldAnswer, newAnswer }: WorkloadFinding,
+): ReturnType<typeof witnessOf> {
+  const [client, destination] = direction === 'ingress' ? [other, subject] : [subject, other]
+  const port = ports[newSide]
+  const source = sides[newSide].clients.get(client.name)
+  const target = destination.peers[newSide]
+  // An `explain` command is suggested only for a connection from a workload to an IP address.
+  const explain =
+    source && target.kind === 'address' && target.ip
+      ? [`${joinHostPort(target.ip.text, port)}/${protocol.toLowerCase()}`, '--from', clientArg(source.ref)]
+      : undefined
+  const sample = { client: client.name, request: `${protocol} ${port} of ${destination.name}`, explain }
+  const objects = (): readonly ObjectRef[] =>
+    ([newSide, oldSide] as const).flatMap((side) => policyObjects(sides[side], subject.peers[side], direction))
+  return witnessOf(inputs, sample, oldAnswer, newAnswer, objects)
 }
 
 function isUncertain({

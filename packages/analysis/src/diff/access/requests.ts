@@ -4,7 +4,8 @@
 //
 // An "answer" is the result of one request on one side, and its `rule` is the Ingress path or route rule that matched.
 // A rule's `source` names it, and `isBySpecification` means that its controller is not simulated, so that only the API
-// specification was applied. An entry is headed by its `subject` (the host) and `question` (the path or request).
+// specification was applied. A "finding" is one difference between two answers, and its `section` is the part of the
+// report that lists it. An entry is headed by its `subject` (the host) and `question` (the path or request).
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -70,15 +71,7 @@ export function compareRequests(
     ...changedHostnames(modelsOf(before), modelsOf(after)),
     ...samplesOfRoutes.map(({ hostname }) => hostname),
   ])
-  // A host is affected if it changed, or if a wildcard that covers it changed.
-  const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changedNames.has(name))
-  const coveringNames = new Set([...changedNames].flatMap(coveringHostnames))
-  // The simulation also needs the servers of the wildcards that cover a changed host, because a request may fall back
-  // to them.
-  const isNeeded = (name: string): boolean => coveringNames.has(hostnameOf(name)) || isAffected(hostnameOf(name))
-  // Selects the nginx servers to simulate. A server whose name is a pattern might match any host, so it is always kept.
-  const isWanted = (server: Server): boolean =>
-    hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
+  const { isAffected, isWanted } = hostFilters(changedNames)
   const reachedRules = new Set<string>()
   if (changedNames.size === 0) return { findings: [], reachedRules }
 
@@ -88,17 +81,9 @@ export function compareRequests(
     ...(hasAllControllers ? sides.flatMap(sampledIngresses) : []),
   ]
   const scope = { isWanted, hasAllControllers }
-  const withRuleRecording =
-    (evaluate: RequestEvaluator): RequestEvaluator =>
-    (request) => {
-      const entryPoints = evaluate(request)
-      for (const paths of entryPoints.values())
-        for (const { answer } of paths) reachedRules.add(answer.rule?.source ?? '')
-      return entryPoints
-    }
   const evaluators = [
-    withRuleRecording(createEvaluator(before, after, scope)),
-    withRuleRecording(createEvaluator(after, before, scope)),
+    recordingRules(createEvaluator(before, after, scope), reachedRules),
+    recordingRules(createEvaluator(after, before, scope), reachedRules),
   ] as const
   const proxies = trustedProxies([before.model, after.model])
   const routeHostnames = new Set(samplesOfRoutes.map(({ hostname }) => hostname))
@@ -107,23 +92,56 @@ export function compareRequests(
     // forwarded scheme in the same way.
     const hasRoute = coveringHostnames(directRequests.hostname).some((name) => routeHostnames.has(name))
     const hostRequests = hasRoute ? withOffloadedRequests(directRequests, proxies) : directRequests
-    const host = hostRequests.requests[0]?.host ?? ''
-    let isServedElsewhere: boolean | undefined
-    // A request that matches no rule may still be served by an unrendered chart, or by another product's object that
-    // names the host. `classify` then reports that the client may lose access, instead of that it does.
-    const mayBeServedUnseen = (): boolean => {
-      const { context } = workloadsOf(after.input)
-      isServedElsewhere ??=
-        unrenderedOnlyIn(after.input, before.input).length > 0 ||
-        (vendorHop(context, host) ?? possibleExactHostHop(context, host)) !== undefined
-      return isServedElsewhere
+    const context = {
+      oldWorkloads: () => portsOfWorkloads(before.input),
+      mayBeServedUnseen: createUnseenCheck(sides, hostRequests.requests[0]?.host ?? ''),
     }
-    return firstOfEach(
-      classifyHost(hostRequests, evaluators, { oldWorkloads: () => portsOfWorkloads(before.input), mayBeServedUnseen }),
-      dedupKeyOf,
-    )
+    return firstOfEach(classifyHost(hostRequests, evaluators, context), dedupKeyOf)
   })
   return { findings, reachedRules }
+}
+
+/** Returns the tests for which hosts get sample requests (`isAffected`), and which nginx servers are simulated. */
+function hostFilters(changedNames: ReadonlySet<string>): {
+  readonly isAffected: (hostname: string) => boolean
+  readonly isWanted: (server: Server) => boolean
+} {
+  // A host is affected if it changed, or if a wildcard that covers it changed.
+  const isAffected = (hostname: string): boolean => coveringHostnames(hostname).some((name) => changedNames.has(name))
+  // The simulation also needs the servers of the wildcards that cover a changed host, because a request may fall back
+  // to them.
+  const coveringNames = new Set([...changedNames].flatMap(coveringHostnames))
+  const isNeeded = (name: string): boolean => coveringNames.has(hostnameOf(name)) || isAffected(hostnameOf(name))
+  // A server whose name is a pattern might match any host, so it is always kept.
+  const isWanted = (server: Server): boolean =>
+    hasPatternName(server) || [server.host, ...server.aliases].some(isNeeded)
+  return { isAffected, isWanted }
+}
+
+/** Wraps an evaluator, so that it adds the `source` of every matched rule to `reachedRules`. */
+function recordingRules(evaluate: RequestEvaluator, reachedRules: Set<string>): RequestEvaluator {
+  return (request) => {
+    const entryPoints = evaluate(request)
+    for (const paths of entryPoints.values())
+      for (const { answer } of paths) reachedRules.add(answer.rule?.source ?? '')
+    return entryPoints
+  }
+}
+
+/**
+ * Returns a cached test for whether the new side may serve `host` without a matching rule: through an unrendered chart,
+ * or through another product's object that names the host. The report then says that a client may lose access, instead
+ * of that it does.
+ */
+function createUnseenCheck([before, after]: Sides, host: string): () => boolean {
+  let isServedElsewhere: boolean | undefined
+  return () => {
+    const { context } = workloadsOf(after.input)
+    isServedElsewhere ??=
+      unrenderedOnlyIn(after.input, before.input).length > 0 ||
+      (vendorHop(context, host) ?? possibleExactHostHop(context, host)) !== undefined
+    return isServedElsewhere
+  }
 }
 
 /**
@@ -245,26 +263,14 @@ export function requestChanges(
   const ofIngresses: EffectChange[] = []
   for (const requestFinding of simulated) {
     const { hostname, oldAnswer, newAnswer, finding } = requestFinding
-    const { request: question, curl } = printRequest(requestFinding.request)
-    const subject = `host ${hostname}`
-    if (!hostsWithRoutes.has(hostname)) {
+    if (hostsWithRoutes.has(hostname)) {
+      if (finding.section !== 'lostProtections') ofRoutes.push(routeChange(requestFinding))
+      else lost.push(lostOnRequest(requestFinding, requestWitness(inputs, requestFinding)))
+    } else if (oldAnswer.text !== newAnswer.text) {
       // Only a different response is reported here, because the settings of two Ingresses are compared field by field
       // elsewhere.
-      if (oldAnswer.text !== newAnswer.text)
-        ofIngresses.push({ subject, question, before: oldAnswer.text, after: newAnswer.text })
-    } else if (finding.section === 'lostProtections')
-      lost.push(lostOnRequest(requestFinding, requestWitness(inputs, requestFinding)))
-    else {
-      const isImplementationSpecific = oldAnswer.rule?.isUncertain || newAnswer.rule?.isUncertain
-      ofRoutes.push({
-        subject,
-        verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
-        question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
-        before: finding.before,
-        after: finding.after,
-        curl,
-        because: sourcesOf(requestFinding),
-      })
+      const question = printRequest(requestFinding.request).request
+      ofIngresses.push({ subject: `host ${hostname}`, question, before: oldAnswer.text, after: newAnswer.text })
     }
   }
   const withoutDuplicates = (changes: readonly EffectChange[]): readonly EffectChange[] =>
@@ -273,6 +279,21 @@ export function requestChanges(
     lost: withoutDuplicates(lost),
     ofRoutes: withoutDuplicates(ofRoutes),
     ofIngresses: withoutDuplicates(ofIngresses),
+  }
+}
+
+function routeChange(requestFinding: RequestFinding): EffectChange {
+  const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
+  const { request: question, curl } = printRequest(request)
+  const isImplementationSpecific = oldAnswer.rule?.isUncertain || newAnswer.rule?.isUncertain
+  return {
+    subject: `host ${hostname}`,
+    verdict: isImplementationSpecific ? 'implementation-specific' : 'different',
+    question: isImplementationSpecific ? `${question} (depends on the implementation)` : question,
+    before: finding.before,
+    after: finding.after,
+    curl,
+    because: sourcesOf(requestFinding),
   }
 }
 

@@ -75,17 +75,14 @@ export function classify(
   newAnswer: AccessAnswer,
   context: ClassifyContext,
 ): readonly DiffFinding[] {
-  const finding = (section: DiffFinding['section'], protection?: string) =>
-    findingOf(oldAnswer, newAnswer, section, protection)
-  const { kind, schemes, isExcluded, mayBeServedUnseen } = context
-  const cut = (): readonly DiffFinding[] => {
-    if (schemes && hasMovedToTls(newAnswer, schemes)) return [finding('changes', newAnswer.deniedBy)]
-    return [finding(newAnswer.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut', newAnswer.deniedBy)]
-  }
+  const { kind, schemes } = context
+  const cut = (): readonly DiffFinding[] => [
+    findingOf(oldAnswer, newAnswer, lostAccessSection(newAnswer, context), newAnswer.deniedBy),
+  ]
   if (schemes && isOnlyDefaultCertificate(oldAnswer, newAnswer, schemes)) return []
   if (context.isEntryPointGone) return mayBeAdmitted(oldAnswer) || hasLostRedirect(oldAnswer, newAnswer) ? cut() : []
   const hasNewUncertainty = newAnswer.uncertainties?.some((reason) => !oldAnswer.uncertainties?.includes(reason))
-  if (mayBeAdmitted(oldAnswer) && hasNewUncertainty) return [finding('doubtful')]
+  if (mayBeAdmitted(oldAnswer) && hasNewUncertainty) return [findingOf(oldAnswer, newAnswer, 'doubtful')]
   if (oldAnswer.outcome === newAnswer.outcome) {
     if (kind !== 'entry') return []
     // An external client with the same outcome on both sides may still get other guards, backends or responses.
@@ -96,8 +93,28 @@ export function classify(
     newAnswer.outcome === 'not-admitted' || (newAnswer.outcome === 'partly' && oldAnswer.outcome !== 'not-admitted')
   if (hasNarrowed) return cut()
   // `admitted` has become `unknown`.
-  if (oldAnswer.outcome === 'admitted') return [finding('changes')]
-  // From here on, access has widened.
+  if (oldAnswer.outcome === 'admitted') return [findingOf(oldAnswer, newAnswer, 'changes')]
+  return classifyWidened(oldAnswer, newAnswer, context)
+}
+
+/** Returns the section for a client that no longer gets what it got before. */
+function lostAccessSection(
+  newAnswer: AccessAnswer,
+  { schemes, mayBeServedUnseen }: ClassifyContext,
+): DiffFinding['section'] {
+  if (schemes && hasMovedToTls(newAnswer, schemes)) return 'changes'
+  return newAnswer.rule === undefined && mayBeServedUnseen?.() ? 'doubtful' : 'cut'
+}
+
+/** Classifies two answers of which the new one gives the client more access. */
+function classifyWidened(
+  oldAnswer: AccessAnswer,
+  newAnswer: AccessAnswer,
+  context: ClassifyContext,
+): readonly DiffFinding[] {
+  const finding = (section: DiffFinding['section'], protection?: string): DiffFinding =>
+    findingOf(oldAnswer, newAnswer, section, protection)
+  const { kind, schemes, isExcluded } = context
   if (kind === 'function') return [finding('changes')]
   if (kind === 'policy')
     return isExcluded && newAnswer.outcome !== 'unknown'
@@ -110,7 +127,8 @@ export function classify(
   // The client was admitted only over HTTPS, and now plain HTTP works too.
   if (!schemes.isSecure) return [finding('lostProtections', 'TLS')]
   // The client was admitted only over plain HTTP. Adding HTTPS for the same backends exposes nothing.
-  const hasOnlyGainedTls = oldAnswer.rule === undefined && !reachesMore(schemes.oldOtherScheme, newAnswer, context)
+  const hasOnlyGainedTls =
+    oldAnswer.rule === undefined && !reachesMore(newAnswer, schemes.oldOtherScheme, context.oldWorkloads)
   return [finding(hasOnlyGainedTls ? 'changes' : 'exposed')]
 }
 
@@ -194,8 +212,8 @@ function classifyAdmitted(
     losses.push({ section: 'cut', before: `node port ${oldAnswer.nodePort}`, after: `node port ${newAnswer.nodePort}` })
   const sections: DiffFinding['section'][] = []
   // The request now falls through to a broader rule and misses a backend that it used to reach.
-  if (isBroader(newAnswer.rule, oldAnswer.rule) && reachesMore(newAnswer, oldAnswer, {})) sections.push('cut')
-  if (reachesMore(oldAnswer, newAnswer, context)) sections.push('exposed')
+  if (isBroader(newAnswer.rule, oldAnswer.rule) && reachesMore(oldAnswer, newAnswer)) sections.push('cut')
+  if (reachesMore(newAnswer, oldAnswer, context.oldWorkloads)) sections.push('exposed')
   if (sections.length === 0 && oldAnswer.text !== newAnswer.text) sections.push('changes')
   const texts =
     oldAnswer.text === newAnswer.text
@@ -253,15 +271,18 @@ function printWithPods({ text, backends = [] }: AccessAnswer): string {
   return `${text}, on ${[...endpoints].join(' or ') || 'no Pod'}`
 }
 
-/** Reports whether `second` reaches a workload, a port or a backend path that `first` does not. */
+/**
+ * Reports whether `answer` reaches a Service port or a backend path that `than` does not. With `oldWorkloads`, a
+ * further workload or target port behind the same Service counts too.
+ */
 function reachesMore(
-  first: AccessAnswer,
-  second: AccessAnswer,
-  { oldWorkloads }: Pick<ClassifyContext, 'oldWorkloads'>,
+  answer: AccessAnswer,
+  than: AccessAnswer,
+  oldWorkloads?: ClassifyContext['oldWorkloads'],
 ): boolean {
   const present = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
     backends.filter(({ isAbsent }) => !isAbsent)
-  return present(second).some((backend) => isOtherBackend(backend, present(first), oldWorkloads))
+  return present(answer).some((backend) => isOtherBackend(backend, present(than), oldWorkloads))
 }
 
 /**
@@ -299,6 +320,22 @@ function isSamePort(a: ReachedBackend, b: ReachedBackend): boolean {
   return a.port === undefined || b.port === undefined ? a.service === b.service : printBackend(a) === printBackend(b)
 }
 
+function hasDetailChanged(name: string, oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
+  const [before = '', after = ''] = [oldAnswer.details?.[name], newAnswer.details?.[name]]
+  // The TLS Secrets count as changed only if both sides name at least one and the two lists have none in common. The
+  // reason is that a listener may list the certificates of several hosts, and an Ingress may rely on another's
+  // certificate.
+  if (name === 'TLS Secret')
+    return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
+  if (before === after) return false
+  // The settings of external authentication are compared only if both sides use it.
+  return !name.startsWith('external-auth.') || (usesExternalAuth(oldAnswer) && usesExternalAuth(newAnswer))
+}
+
+function usesExternalAuth({ guards = [] }: AccessAnswer): boolean {
+  return guards.some(({ name }) => name === 'external authentication')
+}
+
 /**
  * Returns one finding that lists the changed headers and settings and the new or stricter guards. Returns an empty list
  * if there is nothing to list.
@@ -306,19 +343,9 @@ function isSamePort(a: ReachedBackend, b: ReachedBackend): boolean {
 function changedDetails(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly DiffFinding[] {
   const gainedGuards = weakenedGuards(newAnswer, oldAnswer)
   const [oldDetails, newDetails] = [oldAnswer.details ?? {}, newAnswer.details ?? {}]
-  const names = Object.keys({ ...oldDetails, ...newDetails }).filter((name) => {
-    const [before = '', after = ''] = [oldDetails[name], newDetails[name]]
-    // The TLS Secrets count as changed only if both sides name at least one and the two lists have none in common. The
-    // reason is that a listener may list the certificates of several hosts, and an Ingress may rely on another's
-    // certificate.
-    if (name === 'TLS Secret')
-      return before !== '' && after !== '' && !after.split(',').some((one) => before.split(',').includes(one))
-    // The settings of external authentication are compared only if both sides use it.
-    const bothUseExternalAuth = [oldAnswer, newAnswer].every(({ guards = [] }) =>
-      guards.some((one) => one.name === 'external authentication'),
-    )
-    return before !== after && (bothUseExternalAuth || !name.startsWith('external-auth.'))
-  })
+  const names = Object.keys({ ...oldDetails, ...newDetails }).filter((name) =>
+    hasDetailChanged(name, oldAnswer, newAnswer),
+  )
   if (names.length + gainedGuards.length === 0) return []
   const print = (details: typeof oldDetails, guardLines: readonly string[]): string =>
     [...names.map((name) => `${name}: ${details[name] || 'not set'}`), ...guardLines].join('; ')

@@ -43,34 +43,43 @@ interface SentRequest {
  */
 export function classifyHost(
   { hostname, sockets, requests }: HostRequests,
-  [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
+  evaluators: readonly [before: RequestEvaluator, after: RequestEvaluator],
   baseContext: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
-  const requestsByAddress = requests.flatMap((sample) => {
-    const send = (clientAddress: string): readonly SentRequest[] =>
-      sockets.map((socket) => {
-        const request = { ...socket, ...sample }
-        return {
-          request,
-          before: evaluateOld({ ...request, clientAddress }),
-          after: evaluateNew({ ...request, clientAddress }),
-        }
-      })
-    // A first request from the internet reveals the source ranges, which determine the other client addresses to test.
-    const first = send(outsideAddress)
-    return addressesFor(first.flatMap(pathsOfBoth)).map((address) => ({
-      address,
-      sent: address === outsideAddress ? first : send(address),
-    }))
-  })
+  const requestsByAddress = requests.flatMap((sample) => sendFromEachAddress(sample, sockets, evaluators))
   const context: ClassifyContext = { kind: 'entry', ...baseContext }
-  return requestsByAddress.flatMap(({ address, sent }) =>
-    clientsAt(address, sent.flatMap(pathsOfBoth)).flatMap((client) =>
-      sent.flatMap((one) =>
-        compareRequest(one, sent, client, context).map((compared) => ({ hostname, client, ...compared })),
-      ),
-    ),
-  )
+  const findings: RequestFinding[] = []
+  for (const { address, onAllSockets } of requestsByAddress)
+    for (const client of clientsAt(address, onAllSockets.flatMap(pathsOfBoth)))
+      for (const sent of onAllSockets) {
+        const schemes = schemesOf(sent.request, onAllSockets, client)
+        for (const compared of compareRequest(sent, client, { ...context, schemes }))
+          findings.push({ hostname, client, ...compared })
+      }
+  return findings
+}
+
+/** Sends a request to every socket (scheme and port) of both sides, from each address that may matter. */
+function sendFromEachAddress(
+  sample: HostRequests['requests'][number],
+  sockets: HostRequests['sockets'],
+  [evaluateOld, evaluateNew]: readonly [RequestEvaluator, RequestEvaluator],
+): readonly { readonly address: string; readonly onAllSockets: readonly SentRequest[] }[] {
+  const sendFrom = (clientAddress: string): readonly SentRequest[] =>
+    sockets.map((socket) => {
+      const request = { ...socket, ...sample }
+      return {
+        request,
+        before: evaluateOld({ ...request, clientAddress }),
+        after: evaluateNew({ ...request, clientAddress }),
+      }
+    })
+  // A first request from the internet reveals the source ranges, which determine the other client addresses to test.
+  const fromInternet = sendFrom(outsideAddress)
+  return addressesFor(fromInternet.flatMap(pathsOfBoth)).map((address) => ({
+    address,
+    onAllSockets: address === outsideAddress ? fromInternet : sendFrom(address),
+  }))
 }
 
 /** Returns one client address for each group of addresses that the source ranges of these paths treat alike. */
@@ -93,57 +102,71 @@ export function clientsAt(address: string, paths: readonly AccessPath[]): readon
 const pathsOf = (entryPoints: PathsByEntryPoint): readonly AccessPath[] => [...new Set(entryPoints.values())].flat()
 const pathsOfBoth = ({ before, after }: SentRequest): readonly AccessPath[] => [...pathsOf(before), ...pathsOf(after)]
 
-/** Compares one client's request. `onAllSockets` has the same request on every scheme and port, including this one. */
-function compareRequest(
-  { request, before, after }: SentRequest,
+/** Returns the client's answers over the other scheme, with which `classify` recognizes a move to or from HTTPS. */
+function schemesOf(
+  request: SimulatedRequest,
   onAllSockets: readonly SentRequest[],
   client: Client,
-  context: ClassifyContext,
-): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
+): NonNullable<ClassifyContext['schemes']> {
   const ofOtherScheme = onAllSockets.filter((one) => one.request.scheme !== request.scheme)
   const answerOnOtherScheme = (side: 'before' | 'after'): AccessAnswer =>
     answerFor(
       ofOtherScheme.flatMap((one) => pathsOf(one[side])),
       client,
     )
-  const schemes = {
+  return {
     isSecure: request.scheme === 'https',
     oldOtherScheme: answerOnOtherScheme('before'),
     newOtherScheme: answerOnOtherScheme('after'),
   }
-  // A client can choose its entry point, so each is compared separately. Otherwise an open one would hide a change at
-  // another.
-  const keptEntryPoints = [...before.keys()].filter((name) => after.has(name))
-  const hasRemoved = keptEntryPoints.length < before.size
-  const hasAdded = keptEntryPoints.length < after.size
-  const pairs = keptEntryPoints.map((name) => [before.get(name) ?? [], after.get(name) ?? []])
-  // Added and removed entry points have no counterpart, so also compare all entry points together.
-  if (hasRemoved || hasAdded) pairs.push([pathsOf(before), pathsOf(after)])
-  const comparePaths = (
-    oldPaths: readonly AccessPath[],
-    newPaths: readonly AccessPath[],
-    { isEntryPointGone }: { readonly isEntryPointGone: boolean },
-  ): ReturnType<typeof compareRequest> => {
+}
+
+/** Compares one client's request at each entry point. */
+function compareRequest(
+  sent: SentRequest,
+  client: Client,
+  context: ClassifyContext,
+): readonly Omit<RequestFinding, 'hostname' | 'client'>[] {
+  return pathsToCompare(sent).flatMap(({ oldPaths, newPaths, isEntryPointGone }) => {
     const answers = { oldAnswer: answerFor(oldPaths, client), newAnswer: answerFor(newPaths, client) }
-    const findings = classify(answers.oldAnswer, answers.newAnswer, { ...context, schemes, isEntryPointGone })
+    const findings = classify(answers.oldAnswer, answers.newAnswer, { ...context, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...oldPaths, ...newPaths]
-    const sources = new Set(paths.map(({ answer }) => answer.rule?.source))
-    const isAtOneAddress = pathsOfBoth({ request, before, after }).some(
-      ({ answer: { rule } }) => rule && !sources.has(rule.source),
-    )
-    return findings.map((finding) => ({ request, ...answers, finding, paths, isAtOneAddress }))
+    const comparedRules = new Set(paths.map(({ answer }) => answer.rule?.source))
+    const isAtOneAddress = pathsOfBoth(sent).some(({ answer: { rule } }) => rule && !comparedRules.has(rule.source))
+    return findings.map((finding) => ({ request: sent.request, ...answers, finding, paths, isAtOneAddress }))
+  })
+}
+
+interface PathComparison {
+  readonly oldPaths: readonly AccessPath[]
+  readonly newPaths: readonly AccessPath[]
+  /** `oldPaths` are those of a removed entry point, and `newPaths` those of all remaining ones. */
+  readonly isEntryPointGone: boolean
+}
+
+/**
+ * Pairs the old paths with the new ones. A client can choose its entry point, so each is compared separately. Otherwise
+ * an open one would hide a change at another.
+ */
+function pathsToCompare({ before, after }: SentRequest): readonly PathComparison[] {
+  const comparisons: PathComparison[] = []
+  for (const [name, oldPaths] of before) {
+    const newPaths = after.get(name)
+    if (newPaths !== undefined) comparisons.push({ oldPaths, newPaths, isEntryPointGone: false })
   }
-  // If entry points were removed and none was added, their clients may lose access. Check each removed entry point,
-  // unless a remaining one replaces it.
-  const isReplaced = (paths: readonly AccessPath[]): boolean => pathsOf(after).some((path) => takesOver(path, paths))
-  const removedEntryPoints = hasAdded
-    ? []
-    : [...before].filter(([name, paths]) => !after.has(name) && !isReplaced(paths))
-  return [
-    ...pairs.flatMap(([oldPaths = [], newPaths = []]) => comparePaths(oldPaths, newPaths, { isEntryPointGone: false })),
-    ...removedEntryPoints.flatMap(([, oldPaths]) => comparePaths(oldPaths, pathsOf(after), { isEntryPointGone: true })),
-  ]
+  const hasRemoved = comparisons.length < before.size
+  const hasAdded = comparisons.length < after.size
+  if (!hasRemoved && !hasAdded) return comparisons
+  // Added and removed entry points have no counterpart, so also compare all entry points together.
+  const newPaths = pathsOf(after)
+  comparisons.push({ oldPaths: pathsOf(before), newPaths, isEntryPointGone: false })
+  if (hasAdded) return comparisons
+  // Entry points were only removed, so their clients may lose access. Check each, unless a remaining one replaces it.
+  for (const [name, oldPaths] of before)
+    if (!after.has(name) && !newPaths.some((path) => takesOver(path, oldPaths)))
+      comparisons.push({ oldPaths, newPaths, isEntryPointGone: true })
+  return comparisons
 }
 
 /**

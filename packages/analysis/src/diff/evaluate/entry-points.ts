@@ -1,8 +1,13 @@
 // Determines which entry points (Ingress classes and Gateways) may receive a request on one side of a diff (the old or
-// the new input), and the network paths through each. ingress-nginx and ingress-ts are simulated. A Gateway of another
-// implementation (a foreign Gateway) is simulated with ingress-ts where possible. Everything else is evaluated from the
-// API specification. A network path (`AccessPath`) has the result of a request, with the source ranges and credentials
-// that it requires. Called by access/requests.ts.
+// the new input), and the network paths through each. A network path (`AccessPath`) has the result of a request, with
+// the source ranges and credentials that it requires. Called by access/requests.ts.
+//
+// An entry point is either simulated, or evaluated from the API specification alone ("specified"):
+//
+// - The Ingresses of ingress-nginx and of ingress-ts (Kubewire's controller) are simulated. Others are specified.
+// - A managed Gateway is one that ingress-ts serves. It is simulated.
+// - A foreign Gateway belongs to another implementation. It is simulated with ingress-ts where possible.
+// - An assumed Gateway is one that routes refer to, but that is not in the input. It is specified.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -70,7 +75,7 @@ export function createEvaluator(
   // object is assumed to work in the cluster. It is evaluated from the specification, as a separate entry point with
   // `as written` in its name.
   const meantToBeServed = new Set([...unserved].filter((name) => !isServed(otherSide, name)))
-  const specifiedClasses = createClassEvaluator(side, meantToBeServed)
+  const evaluateSpecifiedClasses = createClassEvaluator(side, meantToBeServed)
   const gateways = specifiedGateways(side)
   const managedGateways = (side.model.gateway?.ports ?? [])
     .map(({ gateway }) => printRef(gateway))
@@ -81,21 +86,20 @@ export function createEvaluator(
 
   return (sampleRequest) => {
     const request = withPassword(sampleRequest)
-    const classEntryPoints = side.otherControllers.map(({ translation: { value: model } }) => {
-      const branch = simulateIngresses(simulator.prepare(model), request)
-      return entryPointOf(simulator, model, request, { gateway: undefined, branches: [branch] })
-    })
+    const ofOtherControllers = side.otherControllers.map(({ translation }) =>
+      classEntryPoint(simulator, translation.value, request),
+    )
     const gatewaysOfHost = new Set(coveringHostnames(request.host).flatMap((name) => gateways.get(name) ?? []))
     const ofGateways = [...gatewaysOfHost].flatMap((gateway) =>
       gatewayEntryPoints(simulator, gateway, request, meantToBeServed),
     )
     const mainEntryPoint = sharedEntryPoint(simulator, request)
-    const all = [mainEntryPoint, ...classEntryPoints, ...specifiedClasses(request), ...ofGateways].filter(
-      ({ paths }) => paths.length > 0,
-    )
-    // Only the entry points that match the host most specifically receive the request.
-    const best = Math.min(...all.map(({ rank }) => rank))
-    const entryPoints = new Map(all.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
+    const entryPoints = mostSpecific([
+      mainEntryPoint,
+      ...ofOtherControllers,
+      ...evaluateSpecifiedClasses(request),
+      ...ofGateways,
+    ])
     // A Gateway of ingress-ts may share its address with the Ingresses. At that address an Ingress keeps a host even if
     // a route matches it more specifically. So if an Ingress of either side can serve the host, evaluate the shared
     // address too.
@@ -105,6 +109,13 @@ export function createEvaluator(
     if (mayShareAddress && isIngressHost) entryPoints.set(classEntryPointName(side.model), mainEntryPoint.paths)
     return entryPoints
   }
+}
+
+/** Returns the entry points that receive the request: of those that have a path, the ones that match the host best. */
+function mostSpecific(entryPoints: readonly RankedEntryPoint[]): Map<string, readonly AccessPath[]> {
+  const withPaths = entryPoints.filter(({ paths }) => paths.length > 0)
+  const best = Math.min(...withPaths.map(({ rank }) => rank))
+  return new Map(withPaths.filter(({ rank }) => rank === best).map(({ name, paths }) => [name, paths]))
 }
 
 /** One side, and a function that reduces each of its models to the wanted servers and makes it ready for simulation. */
@@ -123,6 +134,12 @@ function entryPointOf(
   const name = result.gateway ? printRef(result.gateway.port.gateway) : classEntryPointName(model)
   const simulation = { ...side, model: prepare(model), request, isForeign: side.foreignGateways.has(name) }
   return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
+}
+
+/** Returns the entry point of a controller that serves only Ingresses. */
+function classEntryPoint(simulator: Simulator, model: Model, request: SimulatedRequest): RankedEntryPoint {
+  const branch = simulateIngresses(simulator.prepare(model), request)
+  return entryPointOf(simulator, model, request, { gateway: undefined, branches: [branch] })
 }
 
 /**
@@ -150,22 +167,22 @@ function gatewayEntryPoints(
 ): readonly RankedEntryPoint[] {
   const { side, prepare } = simulator
   const name = printRef(gateway.ref)
-  // A managed Gateway is one that ingress-ts itself serves.
   const isManaged = !side.foreignGateways.has(name) && !gateway.isAssumed
   const model = isManaged ? side.model : side.foreignModel
   const result = gateway.isAssumed ? undefined : simulateController(prepare(model), request, keyOf(gateway.object))
   const simulatedEntryPoint = result?.gateway && entryPointOf(simulator, model, request, result)
-  // The paths according to the specification.
   const paths = listenersFor(gateway, request).flatMap((one) => routePath(side.input, gateway, one, request) ?? [])
-  const rank = routeRank(gateway, request.host)
-  const hasGatewayOrRoute = (names: ReadonlySet<string>): boolean =>
+  const specifiedEntryPoint = { name, rank: routeRank(gateway, request.host), paths }
+  const isGatewayOrRouteIn = (names: ReadonlySet<string>): boolean =>
     names.has(name) || paths.some(({ route }) => names.has(printRef(route)))
   if (isManaged) {
-    const asWritten = hasGatewayOrRoute(meantToBeServed) ? [{ name: `${name} as written`, rank, paths }] : []
+    const asWritten = isGatewayOrRouteIn(meantToBeServed)
+      ? [{ ...specifiedEntryPoint, name: `${name} as written` }]
+      : []
     return simulatedEntryPoint ? [simulatedEntryPoint, ...asWritten] : asWritten
   }
   const hasFailed = result?.branches.some(({ target }) => target?.failure !== undefined)
-  if (!simulatedEntryPoint || hasFailed || hasGatewayOrRoute(unservedObjects(side))) return [{ name, rank, paths }]
+  if (!simulatedEntryPoint || hasFailed || isGatewayOrRouteIn(unservedObjects(side))) return [specifiedEntryPoint]
   return [simulatedEntryPoint]
 }
 
@@ -213,6 +230,7 @@ export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer(
   return new Set([side, ...side.otherControllers].flatMap(ofController))
 })
 
+/** The Ingresses, Gateways and routes that the simulated controllers process. `oncePer` caches a function's results. */
 const knownObjects = oncePer(({ translation, otherControllers, model }: DiffSide): ReadonlySet<string> => {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
   const accepted = [translation, ...otherControllers.map((one) => one.translation)].flatMap((one) => one.accepted)

@@ -1,7 +1,11 @@
 // Converts the simulator's result for a request through ingress-nginx or ingress-ts into network paths. The paths have
 // the same form for an Ingress and a Gateway API route, so that `diff` can compare one with the other. A path's
 // `guards` are the protections that still apply to an admitted client, and its `details` are headers and settings that
-// do not affect access.
+// do not affect access. A path's `answer` is its result, where `admitted` means that the request reaches a backend.
+//
+// The simulator returns one branch for each weighted backend of a route rule, and otherwise just one. A branch has a
+// `trace` (the steps that nginx took), a `decision` (their result) and, for a route, a `target` (the backend with its
+// filters). `features` are a location's settings from annotations, and `model.plain` has their defaults.
 
 import {
   type ClusterSnapshot,
@@ -11,6 +15,7 @@ import {
   printGoDuration,
   printRef,
   refOf,
+  type Service,
 } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
 import {
@@ -56,86 +61,128 @@ interface RuleMatch extends Exposure {
   readonly hasDefaultBodyLimit?: boolean
 }
 
+/** What all branches of a request have in common. */
+interface MatchedRequest extends Simulation {
+  readonly gateway: GatewayTrace | undefined
+  readonly matched: RuleMatch
+  /** The LoadBalancer and NodePort Services through which clients reach nginx. */
+  readonly frontingServices: readonly Service[]
+}
+
+/** A branch's source ranges, authentication and limits (`protections`), and how it verifies client certificates. */
+type BranchAccess = Pick<ReturnType<typeof accessOf>, 'protections' | 'certificateMode'>
+
 /**
  * Returns one path for each backend that may receive the request, or one for the response that the controller sends
  * itself.
  */
 export function simulatedPaths(simulation: Simulation, { gateway, branches }: ControllerResult): readonly AccessPath[] {
-  const { input, snapshot, model, request } = simulation
+  const { input, model, isForeign } = simulation
   const matched = gateway === undefined ? ingressMatchOf(simulation, branches[0]) : routeMatchOf(simulation, gateway)
-  const { rule, filters } = matched
-  const routeNamespace = gateway?.rules[0]?.route.namespace ?? ''
-  // The LoadBalancer and NodePort Services through which clients reach nginx.
-  const frontingServices = simulation.isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
-  const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
-  // A route rule with weighted backends has a branch for each. A branch's `target` is that backend with its filters.
-  return branches.flatMap((branch): readonly AccessPath[] => {
-    // `model.plain` has the settings of an Ingress without annotations.
-    const { probability, trace, decision, features = model.plain, target } = branch
-    const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
-    const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
-    // With TLS passthrough, nginx does not apply the source ranges.
-    const common = { ...authPolicy, ...(!isPassthrough && { simulatedFilter: protections }), isInternal, filters }
-    const objects = [
-      ...matched.objects,
-      ...settingsObjects(model),
-      ...frontingServices.map((one) => refOf(one, 'Service')),
-      // The objects that the route's ExtensionRef filters refer to.
-      ...(target?.filters.extensions ?? []).map(({ kind = 'ConfigMap', name }) => ({
-        kind,
-        name,
-        namespace: routeNamespace,
-      })),
-    ]
-    const servingBackends = (isPassthrough ? decision.targets : decision.backends).filter(
-      ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
-    )
-    const hasRanges = protections.allowed.length + protections.denied.length > 0
-    const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
-    if (servingBackends.length === 0 || isErrorPage) {
-      const answer = nginxResponse(request, trace, hasRanges)
-      const details = answer.redirect === 'https' ? {} : corsDetails(request, trace)
-      return [{ ...common, probability, answer: { ...answer, details, rule, objects } }]
-    }
+  const frontingServices = isForeign ? [] : frontServices(input, model, gateway?.port.gateway)
+  const matchedRequest = { ...simulation, gateway, matched, frontingServices }
+  return branches.flatMap((branch) => branchPaths(matchedRequest, branch))
+}
 
-    const { outcome } = trace
-    const guards = [
-      ...matched.guards,
-      ...(isPassthrough ? [] : guardsOf({ model, request, trace, protections, certificateMode, ...matched })),
-      // Other implementations do not set the client certificate headers.
-      ...(simulation.isForeign ? [] : identityGuard(trace, certificateMode)),
-      ...(hasRanges && frontingServices.length > 0
-        ? [clientAddressGuard(servicesWithSnat(frontingServices, model))]
-        : []),
-    ]
-    const details = {
-      ...changedSettings(model)(features),
-      ...matched.details,
-      ...proxyDetails(trace),
-      ...corsDetails(request, trace),
+function branchPaths(matchedRequest: MatchedRequest, branch: RequestBranch): readonly AccessPath[] {
+  const { model, request, gateway, matched, frontingServices } = matchedRequest
+  const { probability, trace, decision, features = model.plain } = branch
+  const { rule, filters } = matched
+  const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
+  const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
+  // What a client must satisfy to use the path. With TLS passthrough, nginx does not apply the source ranges.
+  const conditions = {
+    ...authPolicy,
+    ...(!isPassthrough(branch) && { simulatedFilter: protections }),
+    isInternal,
+    filters,
+  }
+  const objects = involvedObjects(matchedRequest, branch)
+  const servingBackends = (isPassthrough(branch) ? decision.targets : decision.backends).filter(
+    ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
+  )
+  const isErrorPage = trace.steps.some(({ phase }) => phase === 'error-page')
+  if (servingBackends.length === 0 || isErrorPage) {
+    const answer = nginxResponse(request, trace, hasSourceRanges(protections))
+    const details = answer.redirect === 'https' ? {} : corsDetails(request, trace)
+    return [{ ...conditions, probability, answer: { ...answer, details, rule, objects } }]
+  }
+
+  const guards = branchGuards(matchedRequest, branch, { protections, certificateMode })
+  const details = {
+    ...changedSettings(model)(features),
+    ...matched.details,
+    ...proxyDetails(trace),
+    ...corsDetails(request, trace),
+  }
+  return servingBackends.map(({ backend, probability: backendProbability }) => {
+    const service = backend.service as ObjectRef
+    return {
+      ...conditions,
+      probability: probability * backendProbability,
+      answer: {
+        ...backendAnswer(matchedRequest, trace, service, backend),
+        guards,
+        details,
+        rule,
+        objects: [...objects, service],
+      },
     }
-    return servingBackends.map((weightedBackend) => {
-      const service = weightedBackend.backend.service as ObjectRef
-      const path = outcome.kind === 'proxy' ? outcome.path : undefined
-      const backend = { ...backendAt(input, service, comparablePort(snapshot, service, weightedBackend.backend)), path }
-      const upstream = printBackend(backend)
-      const text =
-        outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
-      return {
-        ...common,
-        probability: probability * weightedBackend.probability,
-        answer: {
-          outcome: 'admitted',
-          text,
-          backends: [backend],
-          guards,
-          details,
-          rule,
-          objects: [...objects, service],
-        },
-      }
-    })
   })
+}
+
+function isPassthrough({ decision }: RequestBranch): boolean {
+  return decision.kind === 'proxied' && Boolean(decision.isPassthrough)
+}
+
+function hasSourceRanges({ allowed, denied }: BranchAccess['protections']): boolean {
+  return allowed.length + denied.length > 0
+}
+
+/** Returns the objects, other than the backend's Service, whose fields may have determined a branch's result. */
+function involvedObjects(
+  { model, gateway, matched, frontingServices }: MatchedRequest,
+  { target }: RequestBranch,
+): readonly ObjectRef[] {
+  const namespace = gateway?.rules[0]?.route.namespace ?? ''
+  const extensionRefs = target?.filters.extensions ?? []
+  return [
+    ...matched.objects,
+    ...settingsObjects(model),
+    ...frontingServices.map((one) => refOf(one, 'Service')),
+    ...extensionRefs.map(({ kind = 'ConfigMap', name }) => ({ kind, name, namespace })),
+  ]
+}
+
+function branchGuards(
+  { model, request, isForeign, matched, frontingServices }: MatchedRequest,
+  branch: RequestBranch,
+  { protections, certificateMode }: BranchAccess,
+): readonly Guard[] {
+  const { trace } = branch
+  const guards = [...matched.guards]
+  const { hasDefaultBodyLimit = false } = matched
+  if (!isPassthrough(branch))
+    guards.push(...guardsOf({ model, request, trace, protections, certificateMode, hasDefaultBodyLimit }))
+  // Other implementations do not set the client certificate headers.
+  if (!isForeign) guards.push(...identityGuard(trace, certificateMode))
+  if (hasSourceRanges(protections) && frontingServices.length > 0)
+    guards.push(clientAddressGuard(servicesWithSnat(frontingServices, model)))
+  return guards
+}
+
+/** Returns the answer for a request that reaches a backend, either proxied or by TLS passthrough. */
+function backendAnswer(
+  { input, snapshot }: Simulation,
+  { outcome }: Trace,
+  service: ObjectRef,
+  backend: Backend,
+): AccessAnswer {
+  const path = outcome.kind === 'proxy' ? outcome.path : undefined
+  const reached = { ...backendAt(input, service, comparablePort(snapshot, service, backend)), path }
+  const upstream = printBackend(reached)
+  const text = outcome.kind === 'proxy' ? printOutcome({ ...outcome, upstream }) : `passes TLS through to ${upstream}`
+  return { outcome: 'admitted', text, backends: [reached] }
 }
 
 /**

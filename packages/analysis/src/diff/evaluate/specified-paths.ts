@@ -1,6 +1,9 @@
 // Builds the network paths (`AccessPath`) of a request through a controller that is not simulated. The Ingress or
 // Gateway API specification determines which rule matches. Guards, which are protections such as authentication or a
 // rate limit, are guessed from the names of annotations and filters. Mainly called by entry-points.ts.
+//
+// A network path has the source ranges (`filters`) and credentials (`requirements`) that a client needs, and the
+// `answer` for a client that has them. The outcome `admitted` means that the request reaches a backend.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {
@@ -101,35 +104,31 @@ export function ingressPaths(
     `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
   return matching
     .filter((rule) => matchKeyOf(rule) === matchKeyOf(matching[0]))
-    .map(({ ingress, backend, path: rulePath, pathType }) => {
-      const exposure = ingressExposure(ingress)
-      const ref = refOf(ingress, 'Ingress')
-      const { name, port } = backend?.service ?? {}
-      const backends = name === undefined ? [] : [backendAt(input, { ...ref, name }, port?.name || port?.number)]
-      // A `tls` entry without `hosts` applies to every host.
-      const hasTls = ingress.spec?.tls?.some(
-        ({ hosts }) => hosts?.some((one) => hostRank(one, request.host) !== undefined) ?? true,
-      )
-      const servedBy = `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`
-      return {
-        ...exposure,
-        answer: {
-          ...admittedAnswer(backends, exposure.objects),
-          guards: [
-            ...annotatedProtections(ingress).guards,
-            ...(hasTls && request.scheme === 'https' ? [tlsGuard] : []),
-          ],
-          rule: {
-            path: rulePath || '/',
-            servedBy,
-            conditions: Number(pathType === 'Exact'),
-            source: `${printRef(ref)} ${rulePath || '/'}`,
-            lacksCertificate: request.scheme === 'https' && !hasTls,
-            isBySpecification: true,
-          },
-        },
-      }
-    })
+    .map((rule) => ingressPath(input, rule, request))
+}
+
+function ingressPath(
+  input: Input,
+  { ingress, backend, path, pathType }: IngressPathRule,
+  { scheme, host }: SimulatedRequest,
+): AccessPath {
+  const exposure = ingressExposure(ingress)
+  const ref = refOf(ingress, 'Ingress')
+  const { name, port } = backend?.service ?? {}
+  const backends = name === undefined ? [] : [backendAt(input, { ...ref, name }, port?.name || port?.number)]
+  // `hostRank` is defined if a name or wildcard matches the host. A `tls` entry without `hosts` applies to every host.
+  const hasTls = ingress.spec?.tls?.some(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined) ?? true)
+  const guards = [...annotatedProtections(ingress).guards, ...(hasTls && scheme === 'https' ? [tlsGuard] : [])]
+  const rule = {
+    path: path || '/',
+    servedBy: `${printRef(ref)}, class ${classOf(ingress) ?? 'default'}${exposure.isInternal ? ' (internal)' : ''}`,
+    // The number of match conditions besides a path prefix. For an Ingress, only an exact path is one.
+    conditions: Number(pathType === 'Exact'),
+    source: `${printRef(ref)} ${path || '/'}`,
+    lacksCertificate: scheme === 'https' && !hasTls,
+    isBySpecification: true,
+  }
+  return { ...exposure, answer: { ...admittedAnswer(backends, exposure.objects), guards, rule } }
 }
 
 const tlsGuard: Guard = { name: 'TLS', text: 'configured' }
@@ -169,20 +168,8 @@ export function routePath(
   }
   const common = { route, isInternal: exposure.isInternal, filters: [...exposure.filters, { allowed, denied }] }
   const redirect = targets[0]?.filters.redirect
-  if (redirect !== undefined) {
-    const deniedBy = redirect.scheme === 'https' && redirect.hostname === undefined ? 'HTTPS redirect' : undefined
-    return {
-      ...common,
-      answer: {
-        outcome: 'not-admitted',
-        text: 'answers with a redirect',
-        redirect: deniedBy ? 'https' : 'elsewhere',
-        deniedBy,
-        rule,
-        objects,
-      },
-    }
-  }
+  if (redirect !== undefined) return { ...common, answer: { ...redirectAnswer(redirect), rule, objects } }
+  // `weighted` omits the backends whose weight is 0.
   const backends = weighted(writtenRoute(input.snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(
     ({ reference: { name, namespace = route.namespace ?? '', port: number } }) =>
       backendAt(input, { name, namespace }, number),
@@ -244,6 +231,17 @@ export function filterGuards(input: Input, route: ObjectRef, index: number): rea
 function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {
   const { filters = [], backendRefs = [] } = writtenRoute(snapshot, route)?.spec?.rules?.[index] ?? {}
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]
+}
+
+/** Returns the result of a RequestRedirect filter. A redirect to HTTPS on the same host counts as a protection. */
+function redirectAnswer({ scheme, hostname }: NonNullable<RouteFilter['requestRedirect']>): AccessAnswer {
+  const isToHttps = scheme === 'https' && hostname === undefined
+  return {
+    outcome: 'not-admitted',
+    text: 'answers with a redirect',
+    redirect: isToHttps ? 'https' : 'elsewhere',
+    deniedBy: isToHttps ? 'HTTPS redirect' : undefined,
+  }
 }
 
 /** Returns the result for an admitted request that goes to these backends. */

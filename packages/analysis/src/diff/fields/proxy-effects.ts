@@ -3,7 +3,7 @@
 // one packet does not show: affinity, source ranges and traffic policies. Each result is an effect, which pairs a
 // packet or setting (`question`) with its outcome (`answer`).
 
-import { buildRuleset, type PortView, type ProxyOptions, simulatePacket } from '@kubewire/iptables-gen'
+import { buildRuleset, type PortView, type ProxyOptions, type Ruleset, simulatePacket } from '@kubewire/iptables-gen'
 import {
   type ClusterSnapshot,
   cidrOf,
@@ -131,35 +131,42 @@ function endpointState({ ready = true, serving = true, terminating = false }): s
 
 /** Returns the effects of one IP family: the outcome of each sample packet, and the settings of each Service port. */
 function familyEffects(snapshot: ClusterSnapshot, options: ProxyOptions, node: SimulatedNode): ObservedEffect[] {
-  const { family } = options
   const { ruleset, ports } = buildRuleset(snapshot, options)
+  return [
+    ...ports.flatMap((view) => packetEffects(ruleset, view, options, node)),
+    ...ports.flatMap((view) => portSettingEffects(view, options.family)),
+  ]
+}
+
+/** Simulates a packet from each kind of client to each address of one Service port (`view`). */
+function packetEffects(
+  ruleset: Ruleset,
+  view: PortView,
+  { family, detector }: ProxyOptions,
+  node: SimulatedNode,
+): readonly ObservedEffect[] {
+  const { facts: servicePort } = view
+  const protocol = servicePort.protocol.toLowerCase()
   // `detector` is how kube-proxy recognizes traffic from Pods. A packet from a Pod is simulated only if that is a CIDR.
-  const podIp = options.detector?.kind === 'cidr' ? options.detector.cidr.address : undefined
   const clients = [
-    { from: 'from a pod', source: podIp },
+    ...(detector?.kind === 'cidr' ? [{ from: 'from a pod', source: detector.cidr.address }] : []),
     { from: 'from outside', source: outsideAddress(family) },
   ]
-  // A `view` is one Service port, and its `facts` are the port's addresses and settings. Its front ends are the
-  // addresses and ports at which clients reach it.
-  const packets = ports.flatMap((view) =>
-    frontEnds(view, node).flatMap(({ ip, port, name }) =>
-      clients.flatMap(({ from, source }): ObservedEffect[] => {
-        if (source === undefined) return []
-        // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
-        const isForAnyClient = options.detector === undefined && ip === view.facts.clusterIp
-        const protocol = view.facts.protocol.toLowerCase()
-        const packet = { entry: 'arriving', protocol, source, destination: ip, destinationPort: port } as const
-        return [
-          {
-            subject: printRef(view.facts.service),
-            question: `${protocol} to ${name} ${isForAnyClient ? 'from any client' : from}`,
-            answer: summarizeOutcomes(simulatePacket(ruleset, packet, node).outcomes),
-          },
-        ]
-      }),
-    ),
-  )
-  return [...packets, ...ports.flatMap((view) => portSettingEffects(view, family))]
+  const effects: ObservedEffect[] = []
+  // `frontEnds` returns the cluster, external and load balancer IPs, and the node port.
+  for (const { ip, port, name } of frontEnds(view, node)) {
+    // Without local traffic detection, the rules of a cluster IP treat Pods and external clients alike.
+    const isForAnyClient = detector === undefined && ip === servicePort.clusterIp
+    for (const { from, source } of clients) {
+      const packet = { entry: 'arriving', protocol, source, destination: ip, destinationPort: port } as const
+      effects.push({
+        subject: printRef(servicePort.service),
+        question: `${protocol} to ${name} ${isForAnyClient ? 'from any client' : from}`,
+        answer: summarizeOutcomes(simulatePacket(ruleset, packet, node).outcomes),
+      })
+    }
+  }
+  return effects
 }
 
 /** The node on which packets are simulated. */

@@ -31,31 +31,58 @@ type LabelledChange = EffectChange & { readonly label: string }
  * all do.
  */
 export function printComment(result: NetworkDiff, failOn: readonly string[] | undefined): string {
-  const {
-    changes,
-    notCompared,
-    uncomparedChanges = [],
-    acceptedUncompared = [],
-    uncomparedValues = [],
-    problems,
-  } = result
-  const entries = (Object.keys(sectionLabels) as (keyof typeof sectionLabels)[]).flatMap((section) =>
+  const entries = accessChanges(result)
+  const allSentences = summarySentences(result, entries)
+  const sentences = allSentences.slice(0, maxSentences)
+  // The sentences beyond the limit move into the collapsed block.
+  const hidden = allSentences.slice(maxSentences)
+  const details = (hidden.join('') + printDetails(result, entries)).trim()
+  const collapsed = (summary: string): string => `<details><summary>${summary}</summary>\n\n${details}\n\n</details>\n`
+  const failing = [
+    ...(result.problems.length > 0 ? ['a file cannot be read'] : []),
+    ...failingSections(result, failOn).map((name) => failureReasons[name]),
+  ]
+  if (failing.length === 0 && sentences.length === 0) {
+    const line = `Kubewire passes: no change of access${result.notCompared.length > 0 ? ' in what was compared' : ''}.`
+    return result.changes.length === 0 ? `${line}\n` : collapsed(line)
+  }
+  const verdict =
+    failing.length > 0
+      ? `**Kubewire fails:** ${failing.join('; ')}.`
+      : '**Kubewire passes:** the gate allows these changes.'
+  const summary = hidden.length > 0 ? `${hidden.length} more, and details` : 'Details'
+  return `${verdict}\n\n${sentences.join('')}\n${collapsed(summary)}`
+}
+
+/** Returns the changes of access, each labelled with its section. */
+function accessChanges(result: NetworkDiff): readonly LabelledChange[] {
+  return (Object.keys(sectionLabels) as (keyof typeof sectionLabels)[]).flatMap((section) =>
     result[section].map((change) => ({
       ...change,
       label: `${sectionLabels[section]}${change.isAccepted ? ' (accepted)' : ''}`,
     })),
   )
-  const sentences = [
+}
+
+/** Returns the list items at the top of the comment. Unreadable input comes first, and accepted changes last. */
+function summarySentences(
+  { problems, uncomparedChanges = [], acceptedUncompared = [] }: NetworkDiff,
+  entries: readonly LabelledChange[],
+): readonly string[] {
+  return [
     ...new Set(problems.map((problem) => `- **Cannot be read:** ${shortened(printProblem(problem))}\n`)),
     ...sentencesOf(entries.filter(({ isAccepted }) => !isAccepted)),
     ...uncomparedChanges.map((line) => `- **Not compared:** ${shortened(uncomparedSentence(line))}\n`),
     ...sentencesOf(entries.filter(({ isAccepted }) => isAccepted)),
     ...acceptedUncompared.map((line) => `- **Not compared (accepted):** ${shortened(uncomparedSentence(line))}\n`),
   ]
-  // The sentences beyond the limit move into the collapsed block.
-  const hidden = sentences.splice(maxSentences)
-  const details = [
-    hidden.join(''),
+}
+
+function printDetails(
+  { changes, notCompared, uncomparedValues = [] }: NetworkDiff,
+  entries: readonly LabelledChange[],
+): string {
+  return [
     entries.length === 0 ? '' : `\nWitnesses:\n\n${[...new Set(entries.map(printWitness))].join('')}`,
     markdownList(
       'If these values cannot affect access, first merge them under `diff.harmlessValues` of kubewire.yaml:',
@@ -63,22 +90,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
     ),
     changes.length === 0 ? '' : `\nOther changes:\n\n${printChanges(acrossEnvironments(changes), 'markdown')}`,
     markdownList('Not compared:', notCompared.map(uncomparedSentence)),
-  ]
-  const collapsed = (summary: string): string =>
-    `<details><summary>${summary}</summary>\n\n${details.join('').trim()}\n\n</details>\n`
-  const failing = [
-    ...(problems.length > 0 ? ['a file cannot be read'] : []),
-    ...failingSections(result, failOn).map((name) => failureReasons[name]),
-  ]
-  if (failing.length + sentences.length === 0) {
-    const line = `Kubewire passes: no change of access${notCompared.length > 0 ? ' in what was compared' : ''}.`
-    return changes.length === 0 ? `${line}\n` : collapsed(line)
-  }
-  const verdict =
-    failing.length > 0
-      ? `**Kubewire fails:** ${failing.join('; ')}.`
-      : '**Kubewire passes:** the gate allows these changes.'
-  return `${verdict}\n\n${sentences.join('')}\n${collapsed(hidden.length > 0 ? `${hidden.length} more, and details` : 'Details')}`
+  ].join('')
 }
 
 /**
@@ -86,20 +98,7 @@ export function printComment(result: NetworkDiff, failOn: readonly string[] | un
  * environments with different hosts and namespaces, so these are merged.
  */
 function sentencesOf(entries: readonly LabelledChange[]): readonly string[] {
-  // First merges the entries that the same example request (`witness`) demonstrates, and joins their labels. If that
-  // request gets the same answer before and after, it does not identify the change, so `question` must match too.
-  const byRequest = groupBy(entries, ({ environment, subject, question, url, witness }) =>
-    JSON.stringify([environment, url ?? subject, witness, witness?.before === witness?.after && question]),
-  )
-  const distinct = [...byRequest.values()].map((group) => {
-    const label = [...new Set(group.map((entry) => entry.label))].join(', ')
-    return { ...(group[0] as LabelledChange), label }
-  })
-  // Then merges the entries that have the same changed fields. The namespace is removed from each field first.
-  const byEdit = groupBy(distinct, ({ label, subject, question, before, after, url, witness }) => {
-    const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
-    return JSON.stringify([label, question, fields || [subject, before, after]])
-  })
+  const byEdit = groupBy(mergeByRequest(entries), editKeyOf)
   return [...byEdit.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []
     const environments = environmentsOf([first, ...others])
@@ -108,6 +107,28 @@ function sentencesOf(entries: readonly LabelledChange[]): readonly string[] {
     const likewise = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
     return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describeChange(first))}${likewise}.\n`
   })
+}
+
+/** Merges the entries that the same example request (`witness`) demonstrates, and joins their labels. */
+function mergeByRequest(entries: readonly LabelledChange[]): readonly LabelledChange[] {
+  const byRequest = groupBy(entries, ({ environment, subject, question, url, witness }) => {
+    // A request that gets the same answer before and after does not identify the change, so `question` must match too.
+    const hasSameAnswers = witness?.before === witness?.after
+    return JSON.stringify([environment, url ?? subject, witness, hasSameAnswers ? question : undefined])
+  })
+  return [...byRequest.values()].map((group) => {
+    const label = [...new Set(group.map((entry) => entry.label))].join(', ')
+    return { ...(group[0] as LabelledChange), label }
+  })
+}
+
+/**
+ * Returns a key that is equal for the entries of one edit. An entry with a URL is identified by its changed fields, if
+ * it has any. Their namespaces are ignored: `Ingress shop/web spec.tls` becomes `Ingress web spec.tls`.
+ */
+function editKeyOf({ label, subject, question, before, after, url, witness }: LabelledChange): string {
+  const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
+  return JSON.stringify([label, question, fields || [subject, before, after]])
 }
 
 /** Describes a change in one sentence, without a full stop. */

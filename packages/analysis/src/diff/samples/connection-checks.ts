@@ -1,6 +1,8 @@
 // Chooses the connections that `diff` follows end to end on both sides (the old and the new input) with the engine of
 // `explain`: published URLs, the Service ports of changed namespaces, and each workload's use of cluster DNS. Called by
 // access/broken-connections.ts.
+//
+// Following a connection gives its hops, which are the steps that `explain` prints, each with a verdict.
 
 import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
@@ -8,7 +10,7 @@ import { type ExplainContext, portOf } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'
 import { next, type Plan, split } from '../../engine/plan.ts'
-import { followPublished, publicationsOf } from '../../engine/publications.ts'
+import { followPublished, type Publication, publicationsOf } from '../../engine/publications.ts'
 import { readTarget } from '../../engine/read-question.ts'
 import { endpointsOf, slicesFor } from '../../engine/service-endpoints.ts'
 import type { Input } from '../../input/input.ts'
@@ -46,36 +48,48 @@ export function connectionChecks(
   const changed = differingObjects(inputs)
   if (changed.size === 0) return { checks: [], omittedUrls: 0 }
   const namespaces = new Set([...changed.values()].map(({ metadata }) => metadata?.namespace || 'default'))
-  // A publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule. An
-  // Ingress has one for HTTP and one for HTTPS. The secondary one (`isOtherScheme`), such as HTTP for an Ingress with
-  // TLS, is skipped.
-  const oldUrls = new Set(publicationsOf(inputs[0]).map(({ question }) => question.to))
-  const ranked = publicationsOf(inputs[1])
-    .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
-    .map(({ owner, service, question }) => {
-      const refs = [owner, service]
-      if (refs.some((ref) => changed.has(printRef(ref)))) return { question, distance: distances.changed }
-      const isNear = refs.some(({ namespace = '' }) => namespaces.has(namespace))
-      return { question, distance: isNear ? distances.sameNamespace : distances.unrelated }
-    })
-    .sort((a, b) => a.distance - b.distance)
-  const distinct = firstOfEach(ranked, ({ question }) => question)
-  const urls = distinct.slice(0, urlBudget).map(({ question }): ConnectionCheck => {
-    const { to, method, headers = [] } = question
-    return {
-      subject: `host ${readTarget(question).host}`,
-      question: [`${to} from outside`, method ?? [], headers].flat().join(', '),
-      client: 'a client outside',
-      request: to,
-      url: to,
-      explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
-      // `{ kind: 'address' }` is a client outside the cluster.
-      follow: (context) => followPublished(context, { kind: 'address' }, question).hops,
-    }
-  })
+  const requests = requestsByDistance(inputs, changed, namespaces)
+  const urlChecks = requests.slice(0, urlBudget).map(({ question }) => urlCheck(question))
   return {
-    checks: [...urls, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
-    omittedUrls: distinct.slice(urlBudget).filter(({ distance }) => distance !== distances.unrelated).length,
+    checks: [...urlChecks, ...servicePortChecks(inputs, namespaces), ...dnsChecks(inputs)],
+    omittedUrls: requests.slice(urlBudget).filter(({ distance }) => distance !== distances.unrelated).length,
+  }
+}
+
+/**
+ * Returns the distinct sample requests whose URL both sides publish, those closest to a changed object first. A
+ * publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule.
+ */
+function requestsByDistance(
+  [before, after]: readonly [Input, Input],
+  changedObjects: ReadonlyMap<string, unknown>,
+  changedNamespaces: ReadonlySet<string>,
+): readonly { readonly question: Publication['question']; readonly distance: number }[] {
+  const distanceOf = (refs: readonly ObjectRef[]): number => {
+    if (refs.some((ref) => changedObjects.has(printRef(ref)))) return distances.changed
+    const isNear = refs.some(({ namespace = '' }) => changedNamespaces.has(namespace))
+    return isNear ? distances.sameNamespace : distances.unrelated
+  }
+  const oldUrls = new Set(publicationsOf(before).map(({ question }) => question.to))
+  // An Ingress is published for both HTTP and HTTPS. The secondary scheme, such as HTTP if it has TLS, is skipped.
+  const ranked = publicationsOf(after)
+    .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
+    .map(({ owner, service, question }) => ({ question, distance: distanceOf([owner, service]) }))
+    .sort((a, b) => a.distance - b.distance)
+  return firstOfEach(ranked, ({ question }) => question)
+}
+
+function urlCheck(request: Publication['question']): ConnectionCheck {
+  const { to, method, headers = [] } = request
+  return {
+    subject: `host ${readTarget(request).host}`,
+    question: [`${to} from outside`, method ?? [], headers].flat().join(', '),
+    client: 'a client outside',
+    request: to,
+    url: to,
+    explain: [method ?? [], to, headers.flatMap((line) => ['-H', line])].flat(),
+    // `{ kind: 'address' }` is a client outside the cluster.
+    follow: (context) => followPublished(context, { kind: 'address' }, request).hops,
   }
 }
 

@@ -98,31 +98,10 @@ export function podClasses(
   portNames: readonly string[],
 ): readonly Party[] {
   const [before, after] = sides
-  // One candidate for each combination of sample namespace (`name`) and sample Pod labels.
-  const candidates = peers
+  const groups = peers
     .filter(({ ipBlock }) => ipBlock === undefined)
-    .flatMap((peer) =>
-      namespacesOf(after, peer.namespaceSelector, namespace).flatMap((namespaceClass) =>
-        labelSets(peer.podSelector).map(({ labels, isException }) => ({
-          ...namespaceClass,
-          labels,
-          isExcluded: (isException || namespaceClass.isException) && oldPeers.includes(peer),
-        })),
-      ),
-    )
-  const parties = candidates.flatMap(({ name, namespaceLabels, labels, isExcluded }): readonly Party[] => {
-    const synthetic = { ...syntheticParty(name, labels, portNames, namespaceLabels), isExcluded }
-    const [oldPods = [], newPods = []] = sides.map(({ context }) => context.pods.select(name, { matchLabels: labels }))
-    const kept = oldPods.flatMap((pod) => after.clients.get(printRef(pod.ref)) ?? [])
-    const examples = [...kept.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
-      workloadParty(sides, pod),
-    )
-    // A selector is wider than one that has the same labels and more: `app=web` matches more Pods than
-    // `app=web,tier=front`. The synthetic Pod reveals that difference, even if no workload of the input does.
-    const isWider = candidates.some((other) => other.name === name && isProperSubset(labels, other.labels))
-    const lacksSpecificPods = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
-    return lacksSpecificPods || isWider || isExcluded ? [...examples, synthetic] : examples
-  })
+    .flatMap((peer) => podGroupsOf(after, peer, namespace, oldPeers))
+  const parties = groups.flatMap((group) => samplesOf(sides, group, groups, portNames))
   // Two Pods without labels are always included: one in some other namespace, and one in the policies' own namespace.
   // If the labels of that namespace are not in the input, it is taken to have none.
   const isNamespaceKnown = before.context.policies.environment.namespaceLabels(namespace) !== undefined
@@ -133,6 +112,55 @@ export function podClasses(
   // Only the first party of each name is kept, so the excluded ones go first to keep their flag.
   const excluded = parties.filter(({ isExcluded }) => isExcluded)
   return firstOfEach([...arbitraryPods, ...excluded, ...parties], ({ name }) => name)
+}
+
+/** The Pods with certain labels in one namespace. */
+interface PodGroup {
+  readonly namespace: NamespaceClass
+  readonly labels: Labels
+  /** Whether a policy of the old side explicitly excluded these Pods. */
+  readonly isExcluded: boolean
+}
+
+/** Returns a group for each combination of a sample namespace and sample Pod labels for the peer's selectors. */
+function podGroupsOf(
+  side: Workloads,
+  peer: PolicyPeer,
+  policyNamespace: string,
+  oldPeers: readonly PolicyPeer[],
+): readonly PodGroup[] {
+  return namespacesOf(side, peer.namespaceSelector, policyNamespace).flatMap((namespace) =>
+    labelSets(peer.podSelector).map(({ labels, isException }) => ({
+      namespace,
+      labels,
+      isExcluded: (isException || namespace.isException) && oldPeers.includes(peer),
+    })),
+  )
+}
+
+/** Returns some workloads of a group, and a synthetic Pod if the workloads do not represent the group well. */
+function samplesOf(
+  sides: WorkloadSides,
+  { namespace, labels, isExcluded }: PodGroup,
+  allGroups: readonly PodGroup[],
+  portNames: readonly string[],
+): readonly Party[] {
+  const [before, after] = sides
+  const oldPods = before.context.pods.select(namespace.name, { matchLabels: labels })
+  const newPods = after.context.pods.select(namespace.name, { matchLabels: labels })
+  // The new versions of the workloads that were in the group. Their labels may have changed.
+  const formerMembers = oldPods.flatMap((pod) => after.clients.get(printRef(pod.ref)) ?? [])
+  const examples = [...formerMembers.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
+    workloadParty(sides, pod),
+  )
+  // A selector is wider than one that has the same labels and more: `app=web` matches more Pods than
+  // `app=web,tier=front`. The synthetic Pod reveals that difference, even if no workload of the input does.
+  const isWider = allGroups.some(
+    (other) => other.namespace.name === namespace.name && isProperSubset(labels, other.labels),
+  )
+  const lacksSpecificPods = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
+  if (!lacksSpecificPods && !isWider && !isExcluded) return examples
+  return [...examples, { ...syntheticParty(namespace.name, labels, portNames, namespace.namespaceLabels), isExcluded }]
 }
 
 function isProperSubset(labels: Labels, superset: Labels): boolean {

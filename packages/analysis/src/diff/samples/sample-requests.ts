@@ -111,11 +111,12 @@ export function hostnameOf(name: string): string {
 /** Returns samples for the rules of an Ingress from its spec alone, regardless of which controller serves it. */
 export function samplesFromSpec(ingress: Ingress): readonly Sample[] {
   const hasTls = (ingress.spec?.tls ?? []).length > 0
-  return rulesIn([ingress]).map(({ host, path }) =>
-    // The controller is unknown, so any path with regex syntax is treated as a regex. The `*` of a trailing `/*` is
-    // dropped.
-    pathSample(host, path.replace(/\/\*$/, '/') || '/', /[\^$*+?([|\\]/.test(path), hasTls),
-  )
+  return rulesIn([ingress]).map(({ host, path }) => {
+    // The controller is unknown, so any path with regex syntax is treated as a regex.
+    const isRegex = /[\^$*+?([|\\]/.test(path)
+    const withoutTrailingStar = path.replace(/\/\*$/, '/') || '/'
+    return pathSample(host, withoutTrailingStar, isRegex, hasTls)
+  })
 }
 
 /** Returns paths that resemble `path`, to detect changes in how it is matched. */
@@ -158,24 +159,32 @@ function corsConditions(cors: unknown): readonly Conditions[] {
  */
 export function serverSamples(model: Model, isWanted: (server: Server) => boolean = () => true): readonly Sample[] {
   const backends = backendsByName(model)
+  // `alternatives` lists a backend's canaries, of which nginx uses only the first.
   const canaryOf = (name: string): Backend | undefined => backends.get(backends.get(name)?.alternatives[0] ?? '')
-  const sampleOn = (host: string, path: string, isRegex: boolean): Sample =>
+  const sampleOn = (host: string, { path, isRegex }: LocationPath): Sample =>
     pathSample(host, path, isRegex, host !== '_' && Object.hasOwn(model.tls.hosts, host))
-  const ofServers = model.servers.filter(isWanted).flatMap(({ host, aliases, locations, snippet = '' }) =>
-    [host, ...aliases].flatMap((name) => [
-      ...locations
-        .filter(({ route }) => route.ingress !== undefined)
-        .map(({ route, features }) => ({
-          ...sampleOn(name, route.rulePath, route.match === 'regex'),
-          conditions: [...canaryConditions(canaryOf(route.backend)), ...corsConditions(features['cors'])],
-        })),
-      // A server snippet may define further locations.
-      ...[...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)].map(([, modifier = '', path = '']) =>
-        sampleOn(name, path, modifier.startsWith('~')),
-      ),
-    ]),
-  )
-  return [...ofServers, ...model.wwwRedirects.map(({ from }) => sampleOn(from, '/', false))]
+  const samples: Sample[] = []
+  for (const { host, aliases, locations, snippet = '' } of model.servers.filter(isWanted))
+    for (const name of [host, ...aliases]) {
+      for (const { route, features } of locations) {
+        if (route.ingress === undefined) continue
+        const conditions = [...canaryConditions(canaryOf(route.backend)), ...corsConditions(features['cors'])]
+        samples.push({ ...sampleOn(name, { path: route.rulePath, isRegex: route.match === 'regex' }), conditions })
+      }
+      for (const location of locationsInSnippet(snippet)) samples.push(sampleOn(name, location))
+    }
+  return [...samples, ...model.wwwRedirects.map(({ from }) => sampleOn(from, { path: '/', isRegex: false }))]
+}
+
+interface LocationPath {
+  readonly path: string
+  readonly isRegex: boolean
+}
+
+/** Finds the `location [MODIFIER] PATH` blocks that a server snippet defines. */
+function locationsInSnippet(snippet: string): readonly LocationPath[] {
+  const matches = [...snippet.matchAll(/\blocation\s+([=^~*]*)\s*"?([^\s"{]+)/g)]
+  return matches.map(([, modifier = '', path = '']) => ({ path, isRegex: modifier.startsWith('~') }))
 }
 
 /** Returns the headers and cookies that select or bypass a canary backend. */

@@ -33,51 +33,55 @@ export function servicePairs(
     return { pairs: [], limit: undefined }
   const clientNames = [...after.clients.keys()].filter((clientName) => before.clients.has(clientName))
   const calleeKeys = [...after.callees.keys()].filter((calleeKey) => before.callees.has(calleeKey))
-  const differs = (propertyOf: (side: Workloads) => unknown): boolean =>
-    !deepEqual(propertyOf(before), propertyOf(after))
-  const changedClients = clientNames.filter((clientName) =>
-    differs((side) => policyProfile(side, clientIn(side, clientName), 'egress')),
+  const changedClients = clientNames.filter(
+    (name) => !deepEqual(clientProfile(before, name), clientProfile(after, name)),
   )
-  const changedCallees = calleeKeys.filter((calleeKey) =>
-    differs((side) =>
-      side.callees.get(calleeKey)?.endpoints.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')]),
-    ),
-  )
+  const changedCallees = calleeKeys.filter((key) => !deepEqual(calleeProfile(before, key), calleeProfile(after, key)))
   const limit = Math.max(minPartners, Math.floor(pairBudget / (changedClients.length + changedCallees.length)))
-  const namespaceOf = (peer: Peer | undefined): string => (peer?.kind === 'pod' ? peer.pod.namespace : '')
   const clientNamespace = (clientName: string): string => namespaceOf(clientIn(after, clientName))
   const calleeNamespace = (calleeKey: string): string => namespaceOf(after.callees.get(calleeKey)?.endpoints[0]?.peer)
-  const [clientsByNamespace, calleesByNamespace] = [
-    groupBy(clientNames, clientNamespace),
-    groupBy(calleeKeys, calleeNamespace),
-  ]
-  const samplePartners = (all: readonly string[], sameNamespace: readonly string[] = []): readonly string[] => {
-    if (all.length <= limit) return all
-    const candidates = new Set([...sameNamespace.slice(0, limit), ...all.slice(0, limit)])
-    return [...candidates].slice(0, limit)
+  const clientsByNamespace = groupBy(clientNames, clientNamespace)
+  const calleesByNamespace = groupBy(calleeKeys, calleeNamespace)
+
+  const pairs = new Map<string, ServiceClientPair>()
+  const add = (calleeKey: string, clientName: string): void => {
+    pairs.set(`${calleeKey} ${clientName}`, [calleeKey, clientName])
   }
-  const pairs = [
-    ...changedCallees.flatMap((calleeKey) =>
-      [
-        ...samplePartners(clientNames, clientsByNamespace.get(calleeNamespace(calleeKey))),
-        // One client that is not in the input. `isExposed` means a NodePort or LoadBalancer Service.
-        after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient,
-      ].map((clientName): ServiceClientPair => [calleeKey, clientName]),
-    ),
-    ...changedClients.flatMap((clientName) =>
-      // Every changed client is also paired with `commonCallees`: the cluster DNS and the internet.
-      [...samplePartners(calleeKeys, calleesByNamespace.get(clientNamespace(clientName))), ...commonCallees.keys()].map(
-        (calleeKey): ServiceClientPair => [calleeKey, clientName],
-      ),
-    ),
-  ]
+  for (const calleeKey of changedCallees) {
+    const neighbours = clientsByNamespace.get(calleeNamespace(calleeKey)) ?? []
+    for (const clientName of samplePartners(clientNames, neighbours, limit)) add(calleeKey, clientName)
+    // One client that is not in the input. `isExposed` means a NodePort or LoadBalancer Service.
+    add(calleeKey, after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient)
+  }
+  for (const clientName of changedClients) {
+    const neighbours = calleesByNamespace.get(clientNamespace(clientName)) ?? []
+    for (const calleeKey of samplePartners(calleeKeys, neighbours, limit)) add(calleeKey, clientName)
+    // The cluster DNS and the internet.
+    for (const calleeKey of commonCallees.keys()) add(calleeKey, clientName)
+  }
   const isSampled =
     (changedCallees.length > 0 && clientNames.length > limit) ||
     (changedClients.length > 0 && calleeKeys.length > limit)
-  return {
-    pairs: [...new Map(pairs.map((pair) => [pair.join(' '), pair])).values()],
-    limit: isSampled ? limit : undefined,
-  }
+  return { pairs: [...pairs.values()], limit: isSampled ? limit : undefined }
+}
+
+/** Returns up to `limit` items of `all`. If some must be dropped, those in `preferred` are kept first. */
+function samplePartners(all: readonly string[], preferred: readonly string[], limit: number): readonly string[] {
+  if (all.length <= limit) return all
+  const candidates = new Set([...preferred.slice(0, limit), ...all.slice(0, limit)])
+  return [...candidates].slice(0, limit)
+}
+
+function namespaceOf(peer: Peer | undefined): string {
+  return peer?.kind === 'pod' ? peer.pod.namespace : ''
+}
+
+function clientProfile(side: Workloads, clientName: string): unknown {
+  return policyProfile(side, clientIn(side, clientName), 'egress')
+}
+
+function calleeProfile(side: Workloads, calleeKey: string): unknown {
+  return side.callees.get(calleeKey)?.endpoints.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')])
 }
 
 /** Returns a Pod's labels, ports and selecting NetworkPolicies, for comparison between the two sides. */

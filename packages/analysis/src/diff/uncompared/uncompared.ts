@@ -25,11 +25,12 @@ import { pairedName } from './remote-bases.ts'
 const parts: {
   readonly [title: string]: (input: Input, allObjects: readonly KubeObject[]) => readonly NamedDigests[]
 } = {
-  // The third element of a `NamedDigests` keeps the object's values from being suggested as harmless.
   'objects of other APIs': ({ objects }) =>
-    objects
-      .filter(hasUnsimulatedEffect)
-      .map((one) => [nameOfObject(one), leafDigests(contentOf(one)), isVendorNetworking(one)]),
+    objects.filter(hasUnsimulatedEffect).map((one) => {
+      // The values of such an object are never suggested as harmless.
+      const decidesAccess = isVendorNetworking(one)
+      return [nameOfObject(one), leafDigests(contentOf(one)), decidesAccess]
+    }),
   // Content that cannot be split into values is stored under the empty path.
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap((one): readonly NamedDigests[] =>
@@ -68,9 +69,8 @@ export function uncomparedChanges([before, wholeAfter]: readonly [Input, Input])
     { title: 'annotations that other controllers act on', ...foreignAnnotationChanges(before, after) },
   ]
   // Templates are compared only if both sides have charts.
-  const templates = unrenderedChanges(
-    before.templates?.length && after.templates?.length ? [before.templates, after.templates] : [[], []],
-  )
+  const hasCharts = Boolean(before.templates?.length && after.templates?.length)
+  const templates = unrenderedChanges(hasCharts ? [before.templates, after.templates] : [[], []])
   return {
     differing: [
       ...changes.flatMap(({ title, differing }) => titledListLines(`${title} that differ`, differing)),

@@ -2,6 +2,9 @@
 // shown. `diff` lists them as not compared. The annotation and ConfigMap registries of nginx-gen classify each setting:
 // it is `harmless`, its effect is `simulated`, or it affects access in another way. An unknown setting is assumed to
 // affect access.
+//
+// The `…Values` functions pick the settings to compare as written, by field path or annotation name. A value is only
+// tested for equality between the two sides, and `undefined` means that it need not be compared.
 
 import { type ConfigMap, type Ingress, type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import type { Gateway, GatewayRoute, GatewaySnapshot } from '@kubewire/kube-model/gateway'
@@ -51,21 +54,7 @@ export function unsimulatedChanges(
   sides: readonly [DiffSide, DiffSide],
   reachedRules: ReadonlySet<string>,
 ): ChangedValues {
-  const inputs = [sides[0].input, sides[1].input] as const
-  const changed = differingObjects(inputs)
-  const unreached = new Set(inputs.flatMap((input) => unreachedObjects(input, reachedRules, changed)))
-  const notSimulated = new Set(
-    sides.flatMap((side) => [...unservedObjects(side), ...foreignIngresses(side).map(nameOf)]),
-  )
-  const parents = new Set(inputs.flatMap(({ snapshot }) => routesOf(snapshot).flatMap(parentKeys)))
-  const isOnBothSides = (object: KubeObject): boolean =>
-    inputs.every((input) => objectsByName(input).has(nameOf(object)))
-  const coverage: Coverage = {
-    isOnBothSides,
-    hasRoutesElsewhere: (gateway) => isOnBothSides(gateway) && !parents.has(keyOf(gateway)),
-    isUntested: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
-    hasUnreachedRule: (object) => unreached.has(nameOf(object)),
-  }
+  const coverage = coverageOf(sides, reachedRules)
   const usedConfigMaps = new Set(
     sides
       .flatMap((side) => [side, ...side.otherControllers])
@@ -80,12 +69,35 @@ export function unsimulatedChanges(
     ...settingsValues(side, usedConfigMaps),
     ...gatewayApiValues(side.input, coverage),
   ]
-  const { differing, harmless } = changedObjectValues(valuesOf(sides[0]), valuesOf(sides[1]), inputs[0].harmlessValues)
+  const { differing, harmless } = changedObjectValues(
+    valuesOf(sides[0]),
+    valuesOf(sides[1]),
+    sides[0].input.harmlessValues,
+  )
   return {
     differing: titledListLines('settings that can affect access, and whose effect is not simulated', differing),
     harmless: titledListLines('settings that are declared harmless', harmless),
     // `paths` would suggest entries for `diff.harmlessValues`. It is empty, because every value here can affect access.
     paths: [],
+  }
+}
+
+function coverageOf(sides: readonly [DiffSide, DiffSide], reachedRules: ReadonlySet<string>): Coverage {
+  const inputs = [sides[0].input, sides[1].input] as const
+  const changed = differingObjects(inputs)
+  const unreached = new Set(inputs.flatMap((input) => unreachedObjects(input, reachedRules, changed)))
+  // The objects that a simulated controller rejects, and the Ingresses of other controllers.
+  const notSimulated = new Set(
+    sides.flatMap((side) => [...unservedObjects(side), ...foreignIngresses(side).map(nameOf)]),
+  )
+  const gatewaysWithRoutes = new Set(inputs.flatMap(({ snapshot }) => routesOf(snapshot).flatMap(parentKeys)))
+  const isOnBothSides = (object: KubeObject): boolean =>
+    inputs.every((input) => objectsByName(input).has(nameOf(object)))
+  return {
+    isOnBothSides,
+    hasRoutesElsewhere: (gateway) => isOnBothSides(gateway) && !gatewaysWithRoutes.has(keyOf(gateway)),
+    isUntested: (object) => notSimulated.has(nameOf(object)) || unreached.has(nameOf(object)),
+    hasUnreachedRule: (object) => unreached.has(nameOf(object)),
   }
 }
 
@@ -176,16 +188,11 @@ function settingsValues(
     ...all.filter((one) => keyOf(one) === model.options.configMap),
   ])
   const streamMaps = all.filter((one) => /(?:tcp|udp)-services$|ingress-(?:nginx|ts).*-(?:tcp|udp)$/.test(keyOf(one)))
-  const configMapValues = (object: ConfigMap): ObjectValues => ({
-    object,
-    values: unsimulatedValues(
-      input,
-      object,
-      Object.entries(object.data ?? {}),
-      (key) => settingAccess.get(key),
-      !usedConfigMaps.has(keyOf(object)),
-    ),
-  })
+  const configMapValues = (object: ConfigMap): ObjectValues => {
+    const entries = Object.entries(object.data ?? {})
+    const isUntested = !usedConfigMaps.has(keyOf(object))
+    return { object, values: unsimulatedValues(input, object, entries, (key) => settingAccess.get(key), isUntested) }
+  }
   return [...settingsMaps, ...streamMaps.filter((one) => !usedConfigMaps.has(keyOf(one)))].map(configMapValues)
 }
 
