@@ -23,7 +23,7 @@ export interface SecretMetadata {
   close(): Promise<void>
 }
 
-/** After this many 403s in a row, a watch that had already synced counts as forbidden. */
+/** After this many 403s, each within two minutes of the last, a watch that had already synced counts as forbidden. */
 const maxDenials = 4
 const maxRetryMs = 60_000
 

@@ -1,7 +1,7 @@
-// Decodes the JSON of a built-in kind, with the same result as unmarshalling and marshalling it in Go. kube-model's
-// field tables describe the Go types. Fields are put in declaration order, empty `omitempty` fields are dropped, and
-// other missing fields get their zero value. Unknown fields are dropped and reported, and a value of the wrong type is
-// an error.
+// Decodes the JSON of a built-in kind, much like unmarshalling and marshalling it in Go. kube-model's field tables
+// describe the Go types. Fields are put in declaration order, empty `omitempty` fields are dropped, and other missing
+// fields get their zero value. Unknown fields are dropped and reported, and a value of the wrong type is an error.
+// Unlike in Go, quantities and durations are neither validated nor normalized.
 
 import {
   type FieldSchema,

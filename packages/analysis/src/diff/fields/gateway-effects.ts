@@ -53,8 +53,8 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
 
 /** Returns one "effect", a path and a value for the diff to compare, for each field of the object's spec. */
 function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
-  // Converts lists to objects, so that each field is compared separately. Listeners are keyed by name, so that
-  // reordering them is not a change.
+  // Converts lists to objects, so that each field is compared separately. A listener is the exception: it is compared
+  // whole, as one string. Listeners are keyed by name, so that reordering them is not a change.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }

@@ -83,7 +83,7 @@ export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress
     const all = claimsOf(version, prefix)
     // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
     if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
-    // A wildcard in `spec.tls` claims nothing: it only selects the certificate for the Ingress's own hosts.
+    // In any other Ingress, a wildcard in `spec.tls` claims nothing: it only selects the certificate for its own hosts.
     return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
   })
   return claimantOf(refOf(latest, 'Ingress'), latest, claims)
