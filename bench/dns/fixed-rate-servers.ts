@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../../test/dns/daemon-world.ts'
-import { originalBinary } from '../../test/harness/api-server.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { coreDnsBinary } from '../coredns-binary.ts'
 import { imageCommand } from '../image-command.ts'
 import { cpuMs } from '../process-usage.ts'
 import { createMemoryCgroup } from './memory-cgroup.ts'
@@ -71,7 +71,7 @@ export async function startServer(
   // CoreDNS has no k8s_gateway, so the row shows what the plugin adds.
   const served = which === 'CoreDNS' && platform === 'k8s_gateway' ? 'kubeadm' : platform
   writeFileSync(corefile, platformCorefile(served, { ports, kubeconfig, upstream, hostsFile }))
-  const command = which === 'CoreDNS' ? [originalBinary('coredns')] : imageCommand('coredns-ts')
+  const command = which === 'CoreDNS' ? [coreDnsBinary()] : imageCommand('coredns-ts')
   const cgroup = limitMiB === 0 ? undefined : createMemoryCgroup(`kubewire-bench-${port}`, limitMiB, millicores)
   const [file = '', ...args] = [...(cgroup?.prefix ?? []), ...command, '-conf', corefile]
   const startMs = performance.now()

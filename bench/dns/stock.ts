@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import { freePorts } from '../../test/dns/daemon-world.ts'
 import { startMockUpstream } from '../../test/dns/mock-upstream.ts'
 import { stockCorefile } from '../../test/dns/stock-corefile.ts'
-import { originalBinary } from '../../test/harness/api-server.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { coreDnsBinary } from '../coredns-binary.ts'
 import { daemonNode, imageCommand } from '../image-command.ts'
 import { cpuMs } from '../process-usage.ts'
 import { median } from '../proxy/median.ts'
@@ -28,7 +28,7 @@ interface Server {
 
 /** Prints a row for each load whose name matches. Loads share the servers, so memory adds up as it does in a cluster. */
 export async function compareStock(scene: StockScene, rounds: number, only: RegExp): Promise<void> {
-  const commands = [imageCommand('coredns-ts'), [originalBinary('coredns')]]
+  const commands = [imageCommand('coredns-ts'), [coreDnsBinary()]]
   const loads = stockLoads.filter(({ name }) => only.test(name))
   const version = (await mustRun({ program: daemonNode, args: ['-v'] })).trim()
   console.log(`kubeadm's Corefile, Node ${version}, limit ${scene.limitMiB} MiB. Pairs are coredns-ts / CoreDNS.`)

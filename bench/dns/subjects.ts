@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { encodeQuery, queryOf, rrType } from '@kubewire/dns-core'
 import { makeCertificate } from '../../test/dns/other-servers.ts'
-import { originalBinary } from '../../test/harness/api-server.ts'
 import { bundleDaemon } from '../../test/harness/daemon.ts'
 import { mustRun, type RunningProgram, startProgram } from '../../test/harness/process.ts'
+import { coreDnsBinary } from '../coredns-binary.ts'
 import { imageCommand } from '../image-command.ts'
 import { zoneLines } from './objects.ts'
 import { pinnedWords } from './pinned.ts'
@@ -79,9 +79,9 @@ const plainEcho: Subject = {
 
 const coredns: Subject = {
   name: 'CoreDNS',
-  whyNot: () => reasonOf(() => originalBinary('coredns')),
+  whyNot: () => reasonOf(() => coreDnsBinary()),
   start: (scene, options) => {
-    const words = [originalBinary('coredns'), '-conf', writeCorefile(scene, options, 'coredns'), '-quiet']
+    const words = [coreDnsBinary(), '-conf', writeCorefile(scene, options, 'coredns'), '-quiet']
     const program = pinned(scene, words, { GOMAXPROCS: String(options.workers ?? 1) })
     return started(program, options, 'team-1.svc.cluster.local.')
   },

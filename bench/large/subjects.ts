@@ -7,6 +7,7 @@ import { originalBinary } from '../../test/harness/api-server.ts'
 import { ingressArgs, ingressEnv } from '../../test/harness/ingress-launch.ts'
 import type { Netns } from '../../test/harness/netns.ts'
 import type { ProgramOptions } from '../../test/harness/process.ts'
+import { coreDnsBinary } from '../coredns-binary.ts'
 import { type Daemon, imageCommand } from '../image-command.ts'
 import { nodeName, probe } from './objects.ts'
 
@@ -62,7 +63,7 @@ export const subjects: { readonly [word: string]: LargeSubject } = {
   coredns: {
     ...dns,
     name: 'CoreDNS',
-    command: (scene) => ({ program: originalBinary('coredns'), args: ['-conf', writeCorefile(scene), '-quiet'] }),
+    command: (scene) => ({ program: coreDnsBinary(), args: ['-conf', writeCorefile(scene), '-quiet'] }),
   },
   'kube-proxy-ts': ourProxy('kube-proxy-ts, iptables-nft', 'iptables', 'nft'),
   'kube-proxy': theirProxy('kube-proxy, iptables-nft', 'iptables', 'nft'),
