@@ -9,7 +9,10 @@ import { pluginRegistry } from './registry.ts'
 const parsers = {
   hosts: { files: ['hosts/hosts.ts'], otherStrings: ['next'] },
   acl: { files: ['acl.ts'], otherStrings: [] },
-  rewrite: { files: ['rewrite/rewrite-config.ts', 'rewrite/rewrite-edns.ts'], otherStrings: ['owner', 'udp'] },
+  rewrite: {
+    files: ['rewrite/rewrite-config.ts', 'rewrite/rewrite-edns.ts'],
+    otherStrings: ['group', 'literal', 'owner', 'udp'],
+  },
 }
 
 const sources = import.meta.glob(['./acl.ts', './hosts/*.ts', './rewrite/*.ts'], {
