@@ -1,5 +1,6 @@
 // A call with `previous` gives the result of a fresh call, whatever happens to the objects and the options.
 
+import { spawnSync } from 'node:child_process'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { createResolver } from '@kubewire/dns-core'
@@ -8,8 +9,11 @@ import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
 import { generateNginx } from '@kubewire/nginx-gen'
 import { describe, expect, it } from 'vitest'
 import { forSeeds } from '../policy/for-seeds.ts'
-import { protectedSite } from './protected-clusters.ts'
 import { respell } from './respell.ts'
+
+// protected-clusters.ts runs openssl when it is imported.
+const hasOpenssl = spawnSync('openssl', ['version']).error === undefined
+const { protectedSite } = hasOpenssl ? await import('./protected-clusters.ts') : {}
 
 const timeout = 180_000 + 1000 * Number(process.env['KUBEWIRE_FUZZ_SECONDS'] ?? 0)
 const steps = process.env.KUBEWIRE_THOROUGH || process.env.KUBEWIRE_FUZZ_SECONDS ? 25 : 5
@@ -118,7 +122,7 @@ describe.each([
     ],
   ],
 ])('%s', (_, call, read, choices) => {
-  it('equals a fresh call, and leaves earlier results valid', { timeout }, () =>
+  it.skipIf(!hasOpenssl)('equals a fresh call, and leaves earlier results valid', { timeout }, () =>
     forSeeds(async (random) => {
       let objects = [...protectedSite(random).protecting, ...names.map((name) => service(`shop/${name}`))]
       const history = []
