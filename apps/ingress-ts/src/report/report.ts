@@ -114,7 +114,8 @@ export function createReporter(
         reportFailure(`${result.file}: ${result.message}`)
         break
       case 'unread-secrets':
-        log.info('waiting for referenced Secrets before starting nginx', { unread: result.count })
+        if (previousKind !== 'unread-secrets')
+          log.info('waiting for referenced Secrets before starting nginx', { unread: result.count })
         break
       case 'push-failed':
         reportFailure(messageOf(result.error))

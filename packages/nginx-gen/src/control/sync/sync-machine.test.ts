@@ -63,11 +63,22 @@ describe('the first sync', () => {
     play([
       ['changed', 'render'],
       [unread, 'report-unread'],
-      50,
+      500,
       ...start,
-      100,
+      550,
       ['changed', 'render'],
       [unread, 'push changes'],
+    ])
+  })
+
+  it('pauses for 500 ms after a slow rendering that found unread Secrets, so that they can be fetched', () => {
+    play([
+      ['changed', 'render'],
+      ['changed'],
+      200,
+      [wants({ unreadSecrets: 9000 }), 'report-unread', 'wake 700'],
+      700,
+      ['elapsed', 'render'],
     ])
   })
 

@@ -137,6 +137,11 @@ export interface SyncContext {
 
 /** The minimum time between renderings, so that a burst of changes becomes one push. */
 const renderIntervalMs = 50
+/**
+ * The pause after a rendering that found unread Secrets at startup. Each fetched Secret is a change, so without a pause
+ * the renderings of a large cluster would follow each other and leave no time for fetching.
+ */
+const unreadSecretsPauseMs = 500
 const serialReloadPollMs = 1000
 const maxRestartDelayMs = 1000
 const firstBackoffMs = 1000
@@ -279,7 +284,10 @@ function finishSync(state: NginxSyncState, nowMs: number, ...firstCommands: read
 function proceed(state: NginxSyncState, context: SyncContext): SyncStep {
   const { loaded, isForeign, wanted } = state
   if (wanted === undefined) return finishSync(state, context.nowMs)
-  if (!state.hasStarted && wanted.unreadSecrets > 0) return finishSync(state, context.nowMs, { kind: 'report-unread' })
+  if (!state.hasStarted && wanted.unreadSecrets > 0) {
+    const paused = { ...state, nextRenderMs: context.nowMs + unreadSecretsPauseMs }
+    return finishSync(paused, context.nowMs, { kind: 'report-unread' })
+  }
   if (loaded === undefined) return reloadWhenAllowed(state, context)
   const needsReload =
     loaded.baseConfigId !== wanted.baseConfigId || wanted.classes.some((name) => !loaded.classes.has(name))
