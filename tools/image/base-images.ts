@@ -39,22 +39,22 @@ const slimDown = String.raw`cd "$1"
   } > etc/apt/apt.conf.d/slim`
 
 async function addDebian(root: string, release: string): Promise<readonly string[]> {
-  const mirror = await aptMirror('Debian', 'http://deb.debian.org/debian/')
-  const securityMirror = await aptMirror('Debian-Security', 'http://deb.debian.org/debian-security/')
-  await run(['unshare', '--mount', 'debootstrap', '--variant=minbase', release, root, mirror])
+  const mirror = await aptMirror('Debian')
+  await run(['unshare', '--mount', 'debootstrap', '--variant=minbase', release, root, ...(mirror ? [mirror] : [])])
   // debootstrap configures only the main suite. The official image also has the two suites with updates.
-  appendFileSync(
-    join(root, 'etc/apt/sources.list'),
-    `deb ${mirror} ${release}-updates main\ndeb ${securityMirror} ${release}-security main\n`,
-  )
+  const sources = join(root, 'etc/apt/sources.list')
+  if (mirror) appendFileSync(sources, `deb ${mirror} ${release}-updates main\n`)
+  const securityMirror = await aptMirror('Debian-Security')
+  if (securityMirror) appendFileSync(sources, `deb ${securityMirror} ${release}-security main\n`)
+  else console.error("this machine's apt has no source of Debian's security updates, so the image gets none")
   await bash(slimDown, root)
   return [path]
 }
 
-/** Returns the URL from which this machine's apt gets the archive with this label, or else `fallback`. */
-async function aptMirror(label: string, fallback: string): Promise<string> {
+/** Returns the URL from which this machine's apt gets the archive with this label, if it uses that archive. */
+async function aptMirror(label: string): Promise<string | undefined> {
   const urls = await run(['apt-get', 'indextargets', '--format', '$(REPO_URI)', `Label: ${label}`]).catch(() => '')
-  return /^http\S+/m.exec(urls)?.[0] ?? fallback
+  return /^http\S+/m.exec(urls)?.[0]
 }
 
 // The program and its own libraries keep their places relative to each other.
