@@ -14,7 +14,12 @@ export type Template = (data: TemplateObject) => string
 /** The evaluation scope of an action: the current value (`.`), and the variables, including the root data (`$`). */
 interface Scope {
   readonly dot: TemplateValue
-  readonly variables: Map<string, TemplateValue>
+  readonly variables: Map<string, Variable>
+}
+
+/** A nested scope shares these with the enclosing one, so that an assignment inside `if` or `range` outlasts its `end`. */
+interface Variable {
+  value: TemplateValue
 }
 
 /** A compiled pipeline or operand. `piped` is the result of the previous command in the pipeline. */
@@ -29,7 +34,7 @@ export function compileTemplate(text: string): Template | { readonly error: stri
     const renderers = readRenderers(reader)
     const rest = reader.segments[reader.at]
     if (rest !== undefined) return { error: `unexpected {{${rest.text}}}` }
-    return (data) => render(renderers, { dot: data, variables: new Map([['$', data]]) })
+    return (data) => render(renderers, { dot: data, variables: new Map([['$', { value: data }]]) })
   } catch (cause) {
     return { error: cause instanceof Error ? cause.message : String(cause) }
   }
@@ -98,22 +103,35 @@ function readRenderers(reader: SegmentReader): Renderer[] {
 
 /** Compiles an action that prints the value of its pipeline or, if it is an assignment, only stores it. */
 function readAction(text: string, reader: SegmentReader): Renderer {
-  const { names, declares, expression } = readAssignment(text, reader)
+  const assignment = readAssignment(text, reader)
   return (currentScope) => {
-    const value = expression(currentScope)
-    const [name] = names
-    if (name === undefined) return printValue(value)
-    if (!declares && !currentScope.variables.has(name)) throw new Error(`undefined variable: ${name}`)
-    currentScope.variables.set(name, value)
+    const value = assignment.expression(currentScope)
+    if (assignment.names.length === 0) return printValue(value)
+    assign(assignment, [value], currentScope)
     return ''
   }
 }
 
+/** A pipeline, and the variables that receive its value. `declares` is true for `:=` and false for `=`. */
+interface Assignment {
+  readonly names: readonly string[]
+  readonly declares: boolean
+  readonly expression: Expression
+}
+
+/** Stores each value in the variable at the same position. A declaration shadows a variable of the same name. */
+function assign({ names, declares }: Assignment, values: readonly TemplateValue[], { variables }: Scope): void {
+  for (const [index, name] of names.entries()) {
+    const value = values[index]
+    const variable = variables.get(name)
+    if (declares) variables.set(name, { value })
+    else if (variable === undefined) throw new Error(`undefined variable: ${name}`)
+    else variable.value = value
+  }
+}
+
 /** Parses `$a := pipeline`, `$i, $a := pipeline`, `$a = pipeline` or a bare pipeline. */
-function readAssignment(
-  text: string,
-  reader: SegmentReader,
-): { readonly names: readonly string[]; readonly declares: boolean; readonly expression: Expression } {
+function readAssignment(text: string, reader: SegmentReader): Assignment {
   const match = /^(\$\w+)(?:\s*,\s*(\$\w+))?\s*(:?=)\s*/.exec(text)
   const names = match === null ? [] : [match[1], match[2]].filter((name) => name !== undefined)
   const declares = match?.[3] === ':='
@@ -144,9 +162,8 @@ function readControl(reader: SegmentReader, keyword: Keyword): Renderer {
   return (currentScope) => {
     const scope: Scope = { dot: currentScope.dot, variables: new Map(currentScope.variables) }
     const value = head.expression(scope)
-    if (keyword === 'range') return renderRange(value, head.names, body, elseBody, scope)
-    const [name] = head.names
-    if (name !== undefined) scope.variables.set(name, value)
+    if (keyword === 'range') return renderRange(value, head, body, elseBody, scope)
+    assign(head, [value], scope)
     if (!isTrue(value)) return render(elseBody, scope)
     return render(body, keyword === 'with' ? { ...scope, dot: value } : scope)
   }
@@ -166,7 +183,7 @@ function readElse(reader: SegmentReader, keyword: Keyword): Renderer[] {
 
 function renderRange(
   value: TemplateValue,
-  names: readonly string[],
+  head: Assignment,
   body: readonly Renderer[],
   elseBody: readonly Renderer[],
   scope: Scope,
@@ -175,12 +192,10 @@ function renderRange(
   if (entries.length === 0) return render(elseBody, scope)
   return entries
     .map(([key, item]) => {
-      const variables = new Map(scope.variables)
+      const itemScope: Scope = { dot: item, variables: new Map(scope.variables) }
       // One variable receives the element. Two receive the key and the element.
-      const [first, second] = names
-      if (second !== undefined) variables.set(second, item)
-      if (first !== undefined) variables.set(first, second === undefined ? item : key)
-      return render(body, { dot: item, variables })
+      assign(head, head.names.length === 2 ? [key, item] : [item], itemScope)
+      return render(body, itemScope)
     })
     .join('')
 }
@@ -293,7 +308,7 @@ function readOperand(reader: TokenReader): Expression {
     return (currentScope) =>
       path.reduce<TemplateValue>(
         fieldOf,
-        variable === undefined ? currentScope.dot : currentScope.variables.get(variable),
+        variable === undefined ? currentScope.dot : currentScope.variables.get(variable)?.value,
       )
   }
   throw new Error(`function ${JSON.stringify(token)} not defined`)
@@ -325,7 +340,7 @@ function callField(path: string, currentScope: Scope, args: readonly TemplateVal
   const names = pathOf(path)
   const last = names.pop()
   const variable = path.startsWith('$') ? names.shift() : undefined
-  const start = variable === undefined ? currentScope.dot : currentScope.variables.get(variable)
+  const start = variable === undefined ? currentScope.dot : currentScope.variables.get(variable)?.value
   const method = last === undefined ? undefined : memberOf(names.reduce<TemplateValue>(fieldOf, start), last)
   if (typeof method !== 'function') throw new Error(`${path} has arguments but cannot be invoked as function`)
   return method(...args)

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest'
+import { compileTemplate } from './go-template.ts'
+
+// The results are those of Go's text/template.
+test.each([
+  ['{{$x := 1}}{{if true}}{{$x = 2}}{{end}}{{$x}}', '2'],
+  ['{{$x := 1}}{{if false}}{{else}}{{$x = 2}}{{end}}{{$x}}', '2'],
+  ['{{$x := 1}}{{with .List}}{{$x = len .}}{{end}}{{$x}}', '2'],
+  ['{{$x := ""}}{{range .List}}{{$x = print $x .}}{{end}}{{$x}}', 'ab'],
+  ['{{$x := 1}}{{if $x = 2}}{{end}}{{$x}}', '2'],
+  ['{{$i := 9}}{{$x := 9}}{{range $i, $x = .List}}{{end}}{{$i}}{{$x}}', '1b'],
+  ['{{$x := 1}}{{if true}}{{$x := 2}}{{$x = 3}}{{$x}}{{end}}{{$x}}', '31'],
+  ['{{$x := 1}}{{range $x := .List}}{{$x}}{{end}}{{$x}}', 'ab1'],
+])('%s renders as %s', (text, expected) => {
+  expect(compileTemplate(text)({ List: ['a', 'b'] })).toBe(expected)
+})
