@@ -91,26 +91,34 @@ function rewriteUri(
   const match = compilePattern(pattern, false)?.exec(state.uri)
   if (!match) return undefined
   storeCaptures(match, state)
-  const target = expand(replacement, state)
+  const { path, query } = expandReplacement(replacement, state)
   const isUrl = /^(?:https?:\/\/|\$scheme)/.test(replacement)
   if (flag === 'redirect' || flag === 'permanent' || isUrl) {
-    return { kind: 'return', status: flag === 'permanent' ? 301 : 302, text: target, node }
+    const location = query === '' ? path : `${path}?${query}`
+    return { kind: 'return', status: flag === 'permanent' ? 301 : 302, text: location, node }
   }
-  const [path = '', ...query] = target.split('?')
   const before = state.uri
   state.uri = path
   state.wasRewritten = true
-  // If the replacement has a query string, the request's original one is appended to it, unless the replacement ends in
-  // a question mark.
-  if (query.length > 0) {
-    const newQuery = query.join('?')
-    const appendsOldQuery = state.args !== '' && !target.endsWith('?')
-    state.args = appendsOldQuery ? `${newQuery}&${state.args}` : newQuery.replace(/\?$/, '')
-  }
+  state.args = query
   recordStep(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
   progress.uriChanged = flag !== 'break'
   progress.stopped = flag === 'break' || flag === 'last'
   return undefined
+}
+
+/**
+ * Splits the replacement of a `rewrite` at its first `?`, and expands both parts. The request's query string is
+ * appended to the new one, unless the replacement ends in `?`.
+ */
+function expandReplacement(
+  replacement: string,
+  state: RequestState,
+): { readonly path: string; readonly query: string } {
+  const [path = '', ...rest] = replacement.replace(/\?$/, '').split('?')
+  const newQuery = expand(rest.join('?'), state)
+  const oldQuery = replacement.endsWith('?') ? '' : state.args
+  return { path: expand(path, state), query: [newQuery, oldQuery].filter((query) => query !== '').join('&') }
 }
 
 /** Evaluates the condition of an `if`. File tests such as `-f` assume that the file does not exist. */

@@ -50,9 +50,9 @@ describe('variables and headers', () => {
     })
   })
 
-  it('the trace lists the variables that only a running nginx knows', () => {
-    const text = `http { server { listen 80; location / { return 200 $upstream_addr; } } }`
-    expect(simulateRequest(parseConfig(text).value, { host: 'h' }).unknownVariables).toEqual(['upstream_addr'])
+  it.each(['upstream_addr', 'constructor'])('the trace lists the variable %s, which is not simulated', (name) => {
+    const text = `http { server { listen 80; location / { return 200 $${name}; } } }`
+    expect(simulateRequest(parseConfig(text).value, { host: 'h' }).unknownVariables).toEqual([name])
   })
 })
 

@@ -52,7 +52,7 @@ export function variable(name: string, state: RequestState): string {
 
 function builtIn(name: string, state: RequestState): string | undefined {
   const { request } = state
-  const simple = simpleVariables[name]
+  const simple = Object.hasOwn(simpleVariables, name) ? simpleVariables[name] : undefined
   if (simple !== undefined) return simple(state)
   if (name.startsWith('http_')) return request.headers.get(name.slice('http_'.length).replaceAll('_', '-')) ?? ''
   if (name.startsWith('arg_')) return queryParameter(name.slice('arg_'.length), state.args)

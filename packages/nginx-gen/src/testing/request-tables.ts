@@ -90,6 +90,10 @@ export const requestTables: readonly RequestTable[] = [
     location /go { return 301 https://$host$request_uri; }
     location /loop { rewrite ^ /loop last; }
     location /query { rewrite ^ /new?a=b last; }
+    location /drop { rewrite ^ /new? last; }
+    location /moved { rewrite ^ /new permanent; }
+    location /url { rewrite ^ https://example.org/?a=b break; }
+    location /bare { rewrite ^ https://example.org/? redirect; }
     location /set { set $x "$arg_q"; if ($x = yes) { return 204; } proxy_pass http://set; }
     location /part/ { proxy_pass http://part/base/; }
     location / { return 404; }
@@ -109,6 +113,11 @@ export const requestTables: readonly RequestTable[] = [
       ['h/go?x', '301 https://h/go?x', 'variables are filled in'],
       ['h/loop', '500', 'a loop ends in an error'],
       ['h/query?c=d', 'backend new /new?a=b&c=d', 'the query is appended to the one of the replacement'],
+      ['h/old/a%3Fb?q=1', 'backend new /new/a%3Fb?q=1', 'a question mark in a capture does not start the query'],
+      ['h/drop?c=d', 'backend new /new', 'a trailing question mark drops the query'],
+      ['h/moved?c=d', '301 http://h/new?c=d', 'a redirect keeps the query'],
+      ['h/url?c=d', '302 https://example.org/?a=b&c=d', 'a redirect appends the query to that of the replacement'],
+      ['h/bare?c=d', '302 https://example.org/', 'a trailing question mark drops the query of a redirect'],
       ['h/set?q=yes', '204', 'a variable set before is seen by a condition'],
       ['h/set?q=no', 'backend set', 'and by its absence'],
       ['h/part/x', 'backend part /base/x', 'a URI in proxy_pass replaces what the location matched'],
