@@ -19,3 +19,10 @@ it.each([
   for (const report of reports) reporter.report(report)
   expect(log.error).toHaveBeenCalledTimes(errors)
 })
+
+it('logs the wait for Secrets once, although every sync reports it', () => {
+  const log = { info: vi.fn() }
+  const reporter = createReporter({ log, flags: {}, pod: {} }, { outputs: {} }, undefined)
+  for (const count of [3, 2, 1]) reporter.report({ kind: 'unread-secrets', count })
+  expect(log.info.mock.calls).toEqual([['waiting for referenced Secrets before starting nginx', { unread: 3 }]])
+})
