@@ -1,5 +1,6 @@
 // `createInformerFactory`, which lets several parts of a program share one informer per resource and scope, like
-// client-go's `SharedInformerFactory`.
+// client-go's `SharedInformerFactory`. A scope selects the objects (namespace, label and field selectors) and how much
+// of each is kept (`metadataOnly`, `managedFields`).
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -15,7 +16,7 @@ export interface InformerFactory extends AsyncDisposable {
   /**
    * Returns the informer for a resource and scope, creating it if necessary. Calls with the same `Resource` object and
    * an equal scope get the same informer. The indexers of all calls are merged, and two different functions under one
-   * name cause an exception. `retries` and the other options take effect only in the first call.
+   * name cause an exception. All other options take effect only in the call that creates the informer.
    */
   informer<T extends KubeObject, Index extends string = never>(
     resource: Resource<T>,
@@ -23,7 +24,7 @@ export interface InformerFactory extends AsyncDisposable {
   ): Informer<T, Index>
   /** Starts all informers created so far. Call it again after requesting more. They close when `signal` aborts. */
   start(options?: { readonly signal?: AbortSignal }): this
-  /** Resolves when every informer has stored its initial list. Rejects as `Informer.synced` does. */
+  /** Resolves when every informer has stored its initial list. Rejects if the `synced` of any informer rejects. */
   synced(options?: { readonly signal?: AbortSignal }): Promise<void>
   /** The errors of all informers. */
   readonly errors$: Observable<WatchError>
@@ -49,7 +50,8 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         options
       const byScope = byResource.get(resource) ?? new Map<string, UntypedInformer>()
       byResource.set(resource, byScope)
-      // `retries` is not part of the key, so the first call's value applies.
+      // `Scope` also has `retries`, which only controls whether failed requests are repeated. It does not affect the
+      // objects, so it is not part of the key.
       const scopeKey = JSON.stringify([
         namespace,
         labelSelector,
@@ -59,7 +61,7 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
       ])
       const existing = byScope.get(scopeKey)
       if (existing !== undefined) {
-        // It was created for the same resource, so it has the caller's object type.
+        // The casts are safe: the informer was created for the same resource, so it has the caller's object type.
         return existing.addIndexers((options.indexers ?? {}) as never) as never
       }
       const scope: Scope = {
@@ -74,7 +76,7 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...defaults,
         ...definedOptions(informerOptions),
       })
-      // Forget an informer when it is closed, so that the next request creates a new one.
+      // `errors$` completes when the informer is closed. Forget it then, so that the next request creates a new one.
       informer.errors$.subscribe({ next: (error) => errors.next(error), complete: () => byScope.delete(scopeKey) })
       byScope.set(scopeKey, informer as unknown as UntypedInformer)
       return informer

@@ -1,4 +1,8 @@
-// The codes of `WatchError` and their descriptions. `docs/errors.md` is generated from this file.
+// The codes of `WatchError`, the error type of the informer and its API client, and their descriptions.
+// `docs/errors.md` is generated from this file.
+//
+// The transform, index and subscriber functions mentioned below are supplied by the informer's user. A transform
+// reshapes or filters each object before it is stored, and an index function returns the values to look it up by.
 
 /** The code of a `WatchError`. Codes do not change between releases. */
 export type InformerCode =

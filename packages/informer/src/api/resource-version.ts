@@ -1,6 +1,6 @@
-// Compares resourceVersions for the store and the watch state machine, by the rule of KEP-5504 (Kubernetes 1.35). A
-// version consists of digits without a leading zero. A shorter version is older, and versions of equal length are
-// compared as strings. Their length is unlimited, so they are never converted to numbers.
+// Compares the resourceVersions of Kubernetes objects by the rule of KEP-5504 (Kubernetes 1.35). A version consists of
+// digits without a leading zero. A shorter version is older, and versions of equal length are compared as strings.
+// Their length is unlimited, so they are never converted to numbers.
 
 const wellFormed = /^[1-9][0-9]*$/
 

@@ -7,7 +7,7 @@ export interface Status {
   readonly code?: number
   readonly reason?: string
   readonly message?: string
-  /** The larger of `details.retryAfterSeconds` and the `Retry-After` header. */
+  /** From `details.retryAfterSeconds`. The HTTP client substitutes the `Retry-After` header if that is larger. */
   readonly retryAfterSeconds?: number
   readonly causes?: readonly { readonly reason?: string; readonly message?: string; readonly field?: string }[]
 }

@@ -1,4 +1,6 @@
-// Entry of `@kubewire/informer/typed`: resources whose objects are the models of @kubernetes/client-node.
+// The entry point `@kubewire/informer/typed`. It lets an informer deliver instances of the model classes of
+// @kubernetes/client-node, such as `V1Pod`, instead of plain JSON. A `Resource` describes the kind that an informer
+// watches, and how each received object is converted.
 
 import * as clientNode from '@kubernetes/client-node'
 import type { KubeObject } from '@kubewire/kube-model'
@@ -16,9 +18,10 @@ interface ModelClass<T> {
 /**
  * Returns the `Resource` of a built-in kind, whose objects are instances of client-node's model class and can be passed
  * to its API clients. Timestamps are `Date`s, and fields that the model lacks are dropped. Call it once for each kind,
- * because a factory shares informers by the identity of the resource.
+ * because an informer factory shares an informer only between callers that pass the same `Resource` object.
  *
- * With a class of another version of client-node, nested fields that client-node 1.4 lacks are kept as JSON.
+ * If `model` comes from another installed copy of client-node, nested objects are still built with the classes of this
+ * package's copy. Nested fields that those classes lack are then kept as JSON instead of being dropped.
  *
  * @throws Error when `model` is not a kind of that API version
  * @example
@@ -112,12 +115,12 @@ function pluralOf(kind: string): string {
   return name.endsWith('s') ? `${name}es` : `${name}s`
 }
 
-/** Lists that the models require, and that the API server sends as `null` when they are empty. */
+/** The types of required list fields that the API server sends as `null` when they are empty. They become `[]`. */
 const requiredLists = ['Array<V1Endpoint>', 'Array<V1CSINodeDriver>']
 
 /**
- * Converts JSON to a model instance. client-node does not export its own deserializer, which would also leave each
- * `V1MicroTime` as a string. With `keepsUnknown`, nested objects keep the fields that their models lack.
+ * Converts JSON to a model instance. client-node's own deserializer is not used, because it is not exported and
+ * leaves each `V1MicroTime` as a string. With `keepsUnknown`, nested objects keep the fields that their models lack.
  */
 function toModel<T extends object>(model: ModelClass<T>, json: object, keepsUnknown = false): T {
   const instance = new model()

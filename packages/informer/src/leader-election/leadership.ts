@@ -63,7 +63,10 @@ export interface Leadership {
 
 const jitterFactor = 1.2
 const maxReleaseAttempts = 3
-/** The abort reason when the cluster is closed. No more requests may be sent then, so the Lease is left to expire. */
+/**
+ * The abort reason when the `Cluster`, which is the API client, is closed. No more requests may be sent then, so the
+ * Lease is left to expire.
+ */
 const clusterClosed = Symbol('the cluster was closed')
 
 /**
@@ -121,7 +124,7 @@ export async function runAsLeader(
     const controller = new AbortController()
     const ended = lead(controller.signal).then(
       () => {
-        // Returning while leading means that the job is done.
+        // If `lead` returns without having been aborted, its job is done and the election ends.
         if (!controller.signal.aborted) stop()
       },
       (error: unknown) => {
@@ -213,8 +216,8 @@ async function campaign(
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
-    // An attempt is undecided after an error or a lost race. Only a leader needs to report then, because it may have
-    // passed its renew deadline.
+    // An attempt is undecided after an error, or if another candidate wrote the Lease first. Only a leader needs to
+    // report then, because it may have passed its renew deadline.
     if (attempt.isDecided || reported?.isLeader) await announce({ isLeader: stillLeads(state, election) })
     // A leader wakes up no later than its renew deadline. Other candidates add jitter.
     const pauseMs = reported?.isLeader
@@ -281,8 +284,9 @@ async function tryAcquireOrRenew(
 }
 
 /**
- * A request may take at most `renewDeadlineMs`. The holder's requests time out at its renew deadline, but get at least
- * a second within that limit. Otherwise a hanging request would hide the loss of leadership.
+ * Returns the timeout for the requests of one attempt. For the holder of the Lease it is the time left until its renew
+ * deadline, so that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one
+ * second, and capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
  */
 function requestTimeoutMs(state: LeaseState, election: Election): number {
   const { candidate, clock, renewDeadlineMs } = election

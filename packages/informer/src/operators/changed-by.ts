@@ -5,8 +5,9 @@ import { filter, type MonoTypeOperatorFunction } from 'rxjs'
 import type { InformerEvent } from '../api/event.ts'
 
 /**
- * Drops an `updated` event if `select` returns equal values for the old and the new object. Additions, deletions and
- * replacements always pass. `isEqual` defaults to deep equality.
+ * Drops an `updated` event if `select` returns equal values for the old and the new object. Additions and deletions
+ * always pass. So does an update with `isReplaced`, which means that the object was deleted and recreated under the
+ * same name. `isEqual` defaults to deep equality.
  */
 export function changedBy<T extends KubeObject>(
   select: (object: T) => unknown,
@@ -25,8 +26,8 @@ export const predicates: {
   readonly annotations: (object: KubeObject) => unknown
 } = {
   /**
-   * Falls back to the resourceVersion for kinds without a generation (Service, Node, Namespace, ConfigMap, Secret,
-   * Lease).
+   * Selects `metadata.generation`, which status updates do not change. For an object without one, such as a ConfigMap,
+   * it selects the resourceVersion, so that every change passes.
    */
   generation: ({ metadata }) => metadata?.generation ?? metadata?.resourceVersion,
   resourceVersion: ({ metadata }) => metadata?.resourceVersion,

@@ -1,6 +1,9 @@
-// One index of a store, which maps each index value to object keys. A single key is stored as a string, and a Set is
-// allocated only for a second one, so a million unique values take 28 MiB instead of 178. Values without keys are
-// deleted (kubernetes/kubernetes#84959).
+// One index of an informer's object cache. It maps each index value to the keys of the objects that have it: an index
+// of Pods by node maps `node-1` to `default/web-0` and `default/web-1`.
+//
+// A single key is stored as a string, and a Set is allocated only for a second one, so a million unique values take
+// 28 MiB instead of 178 MiB. A value is deleted with its last key, because it would otherwise leak memory
+// (kubernetes/kubernetes#84959).
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 
@@ -18,6 +21,7 @@ export class IndexTable<T extends KubeObject> {
   readonly #onThrow: (error: unknown, object: T) => void
   readonly #keys = new Map<string, ObjectKey | Set<ObjectKey>>()
 
+  /** If `valuesOf` throws for an object that is being stored, `onThrow` is called and the object is not indexed. */
   constructor(valuesOf: IndexFunction<T>, onThrow: (error: unknown, object: T) => void) {
     this.#valuesOf = valuesOf
     this.#onThrow = onThrow

@@ -1,10 +1,10 @@
-// Applies watch events to a store and computes the resulting `InformerEvent`s, for `createStore`. It drops stale
-// events, because a resumed watch or a faulty server may repeat or reorder them. A list is always trusted, and is
-// compared with the store to find the changes.
+// Applies watch events to a store, which is an informer's cache of objects, and returns the resulting additions,
+// updates and deletions. It drops stale events, because a resumed watch or a faulty server may repeat or reorder them.
+// A list is never dropped as stale: it is compared with the store to find the changes.
 //
 // A list arrives as `init`, one `initApply` for each object, and `initDone`. It is collected in a second
 // `StoreContent`, which replaces the current one at `initDone`. The watch then sends `apply` (added or modified),
-// `delete` and `bookmark`.
+// `delete` and `bookmark`. A "streamed" list is one that was read through a watch with `sendInitialEvents`.
 
 import { deepEqual, type KubeObject, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { InformerEvent, ResourceEvent } from '../api/event.ts'
@@ -15,8 +15,8 @@ import type { StoreContent } from './store-content.ts'
  * The number of deleted uids that are remembered, so that a late event cannot bring an object back. A remembered uid is
  * accepted again only with a newer resourceVersion, as when an object matches a selector again.
  *
- * Only deletions from watch events are remembered, because a list may omit an object by mistake, for example if the end
- * of a streamed list is marked too early.
+ * An object that is merely missing from a list is not remembered as deleted. The list may have omitted it by mistake,
+ * for example if the server marked the end of a streamed list too early, and a later event must be able to add it.
  */
 const maxRememberedDeletions = 4096
 
@@ -25,7 +25,7 @@ export interface ContentCell<T extends KubeObject> {
   content: StoreContent<T>
 }
 
-/** The implementation of `StoreWriter`. */
+/** Updates the content of one store from list and watch events. */
 export class ContentWriter<T extends KubeObject> {
   readonly #current: ContentCell<T>
   readonly #emptyContent: () => StoreContent<T>
@@ -117,8 +117,9 @@ export class ContentWriter<T extends KubeObject> {
   }
 
   /**
-   * Applies a deletion from the watch. `isHidden` means that the object still exists but the transform filtered it out,
-   * so its uid is not remembered as deleted.
+   * Applies a deletion from the watch. `isHidden` means that the object still exists but the user's transform function
+   * now filters it out. Its uid is then not remembered as deleted. The event carries only the identity of such an
+   * object, so the stored object is reported instead.
    */
   #deleteLive(object: T, isHidden: boolean): readonly InformerEvent<T>[] {
     const { content } = this.#current
@@ -158,9 +159,8 @@ export class ContentWriter<T extends KubeObject> {
   }
 }
 
-// Returns the events of a completed list: deletions first, then additions and updates in list order. Only the keys in
-// `changed` are examined, and the store is scanned only if something was deleted, so unchanged objects cost nothing
-// here.
+// Returns the events of a completed list: deletions first, then additions and updates in list order. Additions and
+// updates are found from `changed` alone. All of `before` is scanned only if something was deleted.
 function relistEvents<T extends KubeObject>(
   before: ReadonlyMap<ObjectKey, T>,
   after: ReadonlyMap<ObjectKey, T>,
@@ -205,7 +205,10 @@ function isReplaced(before: KubeObject, after: KubeObject): boolean {
   return oldUid !== undefined && newUid !== undefined && oldUid !== newUid
 }
 
-/** Reports whether an added or modified object is no newer than the stored one, or than its remembered deletion. */
+/**
+ * Reports whether an added or modified object is no newer than the stored one, or than its remembered deletion. If the
+ * versions cannot be compared, a deleted object stays deleted, whereas a stored object is updated.
+ */
 function isStale(
   object: KubeObject,
   before: KubeObject | undefined,

@@ -1,4 +1,4 @@
-// An async iterable queue, through which `scriptedSource` delivers the events of one watch.
+// An async iterable queue, through which a fake API server in tests delivers the events ("frames") of one watch.
 
 /** A queue with one reader. */
 export interface FrameQueue<F> {
@@ -6,11 +6,11 @@ export interface FrameQueue<F> {
   /** Ends the iteration after the queued frames. If `error` is given, the iteration then throws it. */
   end(error?: Error): void
   frames(): AsyncIterable<F>
-  /** Resolves when the reader has stopped iterating. */
+  /** Resolves when the reader has stopped iterating, or when the queue is aborted before the reader has started. */
   readonly closed: Promise<void>
 }
 
-/** Creates a queue that ends when `signal` aborts. */
+/** Creates a queue. When `signal` aborts, the iteration ends without the remaining frames and without an error. */
 export function createFrameQueue<F>(signal: AbortSignal): FrameQueue<F> {
   const waiting: F[] = []
   let isEnded = false

@@ -1,5 +1,6 @@
-// Tracks the landmark of a watch, which is the object that changed most recently. After an outage, the watch state
-// machine reads that object again to check that the server has not lost history, as it would after an etcd restore.
+// Helpers for the "landmark" of a watch: the identity and version of the object that changed most recently. After an
+// outage, the informer reads that object again. If it has gone back to an older version, the API server has lost
+// history, as after an etcd restore.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { isOlder } from '../api/resource-version.ts'
@@ -12,15 +13,16 @@ export function landmarkOf({ metadata }: KubeObject): Landmark | undefined {
 }
 
 /**
- * Returns the landmark of `object` if that changed later than `landmark`, and otherwise `landmark`. It runs for every
- * listed object, so it avoids needless allocations.
+ * Returns the landmark of `object` if there is no `landmark` yet or `object` has a newer resourceVersion. Otherwise, or
+ * if `object` has no name or resourceVersion, it returns `landmark`. It runs for every listed object, so it compares
+ * the versions before it allocates a new landmark.
  */
 export function laterLandmark(landmark: Landmark | undefined, object: KubeObject): Landmark | undefined {
   if (landmark !== undefined && !isOlder(landmark.version, object.metadata?.resourceVersion)) return landmark
   return landmarkOf(object) ?? landmark
 }
 
-/** Reports whether the object has the landmark's uid, name and namespace, whatever its version. */
+/** Reports whether the object has the landmark's uid, name and namespace. It must have a version, but any will do. */
 export function isSameObject(landmark: Landmark, object: KubeObject): boolean {
   const other = landmarkOf(object)
   return other?.uid === landmark.uid && other.name === landmark.name && other.namespace === landmark.namespace

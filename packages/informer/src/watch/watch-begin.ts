@@ -1,10 +1,11 @@
-// The transitions of the watch state machine that start a request: a streamed list, a paged list, a probe or a watch.
-// watch-machine.ts and watch-recovery.ts call them. The request parameters follow client-go 1.36 `reflector.go` (list,
-// watch, watchList).
+// Builds the requests of an informer's list-and-watch loop, which is a state machine. Each `begin…` function is pure:
+// it returns the next state, and the request as a command for the caller to execute. The request parameters follow
+// client-go 1.36 `reflector.go` (list, watch, watchList).
 //
-// A streamed list is a watch with `sendInitialEvents`. `state.isVersionUnavailable` means that `lastVersion` cannot be
-// used, so the next list requests the most recent state. The functions are pure: they return the next state, and the
-// request as a command.
+// All objects are read either with an ordinary list request, or with a "streamed list", which is a watch with
+// `sendInitialEvents`. The setting `initialList` chooses between them: `paged`, `streaming`, or `auto`, which tries
+// streaming first. `state.lastVersion` is the last resourceVersion seen. If `state.isVersionUnavailable` is set, that
+// version cannot be used, so the next list requests the most recent state.
 
 import type { ListOptions, WatchOptions } from '../api/source.ts'
 import type { Listing, WatchContext, WatchState, WatchTransition } from './watch-state.ts'
@@ -31,7 +32,7 @@ export function streamingIdleMs({ settings }: WatchContext): number {
 export function beginFullSync<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const { initialList } = context.settings
   const canStream = initialList === 'streaming' || (initialList === 'auto' && context.nowMs >= state.pagedUntilMs)
-  // `hasWaited` records a backoff delay that no list has followed yet. Clear it, so that the next relist waits again.
+  // `hasWaited` lets one relist skip its backoff delay, because a delay has just elapsed. This list uses that up.
   const next: WatchState = { ...state, hasWaited: false }
   return canStream ? beginStreaming(next, context) : beginList(next, context)
 }
@@ -48,7 +49,7 @@ function beginStreaming<T>(state: WatchState, context: WatchContext): WatchTrans
   return connect(state, 'streaming', options, context)
 }
 
-/** Starts an ordinary list at its first page. `isFull` requests all objects without pagination. */
+/** Starts an ordinary list at its first page. `isFull` turns pagination off, whatever the settings. */
 export function beginList<T>(
   state: WatchState,
   context: WatchContext,
@@ -68,7 +69,7 @@ export function beginList<T>(
   const options: ListOptions = {
     ...(isPaged ? { limit: settings.pageSize } : {}),
     ...(version === '' ? {} : { resourceVersion: version }),
-    // With a limit, the server would return exactly that version by default, and a watch from it would expire again.
+    // With a limit, the server would by default return exactly that version, which may be too old to watch from.
     ...(isPaged && isSpecificVersion ? { resourceVersionMatch: 'NotOlderThan' } : {}),
   }
   const next: WatchState = {
@@ -96,9 +97,12 @@ export function beginPage<T>(
 }
 
 /**
- * Starts a probe: a small list request that checks, before a watch resumes, that the server has not lost history. It
- * lists only the object that changed last (`landmark`), or any one object if that is unknown. The probe is needed
- * because a watch from a version that the server has not reached stays silent instead of failing (kube-apiserver 1.36).
+ * Starts a probe: a small list request that checks, before a watch resumes, that the server has not lost history, as in
+ * an etcd restore. The watch itself would not show this: from a version that the server has not reached, it stays
+ * silent instead of failing (kube-apiserver 1.36).
+ *
+ * The probe lists only the object that changed last (`landmark`), or any one object if that is unknown. The handler of
+ * the response relists if the resourceVersion of the list or of the landmark has gone back.
  */
 export function beginProbe<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
   const deadlineMs = context.nowMs + context.settings.connectTimeoutMs

@@ -1,9 +1,12 @@
-// The failure handling of the watch state machine (watch-machine.ts). When a request fails, ends or times out, these
-// pure functions decide which error to report, whether to wait, and whether to resume the watch or to relist.
+// The failure handling of an informer's list-and-watch loop, which is a state machine. When a request fails, ends or
+// times out, these pure functions decide which error to report, whether to wait, and whether to resume the watch or to
+// relist. They return the next state, and commands for the caller to execute.
 //
 // Before an interrupted watch resumes, a "probe" checks that the server has not lost history, as in an etcd restore. It
 // lists only the object that changed last, the "landmark". A streamed list is a watch with `sendInitialEvents`.
-// `INF_EXPIRED` is the API server's 410 Gone, and `stay` returns a state without commands.
+// `beginFullSync` starts a streamed or a paged list, whereas `beginList` never streams. `stay` returns a state without
+// commands. `INF_EXPIRED` is the API server's 410 Gone, and `INF_TOO_LARGE_VERSION` means that the server has not yet
+// reached the requested resourceVersion.
 //
 // These fields of the state affect the decisions:
 //
@@ -41,7 +44,7 @@ const maxFailedResumes = 3
 export function recover<T>(state: WatchState, ending: RequestEnd, context: WatchContext): WatchTransition<T> {
   if (ending.kind === 'failed' && ending.error.code === 'INF_EXPIRED') {
     const isWatch = state.phase === 'connecting' || state.phase === 'watching'
-    // The events have expired, so the watch can no longer deliver the landmark's deletion.
+    // After a 410 the watch can no longer deliver the landmark's deletion, so history must be assumed lost.
     if (isWatch && state.awaitedDeletion) return relistAfterLostHistory(state, context)
     if (state.hasWaited) return relistWithoutBackoff(state, ending.error, context)
   }
@@ -67,7 +70,7 @@ export function recover<T>(state: WatchState, ending: RequestEnd, context: Watch
 }
 
 /**
- * Relists because the landmark is missing and the watch did not deliver its deletion, which means that the server lost
+ * Relists because the landmark is missing and the watch did not deliver its deletion, so the server may have lost
  * history. All clients notice this together, so the list is preceded by one backoff delay, unless one has just elapsed.
  */
 export function relistAfterLostHistory<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
@@ -108,7 +111,8 @@ function listFailed<T>(state: WatchState, error: WatchError, context: WatchConte
   }
   const backoff = relistAfterBackoff<T>(state, error)
   const retries = (listing?.repeats ?? 0) + 1
-  // A page can be retried only with its continue token, which is cleared once the response starts.
+  // A page must not be retried once its objects may have been emitted. The state machine records that by clearing
+  // `listing.continue` when the response starts.
   const canRetryPage = listing?.continue !== undefined && isTransient(error) && retries <= maxPageRetries
   if (!canRetryPage) return backoff
   // If the state still has a `listing` after the delay, that page is requested again instead of the whole list.
@@ -135,6 +139,7 @@ function streamingFailed<T>(state: WatchState, ending: RequestEnd, context: Watc
       const isUnsupported = (error.status?.code ?? 500) < 500
       return isUnsupported ? disableStreaming(state, context) : listInPages(state, context)
     }
+    // After a 403, a 404 or an unreadable event, try an ordinary list once. Later lists try streaming again.
     case 'INF_FORBIDDEN':
     case 'INF_NOT_FOUND':
     case 'INF_BAD_FRAME':
@@ -178,8 +183,8 @@ function watchTimedOut<T>(state: WatchState, context: WatchContext): WatchTransi
 }
 
 /**
- * Handles an error of an open watch. A lost or idle connection is resumed without delay, unless it broke right after it
- * opened.
+ * Handles an error of an open watch. After a lost or idle connection it probes at once, and the watch then resumes. It
+ * backs off first only if the watch broke within `shortWatchMs` and without any event.
  */
 function watchBroke<T>(state: WatchState, error: WatchError, context: WatchContext): WatchTransition<T> {
   if (error.code !== 'INF_CONNECT' && error.code !== 'INF_IDLE') return resumeFailed(state, error)

@@ -5,11 +5,11 @@ import { type Clock, systemClock } from '../clock.ts'
 
 /** Computes the delay before a failed key is retried. */
 export interface RateLimiter<K> {
-  /** Records a failure and returns the delay in milliseconds. */
+  /** Records a failure of `key`, and returns the delay before its retry in milliseconds. */
   when(key: K): number
   /** Clears the failures of a key. Without this call, a limiter that counts per key leaks memory. */
   forget(key: K): void
-  /** Returns the number of failures recorded for the key. */
+  /** Returns the number of failures recorded for the key. A limiter that does not count per key returns 0. */
   requeues(key: K): number
 }
 
@@ -58,7 +58,7 @@ function bucket<K>(options: {
       const nowMs = clock.nowMs()
       tokens = Math.min(burst, tokens + ((nowMs - lastMs) * perSecond) / 1000)
       lastMs = nowMs
-      // The balance may become negative. The caller then waits until its token would have been added.
+      // The balance may become negative. The delay is then the time that refilling takes to bring it back to zero.
       tokens -= 1
       return tokens >= 0 ? 0 : (-tokens * 1000) / perSecond
     },

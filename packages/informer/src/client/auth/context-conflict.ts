@@ -1,5 +1,5 @@
-// Validates the selected kubeconfig context before connecting, and rejects the settings that kubectl rejects. Source:
-// client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
+// Checks the selected kubeconfig context for invalid or conflicting settings before connecting. The rules are based on
+// kubectl's. Source: client-go `clientcmd/validation.go`, `transport.TLSConfigFor`.
 
 import { parseProxyUrl } from '../transport/proxy-of.ts'
 import { type KubeconfigContext, serverUrl } from './kubeconfig.ts'
@@ -23,6 +23,7 @@ export function contextConflict({ cluster, user }: KubeconfigContext): string | 
 
 function clusterConflict(cluster: ClusterEntry): string | undefined {
   const { 'certificate-authority': caFile, 'certificate-authority-data': caData, 'proxy-url': proxy } = cluster
+  // `serverUrl` turns a bare `host:port` into `http://host:port`.
   const server = serverUrl(cluster.server ?? '')
   if (!/^https?:/.test(server) || !URL.canParse(server)) return 'server is not a valid URL or host:port'
   if (proxy && !parseProxyUrl(proxy)) return 'proxy-url is not a valid http, https or socks5 URL'
@@ -44,7 +45,8 @@ function userConflict(user: UserEntry): string | undefined {
   return hasImpersonationDetails && !user.as ? 'as-uid, as-groups and as-user-extra need a user in "as"' : undefined
 }
 
-// kubectl also requires apiVersion and, for v1, interactiveMode. This package has defaults for both.
+// Checks the settings of a credential plugin. kubectl requires `apiVersion` and, for v1, `interactiveMode`. Both may be
+// omitted here, because this package has defaults for them.
 function execConflict({ command, apiVersion, interactiveMode, env }: ExecPlugin): string | undefined {
   if (!command) return 'exec.command is missing'
   if (apiVersion && !execVersions.includes(apiVersion)) return `exec.apiVersion must be ${execVersions.join(' or ')}`

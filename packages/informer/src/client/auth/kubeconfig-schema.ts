@@ -78,15 +78,15 @@ const string = v.string('a string')
 const optionalString = v.exactOptional(string)
 const stringOrEmpty = v.optional(string, '')
 const optionalBoolean = v.exactOptional(v.boolean('true or false, without quotes'))
-// `base64`, `section` (a nested mapping) and `list` are optional fields too.
+// Like the `optional…` schemas, `base64` and `list` accept a missing field.
 const base64 = v.exactOptional(v.pipe(string, v.regex(/^[A-Za-z0-9+/\r\n]*[=\r\n]*$/, 'base64')))
 // valibot would accept an array as an object.
 const notList = v.custom<unknown>((value) => !Array.isArray(value), 'a mapping')
 const mapping = <T extends v.ObjectEntries>(entries: T) => v.pipe(notList, v.looseObject(entries, 'a mapping'))
-const section = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mapping(entries))
+const optionalMapping = <T extends v.ObjectEntries>(entries: T) => v.exactOptional(mapping(entries))
 const list = <T extends v.GenericSchema>(item: T) => v.exactOptional(v.array(item, 'a list'))
 
-const cluster = section({
+const cluster = optionalMapping({
   server: optionalString,
   'certificate-authority': optionalString,
   'certificate-authority-data': base64,
@@ -97,7 +97,7 @@ const cluster = section({
   extensions: list(mapping({ name: optionalString })),
 })
 
-const user = section({
+const user = optionalMapping({
   token: optionalString,
   tokenFile: optionalString,
   username: optionalString,
@@ -110,7 +110,7 @@ const user = section({
   'as-groups': list(string),
   'as-uid': optionalString,
   'as-user-extra': v.exactOptional(v.record(string, v.array(string, 'a list'), 'a mapping')),
-  exec: section({
+  exec: optionalMapping({
     apiVersion: optionalString,
     command: optionalString,
     args: list(string),
@@ -119,7 +119,7 @@ const user = section({
     interactiveMode: optionalString,
     installHint: optionalString,
   }),
-  'auth-provider': section({ name: optionalString, config: section({}) }),
+  'auth-provider': optionalMapping({ name: optionalString, config: optionalMapping({}) }),
 })
 
 const kubeconfig = mapping({
@@ -131,7 +131,7 @@ const kubeconfig = mapping({
   contexts: list(
     mapping({
       name: stringOrEmpty,
-      context: section({ cluster: optionalString, user: optionalString, namespace: optionalString }),
+      context: optionalMapping({ cluster: optionalString, user: optionalString, namespace: optionalString }),
     }),
   ),
 })
@@ -142,7 +142,7 @@ const timestamp = v.pipe(
 )
 const pluginOutput = mapping({
   apiVersion: optionalString,
-  status: section({
+  status: optionalMapping({
     token: optionalString,
     clientCertificateData: optionalString,
     clientKeyData: optionalString,
@@ -170,7 +170,7 @@ export function decodePluginOutput(
 }
 
 function decode<T>(schema: v.GenericSchema<unknown, T>, document: unknown): DecodeResult<T> {
-  // Go reads null as a missing field.
+  // kubectl treats a null field as missing, so remove the nulls before validating.
   const withoutNulls: unknown = JSON.parse(JSON.stringify(document), (_key, value) => value ?? undefined)
   const result = v.safeParse(schema, withoutNulls)
   if (result.success) return { value: result.output }

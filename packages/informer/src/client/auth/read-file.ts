@@ -8,8 +8,8 @@ const cacheDurationMs = 60_000
 /** A cached reader of one file. */
 export interface FileReader {
   /**
-   * Returns the content, cached for up to a minute. Rejects only if the read fails and there is no earlier content or
-   * fallback.
+   * Returns the content, and reads the file again once the content is a minute old. If that read fails, it returns the
+   * earlier content or the fallback, and rejects only if there is neither.
    */
   read(): Promise<string>
   /** Expires the cache, so that the next `read` reads the file. */

@@ -1,5 +1,6 @@
-// The HTTP client beneath `createHttpCluster`. It adds credentials to each request, reloads them and retries once after
-// a 401, follows redirects, and converts failures to `WatchError`. Lists and watches are built on it in http-source.ts.
+// The HTTP client for requests to the API server. It adds credentials to each request, reloads them and retries once
+// after a 401, and follows redirects. Every failure becomes a `WatchError`, which this package uses for all requests,
+// not only for watches.
 
 import { setMaxListeners } from 'node:events'
 import { type OutgoingHttpHeaders, validateHeaderValue } from 'node:http'
@@ -15,7 +16,7 @@ import { redirectTarget } from './redirect.ts'
 
 /** A request to the API server. */
 export interface ApiHttpRequest {
-  /** The operation that errors of this request report. */
+  /** The operation, such as `list` or `watch`. It is copied into the errors of this request. */
   readonly step: WatchStep
   readonly method: string
   /** The URL path and query string. */
@@ -38,7 +39,7 @@ export interface ApiHttpResponse {
 
 /** An authenticated HTTP client for one API server. */
 export interface HttpClient {
-  /** Resolves when the response headers arrive. Rejects with a `WatchError` unless the status is 2xx. */
+  /** Resolves when the response headers arrive. Rejects with a `WatchError` if the status is 300 or higher. */
   send(request: ApiHttpRequest): Promise<ApiHttpResponse>
   /** Waits `ms` before `request` is sent. Rejects if the request is aborted or the client is closed in the meantime. */
   delay(request: ApiHttpRequest, ms: number): Promise<void>
@@ -55,7 +56,7 @@ export interface HttpClientOptions extends ClientOptions, TransportOptions {
 
 /** The same limit as in Go's net/http. */
 const maxRedirects = 10
-const rememberedWarnings = 100
+const maxRememberedWarnings = 100
 
 /** Creates a client for the server and credentials of `auth`. */
 export function createHttpClient(auth: Login, options: HttpClientOptions = {}): HttpClient {
@@ -65,11 +66,10 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
   // `close` aborts this controller, which cancels the pending delays and credential plugins.
   let closing = sharedController()
 
-  // `auth.credentials` returns the current, possibly cached, credentials. `auth.refresh` discards the cached ones.
   const sendAndFollowRedirects = async (request: ApiHttpRequest): Promise<WireResponse> => {
     const { method, body, signal, idleTimeoutMs } = request
-    // Only closing the client cancels a credential plugin. It must outlive this request, because signing in with a
-    // browser can take longer than the request's timeout.
+    // Getting the credentials may run a kubeconfig `exec` plugin. Either signal ends this wait, but only closing the
+    // client cancels the plugin, because signing in with a browser can take longer than the request's timeout.
     const credentials = await cancellable([signal, closing.signal], () => auth.credentials(closing.signal))
     const headers = requestHeaders(request, credentials, options)
     let server = new URL(auth.server)
@@ -104,6 +104,7 @@ export function createHttpClient(auth: Login, options: HttpClientOptions = {}): 
     let response = await sendAndFollowRedirects(request)
     if (response.statusCode === 401) {
       response.cancel()
+      // Discard the cached credentials, so that the retry loads them again.
       auth.refresh()
       response = await sendAndFollowRedirects(request)
     }
@@ -167,18 +168,21 @@ function sharedController(): AbortController {
   return controller
 }
 
-/** Wraps `report` to suppress repeated texts. */
+/** Wraps `report` to suppress repeated texts. To bound memory, it forgets all texts when it reaches the limit. */
 function withoutRepeats(report: (text: string) => void): (text: string) => void {
   const seen = new Set<string>()
   return (text) => {
     if (seen.has(text)) return
-    if (seen.size === rememberedWarnings) seen.clear()
+    if (seen.size === maxRememberedWarnings) seen.clear()
     seen.add(text)
     report(text)
   }
 }
 
-/** Converts an exception to `INF_TLS` if it has one of Node's TLS or certificate error codes, or else `INF_CONNECT`. */
+/**
+ * Converts an exception to a `WatchError`, unless it already is one. The code is `INF_TLS` for Node's TLS and
+ * certificate errors, and otherwise `INF_CONNECT`.
+ */
 function transportError(thrown: unknown, request: ApiHttpRequest): WatchError {
   if (thrown instanceof WatchError) return thrown
   const code = errorCode(thrown)

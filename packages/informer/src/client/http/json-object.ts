@@ -1,6 +1,9 @@
-// Parses one API object from the bytes of a list or watch response, omitting `metadata.managedFields`. They are a
-// quarter to a half of a response and informers rarely need them. Cutting them out before `JSON.parse` is cheaper than
-// parsing them.
+// Parses one API object from the bytes of a list or watch response, by default without `metadata.managedFields`. That
+// field is a quarter to a half of a response, and informers rarely need it. Cutting it out before `JSON.parse` is
+// cheaper than parsing it. This is only an optimization: the field is kept unless the object's first
+// `"managedFields":[`, written without spaces, is in its own `metadata`.
+//
+// The file also exports two helpers that scan JSON bytes, `skipValue` and `closingQuote`.
 
 const quote = 0x22
 const comma = 0x2c
@@ -13,8 +16,8 @@ const managedFieldsStart = Buffer.from('"managedFields":[')
 const metadataKey = Buffer.from('"metadata"')
 
 /**
- * Parses consecutive objects from a buffer. It remembers the position of the next `managedFields`, so that no byte is
- * searched twice.
+ * Parses consecutive objects from a buffer. It remembers the position of the next `managedFields`, so that the rest of
+ * the buffer is not searched again for each object.
  */
 export interface ObjectParser {
   /**
@@ -81,6 +84,7 @@ export function skipValue(bytes: Buffer, start: number, end: number): number {
  */
 export function closingQuote(bytes: Buffer, open: number): number {
   for (let offset = bytes.indexOf(quote, open + 1); offset >= 0; offset = bytes.indexOf(quote, offset + 1)) {
+    // A quote is escaped if an odd number of backslashes precedes it.
     let escapes = 0
     while (bytes[offset - 1 - escapes] === backslash) escapes++
     if (escapes % 2 === 0) return offset

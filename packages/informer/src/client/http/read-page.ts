@@ -1,4 +1,4 @@
-// Parses the body of a list response into a `ListPage`, for `createHttpSource`.
+// Parses the body of one Kubernetes list response incrementally, so that its items can be used while it downloads.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { projectObject, type Resource } from '../../api/resource.ts'
@@ -34,13 +34,15 @@ export function readPage<T extends KubeObject>(
           if (object !== undefined) yield object
         }
       }
+      // The splitter may hold back the last items until the body has ended.
       const { items, envelope } = splitter.end()
       for (const raw of items) {
         const object = usableItem(resource, raw as KubeObject, problems)
         if (object !== undefined) yield object
       }
       const { kind, metadata = {} } = envelope as Envelope
-      // Reject other documents, such as a Table or a Status. They have no items and would empty the store.
+      // Reject a document of another kind, such as a Table or a Status. It has no items, so the informer would conclude
+      // that all objects were deleted. A document without `kind` is accepted.
       const documentKind = String(kind ?? 'List')
       if (!documentKind.endsWith('List')) throw new TypeError(`${documentKind.slice(0, 80)} is not a list`)
       page.resourceVersion = metadata.resourceVersion ?? ''
@@ -55,7 +57,11 @@ export function readPage<T extends KubeObject>(
 
 type Mutable<P> = { -readonly [K in keyof P]: P[K] }
 
-/** Returns the transformed item, or `undefined` if it is filtered out or invalid. Errors are appended to `problems`. */
+/**
+ * Normalizes an item (`receiveObject`) and applies the resource's optional transform function (`projectObject`).
+ * Returns `undefined` if the transform filters the item out. If the item has no name or the transform throws, it
+ * appends an error to `problems` and also returns `undefined`.
+ */
 function usableItem<T extends KubeObject>(
   resource: Resource<T>,
   raw: KubeObject,

@@ -1,4 +1,5 @@
-// Creates the errors for list and watch responses that cannot be parsed or transformed.
+// Creates the errors for list and watch responses that cannot be read, parsed or transformed. A transform is a function
+// that the informer's user supplies to reshape or filter each object.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { asWatchError, WatchError } from '../../api/watch-error.ts'
@@ -15,7 +16,11 @@ export function transformError(raw: KubeObject, cause: unknown): WatchError {
   })
 }
 
-/** Classifies an exception from reading a response body as either malformed JSON or a connection error. */
+/**
+ * Converts an exception from reading a response body to a `WatchError`. Three types mean a malformed response:
+ * `SyntaxError` (invalid JSON), `RangeError` (an oversized watch event) and `TypeError` (JSON of the wrong shape). An
+ * existing `WatchError` is returned unchanged, and anything else becomes a connection error.
+ */
 export function bodyReadError(thrown: unknown, step: 'list' | 'watch'): WatchError {
   if (thrown instanceof SyntaxError || thrown instanceof RangeError || thrown instanceof TypeError) {
     const code = step === 'list' ? 'INF_BAD_LIST' : 'INF_BAD_FRAME'

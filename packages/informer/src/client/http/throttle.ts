@@ -11,7 +11,10 @@ import type { ApiHttpRequest, HttpClient } from './http-client.ts'
 const maxRetries = 10
 const connectionResetDelayMs = 1000
 
-/** Delays requests that exceed `qps`. Watches are exempt, as in client-go. */
+/**
+ * Delays requests that exceed `qps` per second; a `qps` of 0 or less means no limit. A missing or zero `burst` means
+ * 10. Watches are exempt, as in client-go.
+ */
 export function withRateLimit(client: HttpClient, { qps = 0, burst }: ClientOptions, clock: Clock): HttpClient {
   if (qps <= 0) return client
   const bucket = rateLimiters.bucket<void>({ perSecond: qps, burst: burst || 10, clock })
@@ -40,7 +43,7 @@ export function withRetries(client: HttpClient): HttpClient {
         } catch (error) {
           const delayMs = error instanceof WatchError ? retryDelayMs(request, error, retries) : undefined
           if (delayMs === undefined) throw error
-          // If the delay is aborted, report the server's error, which is more informative than the abort.
+          // If the delay is aborted, report the request's error, which is more informative than the abort.
           await client.delay(request, delayMs).catch(() => Promise.reject(error))
         }
       }

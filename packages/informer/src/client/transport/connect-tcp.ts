@@ -1,12 +1,12 @@
-// Opens the TCP connection for dial.ts by racing the addresses of a host (Happy Eyeballs, RFC 8305), with the delay of
-// Go's net.Dialer. Node's `autoSelectFamily` abandons each attempt when it starts the next, so it cannot reach a server
-// with high latency.
+// Opens a TCP connection by racing the IP addresses of a host (Happy Eyeballs, RFC 8305). Node's own `autoSelectFamily`
+// is not used: it abandons each attempt when it starts the next, so it can fail to reach a server with high latency.
 
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { keepAliveMs } from './http1.ts'
 
+/** The same delay as in Go's net.Dialer, which Kubernetes' own clients use. */
 const nextAddressAfterMs = 300
 
 /**
@@ -21,7 +21,8 @@ export async function connectTcp(host: string, port: number, signal: AbortSignal
 
 /**
  * Tries the addresses in turn. The next attempt starts when one fails or takes 300 ms, and earlier attempts keep
- * running. The first success aborts all the others.
+ * running. The first success aborts all the others. `addresses` must not be empty, and `attempt` must reject when its
+ * signal aborts; otherwise the result may never settle.
  */
 export function raceAddresses<T>(
   addresses: readonly string[],

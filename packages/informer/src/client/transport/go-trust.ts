@@ -1,5 +1,6 @@
-// Verifies TLS certificates as Go does, where Node differs: finding the system's CAs, and matching host names. The API
-// client and the DNS server's upstream connections use it. Source: Go crypto/x509 (root_linux.go, root_unix.go,
+// Finds the system's CA certificates and matches certificates against host names. client-go and CoreDNS are written in
+// Go, which does both differently from Node. This file follows Go, so that the API client and the DNS server's upstream
+// connections trust the same servers as those programs. Source: Go crypto/x509 (root_linux.go, root_unix.go,
 // verify.go).
 
 import { X509Certificate } from 'node:crypto'
@@ -21,7 +22,7 @@ const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
 
 /**
  * Returns the system's CA certificates as PEM. They come from `SSL_CERT_FILE` or the default bundle, from
- * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`.
+ * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`. `env` overrides `process.env`.
  */
 export function systemAuthorities(env: EnvironmentVariables = {}): string[] {
   const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = { ...process.env, ...env }
@@ -53,8 +54,8 @@ export function checkName(host: string, certificate: Buffer | string): Error | u
 function hasName(certificate: X509Certificate, name: string): boolean {
   // OpenSSL would treat a leading dot as matching any subdomain.
   if (name === '' || name.startsWith('.')) return false
-  // OpenSSL's wildcard matching is off, so a wildcard is looked up literally: `a.example.org` also tries
-  // `*.example.org`.
+  // OpenSSL's wildcard matching is turned off below, because its rules differ from Go's. Instead, `a.example.org` is
+  // looked up twice: as itself, and as the literal name `*.example.org`.
   const wildcard = name.replace(/^[^.]+(?=\.)/, '*')
   return [name, wildcard].some((text) => certificate.checkHost(text, { subject: 'never', wildcards: false }))
 }
@@ -66,7 +67,7 @@ function hasName(certificate: X509Certificate, name: string): boolean {
 function defaultBundle(): readonly string[] {
   const bundle = bundles.map(readCertificates).find(({ length }) => length > 0) ?? []
   if (process.platform === 'linux' && bundle.length > 0) return bundle
-  // From Node 22.15 on, this list follows --use-system-ca.
+  // `getCACertificates` exists from Node 22.15 on. Unlike `rootCertificates`, it honors Node's --use-system-ca flag.
   const { getCACertificates } = tls as { getCACertificates?: () => readonly string[] }
   return [...bundle, ...(getCACertificates?.() ?? tls.rootCertificates)]
 }

@@ -1,5 +1,5 @@
-// Implements `HttpConnection` over HTTP/2, for dial.ts. It multiplexes requests, and sends a ping when the connection
-// is idle to detect a dead server.
+// One HTTP/2 connection to the API server. It multiplexes requests, and sends a ping when the connection is idle to
+// detect a dead server.
 
 import { type ClientHttp2Session, connect } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -21,16 +21,17 @@ const mebibyte = 1024 * 1024
  * queue ahead of another response.
  */
 const streamWindowBytes = mebibyte
-/** As in Go, the connection's window is so large that only the stream windows matter. */
+/** As in Go's HTTP/2 client, the connection's window is so large that only the stream windows matter. */
 const connectionWindowBytes = 1024 * mebibyte
 
 /** Starts an HTTP/2 session on a connected socket. Resolves when the server's SETTINGS frame has arrived. */
 export async function http2Connection(socket: Socket, origin: string): Promise<HttpConnection> {
   const closed = new Promise((resolve) => socket.once('close', resolve))
-  const socketStream = withoutHandle(socket)
+  const socketStream = asPlainStream(socket)
   const session = connect(origin, {
     createConnection: () => socketStream,
     settings: { enablePush: false, initialWindowSize: streamWindowBytes },
+    // Node takes this limit in megabytes.
     maxSessionMemory: connectionWindowBytes / mebibyte,
   })
   await new Promise((resolve, reject) => {
@@ -64,7 +65,8 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
     else if (ticks === pingAtTick) ping(session)
   })
   session.once('close', () => destroy(lostError()))
-  // After a GOAWAY with an error code, Node destroys every stream, so save the complete responses first.
+  // After a GOAWAY with an error code, Node destroys every stream and discards its unread data. So first move each
+  // fully received response out of its stream.
   session.on('goaway', () => {
     for (const exchange of openExchanges) exchange.saveIfComplete()
   })
@@ -106,9 +108,10 @@ export async function http2Connection(socket: Socket, origin: string): Promise<H
   }
 }
 
-// Wraps the socket in a plain stream. Given the socket itself, Node's HTTP/2 session takes over its handle, stops
-// reading during a write, and ignores a failed write. It then never notices that the peer has reset the connection.
-function withoutHandle(socket: Socket): Duplex {
+// Hides the socket from Node's HTTP/2 session behind a plain stream. Given the socket itself, the session would take
+// over its native handle, stop reading during a write, and ignore a failed write. It would then never notice that the
+// peer has reset the connection.
+function asPlainStream(socket: Socket): Duplex {
   const stream = new Duplex({
     // No backpressure is needed, because HTTP/2 flow control limits the incoming data.
     read: () => undefined,
@@ -144,8 +147,8 @@ function countIdleTicks(socket: Socket, report: (ticks: number) => void): NodeJS
 
 function ping(session: ClientHttp2Session): void {
   if (session.destroyed) return
-  // Watches stay open after a GOAWAY, but Node then sends no PING. An empty SETTINGS frame also gets an
-  // acknowledgement.
+  // After a GOAWAY, `session.closed` is true and Node sends no PING, although watches may still be open. An empty
+  // SETTINGS frame serves instead, because the server must acknowledge it too.
   if (session.closed) session.settings({})
   else session.ping(() => undefined)
 }

@@ -1,5 +1,5 @@
-// The transport beneath `createHttpClient`. It keeps a connection pool for each origin, selects the proxy, and replaces
-// a pool when its TLS credentials change.
+// Sends HTTP requests to the API server. It keeps a connection pool for each origin, selects the proxy, and replaces a
+// pool when its TLS credentials change.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { WireRequest, WireResponse } from './connection.ts'
@@ -12,6 +12,7 @@ import type { TlsMaterial } from './tls-material.ts'
 export interface TransportOptions {
   /** The proxy to use. Defaults to the one set in the environment. */
   readonly proxyUrl?: string | undefined
+  /** The environment variables, such as `HTTPS_PROXY`. Defaults to `process.env`. */
   readonly env?: EnvironmentVariables
 }
 
@@ -24,6 +25,7 @@ export interface HttpTransport {
 /** Creates a transport. Connections are opened on demand. */
 export function createTransport({ proxyUrl, env = process.env }: TransportOptions): HttpTransport {
   const poolsByOrigin = new Map<string, { readonly tls: TlsMaterial; readonly pool: HttpConnectionPool }>()
+  // Replaced pools that may still have open requests. They are kept so that `close` can abort those too.
   let retired: readonly HttpConnectionPool[] = []
 
   const poolFor = (server: URL, tls: TlsMaterial): HttpConnectionPool => {
@@ -34,7 +36,8 @@ export function createTransport({ proxyUrl, env = process.env }: TransportOption
     if (proxyText && !proxy) throw new Error('the proxy is not a valid http, https or socks5 URL')
     const pool = new HttpConnectionPool(createDial({ server, proxy, tls, env }))
     poolsByOrigin.set(server.origin, { tls, pool })
-    // The TLS credentials have changed. Open watches keep their connection until they end.
+    // The TLS credentials have changed. Retiring the old pool closes each connection once its requests have ended, so
+    // open watches are not interrupted.
     if (existing !== undefined) {
       existing.pool.retire()
       retired = [...retired, existing.pool].filter(({ isEmpty }) => !isEmpty)
