@@ -12,7 +12,7 @@ export interface ExpectedReply {
   readonly aa?: boolean
   /** The Truncated flag. */
   readonly tc?: boolean
-  /** The records of the section, in zone file syntax. */
+  /** `answer`, `authority` and `additional` list the records of those sections, in zone file syntax. */
   readonly answer?: readonly string[]
   readonly authority?: readonly string[]
   readonly additional?: readonly string[]
@@ -32,7 +32,7 @@ export interface DnsCaseQuery {
     /** The DNSSEC OK bit. */
     readonly do?: boolean
     readonly version?: number
-    /** EDNS options as `CODE:HEX`. Case files cannot set this key. */
+    /** EDNS options as `CODE:HEX`. Only queries that are built in code can set them; case files cannot. */
     readonly options?: readonly string[]
   }
   /** The source IP address of the query. */
@@ -79,7 +79,8 @@ const queryKeys: CaseKeys = {
 }
 
 /**
- * The keys of a file, for `unknownKeys`.
+ * The keys allowed in a case file. Pass them to kube-model's `unknownKeys` to find misspelt ones. `scenario`, `about`,
+ * `note`, `unsure` and `beyondOriginal` (a deliberate difference from CoreDNS) only describe the case.
  *
  * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks values.
  */
@@ -120,8 +121,8 @@ export function readDnsCase(data: Readonly<Record<string, unknown>>): DnsCase {
 }
 
 /**
- * Replaces `{{port}}`, `{{port2}}`, `{{kubeconfig}}` and `{{dir}}` in a Corefile. Other text in braces is left
- * unchanged.
+ * Replaces the placeholders in a Corefile: `{{port}}` and `{{port2}}` (two ports to listen on), `{{kubeconfig}}` (the
+ * path of a kubeconfig) and `{{dir}}` (the directory with the case's `files`). Other text in braces is left unchanged.
  */
 export function fillCorefile(
   corefile: string,

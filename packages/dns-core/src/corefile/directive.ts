@@ -21,13 +21,13 @@ export interface Directive {
   readonly end: DirectiveToken
 }
 
-/** A server block as written: its addresses and directives. */
+/** A server block as written. Its `keys` are the addresses before the opening brace, such as `example.org:53`. */
 export interface CorefileBlock {
   readonly keys: readonly DirectiveToken[]
   readonly directives: readonly Directive[]
 }
 
-/** One address of a server block: its scheme, zone and port. */
+/** One parsed address of a server block, such as `tls://example.org:853`. */
 export interface BlockKey {
   readonly scheme: Scheme
   readonly zone: Name
@@ -37,7 +37,7 @@ export interface BlockKey {
 /** The transports that the address of a server block can name. */
 export type Scheme = 'dns' | 'tls' | 'https' | 'https3' | 'quic' | 'grpc'
 
-/** The zones, addresses and directive names of the server block that a plugin is in. */
+/** What a plugin is told about the server block that it is in. */
 export interface BlockFacts {
   readonly zones: readonly Name[]
   readonly keys: readonly BlockKey[]

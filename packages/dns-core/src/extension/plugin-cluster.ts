@@ -1,19 +1,20 @@
-// Implements `ports.cluster` for a custom plugin: a store of the Kubernetes objects that the plugin watches, with the
-// indexes that it defines. define-plugin.ts creates one for each plugin instance. An object's `id` is its
-// `namespace/name`, whereas a "key" is a value that an index function returned for it.
+// Stores and indexes the Kubernetes objects that a custom DNS plugin watches. The plugin lists the kinds in its `watch`
+// setting, defines indexes in its `create` function, and reads objects in `handle`, which answers a query.
+// define-plugin.ts creates one store for each plugin instance. An object's `id` is its `namespace/name`, whereas a
+// "key" is a value that an index function returned for it.
 //
-// The server stores responses and must drop them when they may be outdated. The store therefore notifies its listeners
-// of a change, but only if the plugin has read the kind or index that changed.
+// The DNS server caches responses and must drop them when they may be outdated. The store therefore notifies its
+// listeners when an object changes, but only if the plugin has read the kind or index that changed.
 //
 // A kind with `onlyFor: { kind, when }` is watched on demand: only while some object of that other kind satisfies
-// `when`. A watch delivers its objects to a sink (`sinkOf`).
+// `when`.
 
 import { type KubeObject, objectKey } from '@kubewire/kube-model'
 import type { ClusterInputs } from '../chain/plugin.ts'
 import type { ObjectSink } from '../chain/ports.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
-/** The objects of the kinds in a plugin's `watch`. They are always current, and frozen. Read them in `handle`. */
+/** The objects of the kinds in a plugin's `watch`. They are frozen, and follow the cluster. Read them in `handle`. */
 export interface PluginCluster {
   get<T extends KubeObject = KubeObject>(kind: string, name: string, namespace?: string): T | undefined
   list<T extends KubeObject = KubeObject>(kind: string): readonly T[]
@@ -85,6 +86,7 @@ export function createClusterReader(
   const listeners: (() => void)[] = []
   // Set by `start`, after the plugin's `create` has returned.
   let startWatch: StartWatch | undefined
+  // Reports readiness: whether every kind that blocks readiness has received its initial list.
   const hasSynced = (): boolean => stores.every((store) => store.hasSynced || !store.blocksReadiness)
   const storeOf = (kind: string): KindStore => {
     const store = stores.find(({ resource }) => resource.kind === kind)
@@ -114,6 +116,7 @@ export function createClusterReader(
     store.hasSynced = false
     store.watch = isNeeded ? startWatch?.(store.resource, sinkOf(store)) : undefined
   }
+  // Returns the callbacks through which a watch updates a store. `apply` without an object is a deletion.
   const sinkOf = (store: KindStore): ObjectSink => ({
     apply(id, object) {
       if (object === undefined) store.objects.delete(id)
@@ -210,7 +213,7 @@ function updateIndex(
   return wasIndexed || keysByObject.has(id)
 }
 
-/** Freezes an object recursively, because plugins share the objects, even across reloads. */
+/** Freezes an object recursively, because plugins share the objects, even across reloads of the Corefile. */
 function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value
   for (const member of Object.values(value)) deepFreeze(member)

@@ -1,5 +1,6 @@
-// Types with which plugins describe the objects that they want to watch. The daemon turns these into API watches. Tests
-// and the CLI turn them into filters on a fixed set of objects.
+// Types with which DNS plugins describe the Kubernetes objects that they want to watch. The `kubernetes` plugin uses
+// `WatchRequest`; other plugins use `WatchedResource`. The running DNS server turns these into API watches. Tests and
+// the CLI turn them into filters on a fixed set of objects.
 
 import type { KubeObject } from '@kubewire/kube-model'
 /** The selectors of one watch, in the API's string syntax. An empty selector matches everything. */
@@ -13,12 +14,13 @@ export interface ClusterAccess {
   readonly kubeconfig?: { readonly file: string; readonly context?: string }
   readonly endpoint?: string
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string }
+  /** The Corefile's `apiserver_qps`, `apiserver_burst` and `apiserver_max_inflight`. Each is 0 if it is not set. */
   readonly qps: number
   readonly burst: number
   readonly maxInflight: number
 }
 
-/** The kinds of objects that a `ZoneIndex` holds. `ImportedSlice` is an EndpointSlice of another cluster. */
+/** The kinds that the `kubernetes` plugin can watch. `ImportedSlice` is an EndpointSlice of another cluster. */
 export type WatchedKind = 'Service' | 'EndpointSlice' | 'Namespace' | 'Pod' | 'ServiceImport' | 'ImportedSlice'
 
 /** Which kinds to watch and how. A kind that is absent is not watched. */
@@ -39,8 +41,8 @@ export interface WatchedResource {
   readonly namespace: string
   readonly labelSelector: string
   /**
-   * Stores only what `apply` returns for each object. Watches with the same scope and `id` are shared, even across
-   * reloads.
+   * Saves memory: instead of each object, only what `apply` returns for it is stored. `id` identifies the `apply`
+   * function. Plugins that select the same objects with the same `id` share one watch, even across Corefile reloads.
    */
   readonly trim?: { readonly id: string; apply(object: KubeObject): KubeObject | undefined }
   /**

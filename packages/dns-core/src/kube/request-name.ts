@@ -1,9 +1,18 @@
 // Parses a query name in a cluster zone into its namespace, Service, endpoint and port, for lookup.ts and the plugin's
-// metadata (Kubernetes DNS specification 1.1.0; CoreDNS plugin/kubernetes/parse.go).
+// metadata (Kubernetes DNS specification 1.1.0; CoreDNS plugin/kubernetes/parse.go). Before the zone, a name has
+// one of these forms:
+//
+//   NAMESPACE.svc or NAMESPACE.pod
+//   POD.NAMESPACE.pod
+//   SERVICE.NAMESPACE.svc
+//   ENDPOINT.SERVICE.NAMESPACE.svc
+//   _PORT._PROTOCOL.SERVICE.NAMESPACE.svc
+//   ENDPOINT.CLUSTER.SERVICE.NAMESPACE.svc                 (only in a multicluster zone)
+//   TOPOLOGY_ZONE.pin|prefer._zone.SERVICE.NAMESPACE.svc   (a "zonal name", see `ZonalRequest`)
 
 import { labelsOf } from '../message/name.ts'
 
-/** A parsed query name. An `invalid` name gets NXDOMAIN. */
+/** A parsed query name. `apex` is the zone itself, `svc.ZONE` or `pod.ZONE`. An `invalid` name gets NXDOMAIN. */
 export type NameRequest =
   | { readonly kind: 'apex' }
   | { readonly kind: 'invalid' }
@@ -17,7 +26,7 @@ export interface ServiceRequest {
   readonly kind: 'service'
   readonly namespace: string
   readonly service: string
-  /** In this and the next three fields, an empty string matches everything. */
+  /** `endpoint`, `cluster`, `port` and `protocol` are empty if the name lacks that part, and then match everything. */
   readonly endpoint: string
   readonly cluster: string
   readonly port: string
@@ -27,7 +36,7 @@ export interface ServiceRequest {
 
 /**
  * The prefix `TOPOLOGY_ZONE.pin._zone` or `TOPOLOGY_ZONE.prefer._zone` of a Service name, which selects endpoints by
- * topology zone.
+ * topology zone. If that zone has no endpoints, `pin` selects none, and `prefer` selects those of all zones.
  */
 export interface ZonalRequest {
   readonly directive: 'pin' | 'prefer'
@@ -43,11 +52,11 @@ export interface RequestOptions {
 const apex: NameRequest = { kind: 'apex' }
 const invalid: NameRequest = { kind: 'invalid' }
 
-/** Parses a name that is in `zone`. Both must be in lower case. */
+/** Parses a name that is in the DNS zone `zone`, from right to left. Both must be in lower case and end with a dot. */
 export function parseRequestName(name: string, zone: string, options: RequestOptions): NameRequest {
-  const base = zone === '.' ? name : name.slice(0, name.length - zone.length)
-  if (base === '' || base === 'svc.' || base === 'pod.') return apex
-  const labels = labelsOf(base)
+  const relativeName = zone === '.' ? name : name.slice(0, name.length - zone.length)
+  if (relativeName === '' || relativeName === 'svc.' || relativeName === 'pod.') return apex
+  const labels = labelsOf(relativeName)
   const tree = labels.pop()
   if (tree !== 'svc' && tree !== 'pod') return invalid
   const namespace = labels.pop() ?? ''
@@ -70,11 +79,12 @@ export function parseRequestName(name: string, zone: string, options: RequestOpt
   if (tree === 'pod') return { kind: 'pod', namespace, pod: objectLabel }
   const [first = '', second] = labels
   if (second === undefined) return { ...service, endpoint: first }
-  const namesPort = first.startsWith('_') || second.startsWith('_')
-  if (options.isMulticluster && !namesPort) return { ...service, endpoint: first, cluster: second }
+  const isPortName = first.startsWith('_') || second.startsWith('_')
+  if (options.isMulticluster && !isPortName) return { ...service, endpoint: first, cluster: second }
   return { ...service, port: withoutUnderscore(first), protocol: withoutUnderscore(second) }
 }
 
+/** Parses the labels before a Service name as `TOPOLOGY_ZONE.pin|prefer._zone`. The topology zone may contain dots. */
 function zonalOf(labels: readonly string[]): ZonalRequest | undefined {
   const directive = labels[labels.length - 2]
   if (labels.length < 3 || labels[labels.length - 1] !== '_zone') return undefined

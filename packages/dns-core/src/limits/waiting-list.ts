@@ -1,6 +1,8 @@
-// A queue with constant-time removal, for the memory reservations and upstream connections that change with every
-// forwarded query. A long-lived Set would use more memory: it replaces its table every few changes, and each outdated
-// table keeps its successors alive until the next full garbage collection.
+// A queue from which any item can be removed in constant time. It tracks memory reservations and upstream connections,
+// which are added and removed with every forwarded DNS query.
+//
+// A Set would use more memory under such churn. V8 reallocates a Set's hash table every few changes, and each discarded
+// table keeps the later ones alive until the next full garbage collection.
 
 /** A node of a `WaitingList`. `add` returns it as the handle for `remove`. */
 export interface WaitingListNode<T> {
@@ -29,6 +31,7 @@ export class WaitingList<T> {
   /** Removes a node. Returns false if it was already removed. */
   remove(node: WaitingListNode<T>): boolean {
     const { older, newer } = node
+    // In the list, only the first node has no older neighbour. Any other such node was already removed.
     if (older === undefined && node !== this.first) return false
     if (older === undefined) this.first = newer
     else older.newer = newer

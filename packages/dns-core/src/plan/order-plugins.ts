@@ -1,11 +1,13 @@
-// Merges custom plugins into the built-in plugin order, for `serverPlans` and `createPlugins`.
+// Inserts the user's custom DNS plugins among the built-in ones. As in CoreDNS, a query passes through the plugins in
+// one fixed order, regardless of their order in the Corefile.
 
 import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
 import { pluginRegistry } from '../plugins/registry.ts'
 
 /**
- * Returns all plugins in chain order. Custom plugins with the same `before` keep their relative order. Throws if a name
- * is already used or `before` names an unknown plugin.
+ * Returns all plugins in the order in which they run. A custom plugin is inserted just ahead of the plugin that its
+ * `before` names, by default `cache`. Those with the same `before` keep their relative order. Throws if a plugin was
+ * not made with `definePlugin`, its name is taken, or `before` names neither a built-in nor an earlier custom plugin.
  */
 export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): readonly AnyPluginDefinition[] {
   // k8s_gateway is the only built-in plugin that a custom plugin may replace. Users may have written their own before
@@ -16,6 +18,7 @@ export function orderPlugins(customPlugins: readonly AnyPluginDefinition[]): rea
     const { name, before = 'cache' } = plugin
     if (plugin.args === undefined || typeof plugin.configure !== 'function')
       throw new Error(`expected plugin ${name} to be made with definePlugin`)
+    // `import` is not a plugin, but the Corefile parser reserves the name for including files and snippets.
     if (name === 'import' || ordered.some((known) => known.name === name)) {
       throw new Error(`a plugin named ${name} already exists`)
     }

@@ -1,17 +1,22 @@
 // An example of each plugin, from which docs/reference/dns-plugins.md is generated. They are separate from the plugin
-// definitions to keep them out of the bundles. examples.test.ts runs each one.
+// definitions to keep them out of the bundled programs.
+//
+// examples.test.ts runs each one against these fixtures, from which the expected answers come:
+// - The Service `tea` in the namespace `shop`, with cluster IP 10.96.4.4 and load balancer IP 203.0.113.7.
+// - The client, a Pod in `shop` with the address 192.0.2.1.
+// - The zone file /etc/zones/db.example.org, in which `www` is 192.0.2.80. The mock upstream serves the same zone.
 
 /** The documentation of a plugin that its definition does not provide. */
 export interface PluginExample {
   /** A syntax description, for a plugin whose arguments and properties do not describe it fully. */
   readonly syntax?: string
-  /** The key of the server block. The default is `.:53`. */
+  /** The address of the server block. The default is `.:53`. */
   readonly server?: string
   /** The lines of the server block. */
   readonly lines: string
   /**
    * A query (`NAME TYPE [CLASS]`, from 192.0.2.1) and its expected result: the data of the first record, or else the
-   * response code.
+   * response code or `no reply`.
    */
   readonly answers?: readonly [query: string, result: string]
 }
@@ -60,6 +65,7 @@ rewrite edns0 local|nsid|subnet set|append|replace|unset [ARGUMENTS...] [revert]
   },
   autopath: {
     lines: `autopath @kubernetes\n${verifiedPods}`,
+    // The client looks up `tea.shop`, and its resolver appends the first search domain, `shop.svc.cluster.local`.
     answers: ['tea.shop.shop.svc.cluster.local A', `${tea}.`],
   },
   acl: {

@@ -1,5 +1,9 @@
-// Traces a query through a listener's plugin chain, and describes what each plugin did. `dns explain` prints the
-// result.
+// Traces a DNS query through the plugins that serve one port (a `Listener`), and describes what each plugin did. The
+// command `kubewire dns explain` prints the result. It usually runs offline, where forwarding ends in SERVFAIL, so a
+// SERVFAIL caused by unreachable upstreams is described as "forwarded" rather than as a failure.
+//
+// An `Outcome` is what one plugin returns. An `Answer` is the server's final result. In both, the kind `stream` is a
+// zone transfer.
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { ChainObserver } from '../chain/chain.ts'
@@ -59,8 +63,8 @@ interface PluginCall {
 
 /**
  * Runs a query and reports each plugin that ran, in order, with its result. A plugin that another one called is nested
- * inside it. The result is a promise only if a plugin waits. If no upstream is reached, the explanation names the
- * upstreams that would answer.
+ * inside it. The result is a promise only if a plugin is asynchronous. If the query is forwarded but no upstream is
+ * reached, the explanation names the upstreams that would answer.
  *
  * @example
  * const server = createDnsServer(serverPlans(corefile, options).value, plainPorts({ snapshot }))
@@ -71,6 +75,7 @@ export function explainQuery(listener: Listener, query: Query): Eventually<Query
   const root: PendingStep = { where: `${listener.scheme}://:${listener.port}`, what: '', steps: [] }
   const trace: Trace = { root, failedSteps: new Map(), exceptionMessage: undefined }
   return whenReady(listener.answer(query, observerOf(trace, query)), (answer) => {
+    // `answer.facts.zone` is the zone of the server block that handled the query, if one did.
     const zone = listener.zones.find((candidate) => candidate === answer.facts.zone)
     const upstreams = isServerFailure(answer) ? unreachedInside(root, trace.failedSteps) : undefined
     const why = reasonOf(trace, answer)
@@ -105,6 +110,7 @@ function observerOf(trace: Trace, query: Query): ChainObserver {
       const step = stack.pop()?.step
       if (step === undefined) return
       step.result = resultOf(outcome)
+      // A plugin that only passes on the SERVFAIL of a plugin that it called inherits that plugin's upstreams.
       if (isServerFailure(outcome)) failedSteps.set(step, unreachedBy(outcome) ?? unreachedInside(step, failedSteps))
       const upstreams = failedSteps.get(step)
       step.what = upstreams === undefined ? outcomeText(outcome) : forwardedText(upstreams)

@@ -1,5 +1,6 @@
-// Warns about Services that get no DNS records because the input lacks something that a real cluster would have, such
-// as a Namespace, a cluster IP or EndpointSlices. `createResolver` and `plainPorts` report these warnings.
+// The DNS server can run offline, on objects that the user supplies, such as manifests. This file warns about Services
+// and endpoints that then get no DNS records, because an address is invalid or the input lacks something that a real
+// cluster would have, such as a Namespace, a cluster IP or EndpointSlices.
 
 import {
   type ClusterSnapshot,
@@ -18,11 +19,11 @@ import { changedObjects } from '@kubewire/kube-model/internal/input'
 import { recordFamily } from '../kube/go-ip.ts'
 
 /**
- * The Services and EndpointSlices with a missing or invalid address, including the headless Services. As long as every
- * Namespace exists, all other objects get their records, so only these need a full check.
+ * The Services and EndpointSlices that may get no records, because an address is missing or invalid. Headless Services
+ * are included, because `None` is not an address. Keeping this list avoids checking every object after each change.
  */
 export interface RecordlessCandidates {
-  /** The objects that were examined, with which the next call of `findCandidates` compares its own. */
+  /** All objects that were examined. The next call of `findCandidates` uses them to see what has changed. */
   readonly snapshot: ClusterSnapshot
   readonly services: readonly Service[]
   readonly slices: readonly EndpointSlice[]
@@ -51,7 +52,7 @@ export function findCandidates(snapshot: ClusterSnapshot, before?: RecordlessCan
 
 /**
  * Returns a warning for each Service or endpoint that gets no records. If `candidates` is given, only those objects are
- * checked.
+ * checked. Pass it only if every Namespace exists, because a missing Namespace does not make a Service a candidate.
  */
 export function unansweredServices(
   { services, namespaces, endpointSlices }: ClusterSnapshot,
@@ -78,6 +79,7 @@ function serviceProblem(
     object: refOf(service, 'Service'),
     path,
     message,
+    // `fallback` tells the user the consequence of the problem.
     fallback: 'its name has no address',
   })
   const { metadata: { namespace = '' } = {}, spec } = service
@@ -92,7 +94,10 @@ function serviceProblem(
   return warning('spec.clusterIP', 'it is headless, and the objects have none of its EndpointSlices; add them')
 }
 
-/** Returns the keys of the headless Services that have an EndpointSlice. */
+/**
+ * Returns the `namespace/name` keys of the headless Services that have an EndpointSlice. Slices are filtered by Service
+ * name only, so the set may also have keys of Services with the same name in other namespaces.
+ */
 function headlessKeysWithSlices(services: readonly Service[], slices: Iterable<EndpointSlice>): Set<string> {
   const headless = services.filter(({ spec }) => spec?.clusterIP === 'None')
   const headlessNames = new Set(headless.map(({ metadata }) => metadata?.name))

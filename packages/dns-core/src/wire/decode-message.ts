@@ -1,5 +1,6 @@
-// The full DNS message decoder. It is used for upstream responses, cached replies, and queries that contain records
-// such as OPT.
+// Decodes a whole DNS message from wire format (RFC 1035 §4.1). It is used for upstream responses, cached replies, and
+// queries that contain records such as OPT. Each helper that returns `undefined` does so for malformed input. An `end`
+// is the offset just after the item that was read.
 
 import type { Edns } from '../message/query.ts'
 import type { DnsRecord, RecordData } from '../message/record.ts'
@@ -54,7 +55,8 @@ export function decodeMessage(bytes: Uint8Array): Message | undefined {
   // The header counts the records of each section in consecutive 16-bit fields.
   for (let countOffset = answerCountOffset; countOffset <= additionalCountOffset; countOffset += 2) {
     const section = sectionCountedAt(message, countOffset)
-    // A message that ends before all the records that its header counts is accepted (miekg/dns unpackRRslice).
+    // The message may end between records, with fewer than its header counts. CoreDNS's DNS library accepts that too
+    // (miekg/dns unpackRRslice).
     for (let i = readUint16(bytes, countOffset); i > 0 && at < bytes.length; i--) {
       const parsed = readRecord(bytes, at, questions[0]?.name)
       if (!parsed) return undefined
@@ -73,7 +75,10 @@ function sectionCountedAt(message: Record<Section, DnsRecord[]>, countOffset: nu
   return countOffset === authorityCountOffset ? message.authority : message.additional
 }
 
-/** The compression pointer to the question's name, which is the owner name of most records. */
+/**
+ * The compression pointer (RFC 1035 §4.1.4) to the question's name, which starts right after the header. Most records
+ * have it as their owner name, so recognizing it avoids decoding that name again.
+ */
 const questionPointer = pointerTag | headerBytes
 
 function readRecord(
@@ -112,6 +117,7 @@ function readData(bytes: Uint8Array, at: number, end: number, type: number): Rec
       return target && target.end === end ? { kind: 'name', target: target.name } : undefined
     }
     case rrType.SRV: {
+      // The target follows three 16-bit numbers: priority, weight and port.
       const target = readName(bytes, at + 6)
       if (!target || target.end !== end) return undefined
       const [priority, weight, port] = [readUint16(bytes, at), readUint16(bytes, at + 2), readUint16(bytes, at + 4)]
@@ -186,7 +192,10 @@ function readStrings(bytes: Uint8Array, start: number, end: number): string[] | 
   return strings
 }
 
-/** Decodes an OPT record. Its class is the UDP size, and its TTL packs the extended code, version and DO bit. */
+/**
+ * Decodes an OPT record (RFC 6891 §6.1). Its class field is the UDP size. Its TTL field holds the high bits of the
+ * response code (1 byte), the EDNS version (1 byte) and flags such as DNSSEC OK (2 bytes).
+ */
 function ednsOf(record: DnsRecord): NonNullable<Message['edns']> {
   const ttl = record.ttlSeconds
   const options: { code: number; data: Uint8Array }[] = []

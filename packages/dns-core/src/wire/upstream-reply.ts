@@ -1,12 +1,14 @@
-// Converts a decoded message to a `Reply` for forwarding and caching. The AA, TC, RA and AD flags are preserved.
+// Converts the response of an upstream DNS server to a `Reply`, the form in which plugins pass on and cache responses.
+// Of the header, a `Reply` keeps the response code and the AA, TC, RA and AD flags.
 
 import type { Reply } from '../message/reply.ts'
 import type { Message } from './decode-message.ts'
 import { aaFlag, adFlag, raFlag, rcodeMask, tcFlag } from './layout.ts'
 
 /**
- * Converts an upstream's decoded message to a `Reply`. The caller must check its ID and question. If `encoded` is set,
- * it has the records in wire format, and the three sections are empty.
+ * Converts an upstream's decoded message to a `Reply`. The caller must check that the message's ID and question match
+ * the query. A caller that has left the records in wire format passes them as `encoded`, with `answer`, `authority` and
+ * `additional` empty.
  */
 export function upstreamReply({
   flags,
@@ -17,7 +19,7 @@ export function upstreamReply({
   encoded,
 }: Message & Pick<Reply, 'encoded'>): Reply {
   const reply: { -readonly [K in keyof Reply]: Reply[K] } = {
-    // The OPT record has the high bits of the response code (RFC 6891 §6.1.3).
+    // The header has the low 4 bits of the response code, and the EDNS OPT record has the rest (RFC 6891 §6.1.3).
     rcode: (flags & rcodeMask) | ((edns?.extendedRcode ?? 0) << 4),
     authoritative: (flags & aaFlag) !== 0,
     truncated: (flags & tcFlag) !== 0,

@@ -1,7 +1,8 @@
 // The zone-file lexer. It splits text into logical lines of tokens for the record parsers, and handles quotes,
-// comments, and parentheses that span lines (RFC 1035 §5.1).
+// comments, and parentheses that span lines (RFC 1035 §5.1). This file also decodes a zone file's bytes, and converts
+// the escapes `\X` (the character X) and `\DDD` (the byte with that decimal value).
 
-/** A token, without its quotes. `position` is `LINE:COLUMN` for error messages, with the column after the token. */
+/** A token, without its quotes but with its escapes. `position` is the `LINE:COLUMN` that error messages report. */
 export interface ZoneToken {
   readonly text: string
   readonly isQuoted: boolean
@@ -10,7 +11,7 @@ export interface ZoneToken {
   readonly position: string
 }
 
-/** A logical line. An indented line omits the owner name. */
+/** One line, or several that parentheses join. `line` is the first one's number. If indented, it has no owner name. */
 export interface ZoneLine {
   readonly line: number
   readonly isIndented: boolean
@@ -26,6 +27,7 @@ export function decodeZoneText(bytes: Uint8Array): string {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
     const text = Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')
+    // `text` has one character per byte, so a UTF-8 byte order mark is three characters.
     const withoutBom = text.replace(/^\xef\xbb\xbf/, '')
     // Leave an escaped backslash alone. A non-ASCII byte becomes `\DDD`, whether or not it was escaped.
     return withoutBom.replaceAll(/\\\\|\\?([\x80-\xff])/g, (whole, byte?: string) =>
@@ -65,14 +67,14 @@ export function splitZoneText(whole: string): ZoneLine[] {
       openParentheses += c === '(' ? 1 : -1
       i++
     } else if (/\s/.test(c)) {
-      // For later lines, indentation is detected at the newline before them.
+      // Only the first line's indentation is detected here. The newline branch above detects that of later lines.
       if (i === 0) isIndented = true
       i++
     } else {
       const isQuoted = c === '"'
       const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
       // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
-      // (miekg/dns scan.go).
+      // instead. CoreDNS's error messages have these columns (miekg/dns scan.go).
       const column = end - lineStartOffset + (end >= text.length || text[end] === '\n' ? 0 : 1)
       // `readQuoted` ends past the text if the closing quote is missing.
       tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${line}:${column}` })
@@ -109,7 +111,7 @@ function unescapeOne(_whole: string, digits: string | undefined, character: stri
   return digits === undefined ? (character ?? '') : String.fromCharCode(Number(digits) & 255)
 }
 
-/** The inverse of `unescapeText`: escapes quotes, backslashes and bytes outside printable ASCII. */
+/** Escapes quotes, backslashes and bytes outside printable ASCII. Each character of `bytes` represents one byte. */
 export function escapeText(bytes: string): string {
   const escaped = bytes.replaceAll(/["\\]/g, (c) => `\\${c}`)
   return escaped.replaceAll(/[^ -~]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)

@@ -1,15 +1,17 @@
-// One half of a `CacheStore`, either its successful or its negative responses (denials): the items by key and in
-// insertion order, with their total size. The order is a linked list, because finding the first key of a Map takes time
-// proportional to the keys deleted before it.
+// Holds DNS responses for the `cache` plugin, by key and in insertion order, and estimates their total memory. A cache
+// has two such queues: one for successful responses and one for negative ones, such as NXDOMAIN.
+//
+// The order is a linked list through the items' `older` and `newer` fields. The Map's own order is not used, because
+// finding its first key takes time proportional to the number of keys deleted before it.
 
 import type { CacheItem } from './cache-item.ts'
 
 /** The estimated memory of an item, excluding its strings. */
 const itemBytes = 256
-/** The estimated memory for each cluster object whose change evicts the item. */
+/** The estimated memory of an eviction key, which names cluster data, such as a Service, that the item depends on. */
 const evictionKeyBytes = 512
 
-/** The successes or the denials of a cache. */
+/** Cached responses from oldest to newest. It has no size limit of its own; the caller evicts items. */
 export class ItemQueue {
   bytes = 0
   oldest: CacheItem | undefined
@@ -48,5 +50,6 @@ export class ItemQueue {
 }
 
 function bytesOf({ key, packed, evictionKeys }: CacheItem): number {
+  // The key is counted at two bytes per character. `packed` is the response in wire format, one byte per character.
   return itemBytes + 2 * key.length + packed.length + evictionKeyBytes * evictionKeys.length
 }

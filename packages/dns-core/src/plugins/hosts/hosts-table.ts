@@ -11,12 +11,12 @@ export interface HostsTable {
   readonly v6: ReadonlyMap<Name, readonly string[]>
   /** The host names by lower-case reverse name, such as `1.2.0.192.in-addr.arpa.`. Wildcards are excluded. */
   readonly names: ReadonlyMap<Name, readonly Name[]>
-  /** The last three labels of each name, for `mayHaveNamesUnder`. */
+  /** The last three labels of each name. With them, `mayHaveNamesUnder` rules out a domain without scanning names. */
   readonly endings: ReadonlySet<string>
   readonly hasWildcards: boolean
 }
 
-/** Longer fields are ignored (CoreDNS 1.15). */
+/** An address or name that is longer than this is ignored, as in CoreDNS 1.15. */
 const maxFieldBytes = 1024
 const noAddresses: readonly string[] = []
 
@@ -32,7 +32,8 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
   let hasWildcards = false
   for (const line of text.split('\n')) {
     const [first = '', ...fields] = line.replace(/#.*$/s, '').trim().split(/\s+/)
-    // The zone of an IPv6 address, as in `fe80::1%eth0`, is dropped.
+    // The interface suffix of an IPv6 address, as in `fe80::1%eth0`, is dropped. `parseGoIp` returns the canonical
+    // form, in which an IPv4-mapped address is IPv4.
     const address = first.length > maxFieldBytes ? undefined : parseGoIp(first.replace(/%.*$/, ''))
     if (address === undefined) continue
     for (const field of fields) {
@@ -49,8 +50,10 @@ export function parseHosts(text: string, zones: readonly Name[], hasReverse: boo
 }
 
 /**
- * Returns the addresses of a lower-case name in one IP family. COMPAT: a table without the exact name in this family
- * uses its wildcard entry, even if another table or the other family has the exact name.
+ * Returns the addresses of a lower-case name in one IP family, from all tables. A table that lacks the name in this
+ * family contributes its wildcard entry instead, such as `*.example.org.` for `a.example.org.`.
+ *
+ * COMPAT: the wildcard applies even if another table or the other family has the exact name.
  */
 export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', name: Name): readonly string[] {
   if (!tables.some((table) => table.hasWildcards || table[family].has(name))) return noAddresses
@@ -63,7 +66,7 @@ export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', 
   })
 }
 
-/** Counts the forward and reverse entries, for `coredns_hosts_entries`. */
+/** Counts the forward and reverse entries, for the metric `coredns_hosts_entries`. */
 export function countEntries({ v4, v6, names }: HostsTable): number {
   const lists = [...v4.values(), ...v6.values(), ...names.values()]
   return lists.reduce((sum, list) => sum + list.length, 0)
@@ -73,7 +76,8 @@ export function countEntries({ v4, v6, names }: HostsTable): number {
 export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
   if (endings.size === 0) return false
   const labels = labelsOf(suffix)
-  // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out.
+  // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out. The last test
+  // covers a wildcard among those labels: `*.cluster.local` matches the suffix `svc.cluster.local`.
   return labels.length < 3 || endings.has(endingOf(suffix)) || endings.has(`*.${labels.slice(-2).join('.')}`)
 }
 

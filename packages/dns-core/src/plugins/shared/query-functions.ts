@@ -1,5 +1,6 @@
-// Compiles the expressions of the `view` and `template` plugins, and provides the functions through which they read the
-// query, such as `client_ip()` (CoreDNS plugin/pkg/expression).
+// Compiles and evaluates the expressions of the `view` and `template` plugins, such as
+// `incidr(client_ip(), '10.0.0.0/8')`, and provides the functions through which they read the DNS query. The function
+// names are those of CoreDNS (plugin/pkg/expression).
 
 import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { MetadataLabels } from '../../chain/plugin.ts'
@@ -15,6 +16,7 @@ import { className, typeName } from '../../message/record-types.ts'
 export function queryFunctions(query: Query, metadata: MetadataLabels): ExpressionScope['functions'] {
   return {
     incidr: inCidr,
+    // Other plugins publish metadata labels, such as `kubernetes/client-namespace`, as functions that return the value.
     metadata: (label = '') => metadata.get(String(label))?.() ?? '',
     type: () => typeName(query.type),
     name: () => foldName(query.name),
@@ -25,6 +27,7 @@ export function queryFunctions(query: Query, metadata: MetadataLabels): Expressi
     port: () => String(query.client.port),
     id: () => query.id,
     opcode: () => query.opcode,
+    // The DNSSEC OK (DO) bit.
     do: () => query.edns?.dnssecOk ?? false,
     bufsize: () => replyLimit(query),
     server_ip: () => query.local.address,
@@ -51,6 +54,7 @@ export function compileExpression(
   if ('error' in parsed) return parsed
   const undefinedName = unknownName(parsed.expression, (name) => queryFunctionNames.has(name) || extraNames.has(name))
   if (undefinedName !== undefined) {
+    // The position is `(LINE:COLUMN)`. The expression is treated as one line, and the first occurrence is reported.
     const column = text.search(new RegExp(`\\b${undefinedName}\\b`)) + 1
     return { error: `unknown name ${undefinedName} (1:${column})` }
   }
