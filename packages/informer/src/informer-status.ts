@@ -24,11 +24,13 @@ export interface InformerStatus {
 export interface StatusTracker {
   readonly status: BehaviorSubject<InformerStatus>
   /**
-   * Updates the status after a step of the watch. If only the resourceVersion or event time changed, it emits at most
-   * once a second.
+   * Updates the status from the watch's new state. If only the resourceVersion or event time changed, the update is
+   * skipped unless a second has passed since the previous one.
    */
   follow(state: WatchState, nowMs: number): void
+  /** Records `error` as `lastError`. */
   failed(error: WatchError): void
+  /** Emits the `closed` phase and completes `status`. Later updates are ignored. */
   close(): void
 }
 
@@ -87,8 +89,8 @@ export function waitForSync(status: BehaviorSubject<InformerStatus>, signal: Abo
   })
 }
 
-// Adds the informer's last error to the abort reason. The reason's `name` is kept, because callers use it to
-// distinguish a timeout from a shutdown.
+// Returns the error with which `waitForSync` rejects: `reason`, combined with the informer's last error if possible.
+// The reason's `name` is kept, because callers use it to distinguish a timeout from a shutdown.
 function whyNotSynced(reason: unknown, { lastError }: InformerStatus): unknown {
   if (lastError === undefined || !(reason instanceof Error)) return reason
   const { code, step, status } = lastError
@@ -106,7 +108,10 @@ const idleStatus: InformerStatus = {
   lastError: undefined,
 }
 
-/** Maps the phases of the watch state machine to the coarser public ones. */
+/**
+ * Maps the phases of the watch state machine to the coarser public ones. `streaming` reads the initial objects from a
+ * watch with `sendInitialEvents`. `probing` checks that the server has not lost history before a watch resumes.
+ */
 const phases: { readonly [P in WatchState['phase']]: InformerStatus['phase'] } = {
   idle: 'idle',
   listing: 'listing',

@@ -91,6 +91,7 @@ export const ServiceImports: Resource<ServiceImport> = inGroup(
  * serves.
  */
 export function gatewayResource<T extends KubeObject>(kind: GatewayKind, version = 'v1'): Resource<T> {
+  // `gatewayKinds` maps each kind to its plural in camel case, such as `HTTPRoute` to `httpRoutes`.
   const plural = gatewayKinds[kind].toLowerCase()
   return inGroup(`${gatewayGroup}/${version}`, plural, kind, { isNamespaced: kind !== 'GatewayClass' })
 }

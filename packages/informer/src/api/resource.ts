@@ -1,5 +1,5 @@
-// Defines `Resource`, which `Cluster.source` takes to identify what to list and watch. A resource has a group, version
-// and kind, and optionally a transform that is applied to each object before it is stored.
+// `Resource`, which `Cluster.source` takes to identify what to list and watch, and the functions that define a
+// resource, transform its objects before they are stored, and build its URL paths.
 
 import type { KubeObject } from '@kubewire/kube-model'
 
@@ -15,7 +15,7 @@ export interface Resource<T extends KubeObject> {
   readonly plural: string
   readonly kind: string
   readonly isNamespaced: boolean
-  /** Set by `transformed`. */
+  /** Set by `transformed`. The parameter is typed `never` because `T` describes only the output, not the input. */
   readonly transform?: (raw: never) => T | undefined
   /** Never set. It exists only so that TypeScript can infer the object type. */
   readonly __type?: T
@@ -63,8 +63,9 @@ export function transformed<T extends KubeObject, S extends KubeObject>(
 }
 
 /**
- * Applies the resource's transform to an object, and restores `uid` and `resourceVersion`, which the store compares. An
- * exception of the transform is passed on.
+ * Applies the resource's transform to an object from the API server. Returns `undefined` if the transform filters the
+ * object out, and throws if the transform throws. The result keeps the original `uid` and `resourceVersion`, because
+ * the store compares them to detect changes.
  */
 export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: KubeObject): T | undefined {
   const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
@@ -76,8 +77,8 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   const hasIdentity = resultMetadata?.uid === uid && resultMetadata?.resourceVersion === resourceVersion
   if (resultMetadata !== undefined && hasIdentity) return object
   const identity = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) }
-  // Copy the metadata if it is missing, frozen or shared with `raw`. Otherwise the transform created it, and it is
-  // modified in place: copying it for each of 100,000 objects would be half the cost of a list.
+  // Copy the metadata if it is missing, not extensible or shared with `raw`. Otherwise modify it in place, because a
+  // copy for each object would account for half the cost of listing 100,000 objects.
   if (resultMetadata === undefined || resultMetadata === raw.metadata || !Object.isExtensible(resultMetadata)) {
     return { ...object, metadata: { ...resultMetadata, ...identity } }
   }
@@ -85,7 +86,10 @@ export function projectObject<T extends KubeObject>(resource: Resource<T>, raw: 
   return object
 }
 
-/** Returns a stub of an object with only its name, namespace, uid and resourceVersion. */
+/**
+ * Returns a stub with only the object's name, namespace, uid and resourceVersion. A deletion event carries this stub
+ * when the transform gives no result. The stub is typed as `T`, but has none of its other fields.
+ */
 export function identityOf<T extends KubeObject>(raw: KubeObject): T {
   const { name, namespace, uid, resourceVersion } = raw.metadata ?? {}
   const metadata = { ...(name ? { name } : {}), ...(namespace ? { namespace } : {}), ...(uid ? { uid } : {}) }

@@ -4,7 +4,10 @@
 import type { InformerCode } from '../problem-codes.ts'
 import { isExpired, isTooLargeVersion, type Status } from './status.ts'
 
-/** The operation during which a `WatchError` occurred. */
+/**
+ * The operation during which a `WatchError` occurred. `frame` is the reading of one watch event, `handler` is a
+ * subscriber's callback, and `request` is a call of `Cluster.request`.
+ */
 export type WatchStep = 'connect' | 'list' | 'watch' | 'frame' | 'transform' | 'index' | 'handler' | 'request'
 
 /** The constructor argument of `WatchError`. */
@@ -49,7 +52,7 @@ export function withRetry(error: WatchError, retryInMs: number): WatchError {
   return new WatchError({ code, step, message, retryInMs, cause, ...(status === undefined ? {} : { status }) })
 }
 
-/** Wraps an exception thrown by a source as an `INF_CONNECT` error. A `WatchError` is returned unchanged. */
+/** Wraps an exception from a request as an `INF_CONNECT` error. A `WatchError` is returned unchanged. */
 export function asWatchError(thrown: unknown, step: WatchStep): WatchError {
   if (thrown instanceof WatchError) return thrown
   const message = thrown instanceof Error ? thrown.message : String(thrown)
@@ -69,8 +72,8 @@ export function errorOfStatus(status: Status, step: WatchStep, requestName: stri
 }
 
 /**
- * Reports whether an error from this package or from client-node is a 409 response: the object has changed since it was
- * read, or already exists. Read the object again before you retry.
+ * Reports whether an error from this package or from `@kubernetes/client-node` is a 409 response: the object has
+ * changed since it was read, or already exists. Read the object again before you retry.
  */
 export function isConflict(error: unknown): boolean {
   if (error instanceof WatchError) return error.status?.code === 409
@@ -106,6 +109,7 @@ function isRetryableCode(code: InformerCode, status: Status | undefined): boolea
       return false
     case 'INF_REQUEST':
     case 'INF_SERVER':
+      // An error without an HTTP status counts as a server error, which is retryable.
       return (status?.code ?? 500) >= 500
     default:
       return true

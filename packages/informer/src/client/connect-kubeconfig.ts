@@ -11,7 +11,7 @@ export { type KubeconfigContext, type KubeconfigOptions, loginOf, readKubeconfig
 
 /**
  * Connects with a kubeconfig. Unlike `connectCluster`, it never falls back to the Pod's service account. Rejects with
- * `INF_CONNECT` if the file, context or server is missing.
+ * a `WatchError` of code `INF_CONNECT` if the kubeconfig is unusable, for example if it lacks the selected context.
  */
 export async function connectKubeconfig(options: KubeconfigOptions & ClientOptions = {}): Promise<Cluster> {
   return connectContext(await readKubeconfig(options), options)
@@ -19,7 +19,7 @@ export async function connectKubeconfig(options: KubeconfigOptions & ClientOptio
 
 /**
  * Connects with a context from `readKubeconfig`, through its `proxy-url` or else the proxy set in the environment.
- * Throws `INF_CONNECT` if the context has conflicting settings.
+ * Throws `INF_CONNECT` if the context has invalid or conflicting settings.
  */
 export function connectContext(
   context: KubeconfigContext,

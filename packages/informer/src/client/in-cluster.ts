@@ -1,6 +1,5 @@
 // The entry `@kubewire/informer/in-cluster`, which connects with the Pod's service account, like client-go's
-// `rest.InClusterConfig`. It does not load client-node, which saves 80 MB and a second at startup. The kubelet rotates
-// the token, so the file is reread.
+// `rest.InClusterConfig`. It avoids loading `@kubernetes/client-node`, which would cost 80 MB and a second at startup.
 
 import { readFile } from 'node:fs/promises'
 import type { Cluster } from '../api/source.ts'
@@ -21,8 +20,9 @@ export interface InClusterOptions extends ClientOptions {
 }
 
 /**
- * Connects with the Pod's service account. Rejects with `INF_CONNECT` outside a Pod. The token and CA files are read
- * again after a minute and after a 401.
+ * Connects with the Pod's service account. Rejects with `INF_CONNECT` outside a Pod, and with the file system's error
+ * if the token cannot be read. The kubelet rotates the token, so the token and CA files are read again after a minute,
+ * a 401 or a TLS error.
  */
 export async function connectInCluster(options: InClusterOptions = {}): Promise<Cluster> {
   const { directory = '/var/run/secrets/kubernetes.io/serviceaccount', env = process.env } = options
@@ -33,7 +33,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
     throw new WatchError({ code: 'INF_CONNECT', step: 'connect', message })
   }
   const token = fileReader(`${directory}/token`)
-  // If the file is missing, the system's CAs are used.
+  // If the file cannot be read, the reader returns '', and an empty `ca` selects the system's CAs.
   const ca = fileReader(`${directory}/ca.crt`, '')
   const auth: Login = {
     server: `https://${host.includes(':') ? `[${host}]` : host}:${port}`,
@@ -51,7 +51,7 @@ export async function connectInCluster(options: InClusterOptions = {}): Promise<
   return createHttpCluster(auth, options)
 }
 
-/** Returns the Pod's namespace from its service account directory, or `undefined` outside a Pod. */
+/** Returns the Pod's namespace from its service account directory, or `undefined` if it cannot be read. */
 export async function inClusterNamespace(options: InClusterOptions = {}): Promise<string | undefined> {
   const { directory = '/var/run/secrets/kubernetes.io/serviceaccount' } = options
   try {

@@ -1,7 +1,7 @@
 // The pure logic of leader election, used by leadership.ts: whether a candidate may acquire the Lease, and what it
 // writes. Source: client-go `tools/leaderelection` (LeaderElector.tryAcquireOrRenew). Expiry is measured on the local
-// clock from when the Lease was last seen to change. The timestamps in the Lease are ignored, so clock skew cannot
-// cause a takeover.
+// clock from when the Lease was last seen to change. The timestamps in the Lease are never compared with that clock,
+// so clock skew cannot cause a takeover.
 
 import type { KubeObject } from '@kubewire/kube-model'
 
@@ -23,7 +23,7 @@ export interface LeaseSpec {
 export interface LeaseState {
   /** The lease as last seen or written. */
   readonly lease: Lease | undefined
-  /** When this candidate last saw the Lease change, on its own clock. */
+  /** When this candidate last saw the Lease's `spec` change, on its own clock. */
   readonly seenAtMs: number
   /** When this candidate last acquired or renewed the Lease. */
   readonly renewedAtMs: number | undefined
@@ -72,10 +72,11 @@ export function holdsLease(state: LeaseState, candidate: LeaseCandidate, nowMs: 
   return nowMs < state.renewedAtMs + candidate.leaseDurationSeconds * 1000
 }
 
-/** Returns the Lease to write in order to acquire or renew it. `wallMs` becomes its `renewTime`. */
+/** Returns the Lease to write in order to acquire or renew it. `wallMs` is the current Unix time in milliseconds. */
 export function acquiredLease(state: LeaseState, candidate: LeaseCandidate, wallMs: number): Lease {
   const before = state.lease?.spec
   const isHolder = before?.holderIdentity === candidate.identity
+  // `leaseTransitions` counts changes of the holder. Creating the Lease is not one.
   const isTransition = state.lease !== undefined && !isHolder
   const time = microTime(wallMs)
   return {

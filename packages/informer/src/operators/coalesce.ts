@@ -1,4 +1,5 @@
-// An RxJS operator that turns bursts of changes into rate-limited sync triggers.
+// An RxJS operator that merges a burst of changes into few notifications, so that costly work, such as rewriting proxy
+// rules, does not run for every change.
 
 import { asyncScheduler, Observable, type OperatorFunction, type SchedulerLike, type Subscription } from 'rxjs'
 
@@ -16,7 +17,8 @@ export interface CoalesceOptions {
  * Emits `undefined` when the source emits, but at most once per `minMs`. Values that arrive sooner cause a single
  * emission at the end of the interval. After the first emission, it also emits at least once per `maxMs`. This is the
  * behaviour of kube-proxy's bounded frequency runner (`pkg/proxy/runner`). The values are discarded, so read the
- * current state from the store.
+ * current state from the informer's store. If the source completes while an emission is pending, that emission happens
+ * immediately.
  *
  * @example
  * ```ts
@@ -43,6 +45,7 @@ export function coalesce(options: CoalesceOptions): OperatorFunction<unknown, vo
         scheduleEmit(maxMs)
         subscriber.next()
       }
+      // One timer serves both `minMs` and `maxMs`, so scheduling an emission replaces the previous schedule.
       const scheduleEmit = (delayMs: number): void => {
         timer?.unsubscribe()
         timer = Number.isFinite(delayMs) ? scheduler.schedule(emit, delayMs) : undefined

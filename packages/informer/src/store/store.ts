@@ -35,8 +35,8 @@ export interface Store<T extends KubeObject, Index extends string = never> exten
 /** Changes a store. `createStore` returns it along with the store. */
 export interface StoreWriter<T extends KubeObject> {
   /**
-   * Applies one event to the store and returns the changes, if any. After a relist, deletions come first, then
-   * additions and updates in list order.
+   * Applies one event to the store and returns the changes, if any. A relist takes effect only at its last event,
+   * `initDone`, which returns the deletions first, and then the additions and updates in list order.
    */
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[]
   /** Adds indexes and indexes the stored objects. Throws if a name is already used for a different function. */
@@ -63,7 +63,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
   options: StoreOptions<T, Index> = {},
 ): { readonly store: Store<T, Index>; readonly writer: StoreWriter<T> } {
   const indexFunctions = new Map<string, IndexFunction<T>>()
-  const tableOf = (name: string, valuesOf: IndexFunction<T>): IndexTable<T> =>
+  const createIndexTable = (name: string, valuesOf: IndexFunction<T>): IndexTable<T> =>
     new IndexTable(valuesOf, (cause, object) => options.onError?.(indexError(name, cause, object)))
   // A `StoreContent` holds the objects and their indexes. The writer replaces `current.content` after each list.
   const current = { content: new StoreContent<T>() }
@@ -73,18 +73,19 @@ export function createStore<T extends KubeObject, Index extends string = never>(
       if (existing === valuesOf) continue
       if (existing !== undefined) throw new Error(`expected a new index name, "${name}" is taken by another function`)
       indexFunctions.set(name, valuesOf)
-      current.content.addIndex(name, tableOf(name, valuesOf))
+      current.content.addIndex(name, createIndexTable(name, valuesOf))
     }
   }
   addIndexers(options.indexers ?? {})
   const addAllIndexes = (content: StoreContent<T>): void => {
-    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, tableOf(name, valuesOf))
+    for (const [name, valuesOf] of indexFunctions) content.addIndex(name, createIndexTable(name, valuesOf))
   }
   const emptyContent = (): StoreContent<T> => {
     const content = new StoreContent<T>()
     addAllIndexes(content)
     return content
   }
+  // The writer calls `emptyContent` when a list starts, and holds the result as `pendingContent` until the list ends.
   const writer = new ContentWriter(current, emptyContent)
   const store: Store<T, Index> = {
     get size() {

@@ -36,9 +36,9 @@ export interface ScriptedSource<T extends KubeObject> extends ResourceSource<T> 
   modify(object: T): void
   /** Removes the object and sends DELETED to the open watches. */
   delete(object: T): void
-  /** Runs `change` without notifying any watch, to simulate lost events. */
+  /** Simulates lost events: no watch, open or future, gets an event for what `change` adds, modifies or deletes. */
   silently(change: () => void): void
-  /** Sends a bookmark with the current version to the open watches. */
+  /** Sends a BOOKMARK event with the current version to the open watches. */
   bookmark(): void
   /** Sends an arbitrary frame (one event of a watch stream) to the open watches. */
   frame(frame: WatchFrame<T>): void
@@ -74,7 +74,8 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
   readonly #watches = new Set<FrameQueue<WatchFrame<T>>>()
   readonly #pendingRejections: { readonly verb: Verb; readonly error: WatchError }[] = []
   readonly #stalled = new Set<Verb>()
-  // The changes so far, which are replayed to a watch that starts from an older version.
+  // The changes made outside `silently`, which are replayed to a watch that starts from an older version. The initial
+  // objects are not included.
   readonly #history: { readonly version: number; readonly frame: WatchFrame<T> }[] = []
   #isSilent = false
 
@@ -179,7 +180,7 @@ class Script<T extends KubeObject> implements ScriptedSource<T> {
     this.frame(frame)
   }
 
-  /** Records a request, and then hangs or throws if `stall` or `refuse` was called for its verb. */
+  /** Records a request. It then hangs if the verb is stalled, or throws the next error that `refuse` queued for it. */
   async #receiveRequest(verb: Verb, query: object, signal: AbortSignal): Promise<void> {
     this.requests.push(`${verb} ${printOptions(query)}`.trim())
     if (this.#stalled.has(verb)) {

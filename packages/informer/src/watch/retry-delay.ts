@@ -1,6 +1,8 @@
-// Computes how long `runWatch` waits after a failure. As in client-go, a request that got a Retry-After header or lost
-// its connection is first retried up to ten times, after the requested delay or one second. Only then does exponential
-// backoff apply. Source: rest/with_retry.go, and Request.Watch in rest/request.go.
+// Computes how long a list-and-watch loop waits after a failure. As in client-go, a request that got a Retry-After
+// header or lost its connection first gets up to ten "quick retries", each after the requested delay or one second.
+// The next failure uses exponential backoff, and then another ten quick retries are allowed.
+//
+// Source: client-go rest/with_retry.go, and Request.Watch in rest/request.go.
 
 import type { WatchError } from '../api/watch-error.ts'
 import type { Clock } from '../clock.ts'
@@ -13,8 +15,8 @@ const lostConnectionCodes: readonly unknown[] = ['ECONNRESET', 'EPIPE', 'ETIMEDO
 /** The retry delays of one watch. */
 export interface RetryDelays {
   /**
-   * Returns the next delay. `requestError` is the error if the request got no successful response. `atLeastMs` is the
-   * server's Retry-After.
+   * Returns the next delay in milliseconds. Pass `requestError` only if the request failed before it got a successful
+   * response, because only such a failure can get a quick retry. `atLeastMs` is the server's Retry-After, or 0.
    */
   next(requestError: WatchError | undefined, atLeastMs: number): number
   /** Forgets past failures. */
@@ -48,7 +50,7 @@ export function createRetryDelays(customBackoff: Backoff | undefined, clock: Clo
   }
 }
 
-/** Returns the delay for a retry without backoff, or 0 if the error does not qualify for one. */
+/** Returns the delay of a quick retry, or 0 if there was neither a lost connection nor a Retry-After. */
 function quickRetryDelayMs({ cause }: WatchError, retryAfterMs: number): number {
   const isLost = cause instanceof Error && 'code' in cause && lostConnectionCodes.includes(cause.code)
   return isLost ? afterLostConnectionMs : retryAfterMs

@@ -9,14 +9,16 @@
 //
 // 1. The state keeps the last resourceVersion (`lastVersion`) and the object that changed last (the "landmark").
 // 2. Before an interrupted watch resumes, a "probe" lists only the landmark.
-// 3. If the server's versions have gone back, the machine sets `isVersionUnavailable`, which makes the next list
-//    request the most recent state, and relists.
+// 3. If the server's versions have gone back, the machine relists. It sets `isVersionUnavailable`, so that this list
+//    requests the most recent state instead of `lastVersion`.
 // 4. If the landmark is missing, it was either deleted or lost. The machine sets `awaitedDeletion` and resumes the
 //    watch. It relists unless that watch delivers the landmark's DELETED event.
 //
+// The main transitions between the phases, where `streaming` reads a streamed list and `listing` a paged one:
+//
 //   idle ─start─▶ streaming ─end bookmark──────────▶ watching ─ended─▶ probing ─▶ connecting ─▶ watching
 //           └───▶ listing ──last page──▶ connecting ─opened─▶ ┘                └─ versions went back ─▶ listing
-//   any failure ─▶ waiting ─elapsed─▶ listing, streaming, probing or connecting
+//   a failure ─▶ waiting ─elapsed─▶ listing, streaming, probing or connecting
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
@@ -44,7 +46,7 @@ const timeoutGraceMs = 15_000
  * watch replays missed events immediately, so after this much silence that event is not coming.
  */
 const replayIdleMs = 5000
-/** The precision of `lastFrameAtMs`. */
+/** The precision with which the arrival time of the latest frame (`lastFrameAtMs`) is recorded. */
 const activityPrecisionMs = 1000
 
 /**
@@ -76,11 +78,11 @@ export function watchStep<T>(state: WatchState, signal: WatchSignal<T>, context:
 
 /** Continues after a backoff delay. */
 function resume<T>(state: WatchState, context: WatchContext): WatchTransition<T> {
-  // `listing` outlasts a failure only if the failed page is to be retried.
+  // `state.listing` tracks a paged list in progress. After a failure, it is still set only if a page is to be retried.
   if (state.listing !== undefined) return beginPage(state, state.listing, context)
   const mustRelist = state.resumeWith === 'state'
   if (mustRelist) return beginFullSync(state, context)
-  // With `hasWaited`, a relist that turns out to be necessary starts without a second delay.
+  // `hasWaited` records this delay. If resuming fails with 410 Gone or lost history, the relist does not wait again.
   const waited: WatchState = { ...state, hasWaited: true }
   return state.resumeWith === 'probe' ? beginProbe(waited, context) : beginWatch(waited, context)
 }
@@ -93,8 +95,8 @@ function onOpened<T>(state: WatchState, context: WatchContext): WatchTransition<
     const isFirstPage = listing?.page === 1
     const commands: readonly WatchCommand<T>[] = isFirstPage ? [{ kind: 'emit', event: initEvent(state) }] : []
     return {
-      // The objects of this page are about to be emitted, so it can no longer be retried. Clearing the `continue` token
-      // records that.
+      // The objects of this page are about to be emitted, so a retry would repeat them. Clearing the `continue` token
+      // prevents that retry.
       state: { ...state, listing: listing && { ...listing, continue: undefined }, deadlineMs: undefined },
       commands,
     }
@@ -125,8 +127,9 @@ function withWatchDeadline(state: WatchState, { nowMs, settings }: WatchContext)
   return { ...state, deadlineMs: Math.min(nowMs + idleMs, watchEndMs) }
 }
 
-// Records that a frame arrived. Unless other fields change too, the time is updated at most once a second, so that a
-// burst of 100,000 frames does not allocate as many states.
+// Records that a frame arrived, which resets the failure counts and extends the deadline. Unless other fields change
+// too, this happens at most once a second, so that a burst of 100,000 frames does not allocate as many states.
+// `hasBookmark` records that the server sends periodic bookmarks, which makes later silence an error.
 function recordActivity(
   state: WatchState,
   connection: WatchConnection,
@@ -158,7 +161,8 @@ function onPageRead<T>(
   const { listing } = state
   if (state.phase !== 'listing' || !listing) return stay(state)
   if (page.continue) {
-    // A second page for version "0" shows that this server paginates even the lists that may come from its cache.
+    // resourceVersion "0" allows a response from the watch cache, which normally is not paginated. If this server
+    // paginates it anyway, `isPaginated` makes later lists request pages too.
     const next: WatchState = { ...state, isPaginated: state.isPaginated || listing.version === '0' }
     return beginPage(next, { ...listing, page: listing.page + 1, continue: page.continue, repeats: 0 }, context)
   }
@@ -182,7 +186,8 @@ function completeList<T>(
   landmark: Landmark | undefined,
 ): WatchTransition<T> {
   const commands: WatchCommand<T>[] = [{ kind: 'emit', event: { type: 'initDone', resourceVersion } }]
-  // Only a consistent read proves a rollback. A list from the cache (version "0") may legitimately be older.
+  // With `isVersionUnavailable`, this list requested the most recent state, so an older version proves a rollback. A
+  // list from the watch cache may legitimately be older.
   if (state.isVersionUnavailable && isOlder(resourceVersion, state.lastVersion)) {
     commands.push({ kind: 'report', error: rollbackError(state.lastVersion, resourceVersion) })
   }
@@ -212,7 +217,8 @@ function onProbeResult<T>(
   const { landmark, lastVersion } = state
   // The object that the probe returned, if any.
   const probed = page.landmark
-  // Every change up to `lastVersion` was seen, so a legitimate change of the landmark must be newer than that.
+  // Every change up to `lastVersion` was seen, so a legitimate change of the landmark must be newer than that. If the
+  // last version seen is 100, a landmark that went from 90 to 105 was updated, but one now at 80 or 95 was restored.
   const hasNewerVersion = isOlder(lastVersion, probed?.version)
   const isHistoryRewritten = differsFromLandmark(probed, landmark) && !hasNewerVersion
   const isServerBehind = isOlder(page.resourceVersion, lastVersion)
@@ -221,7 +227,8 @@ function onProbeResult<T>(
   const isLandmarkMissing = landmark !== undefined && landmark.uid !== probed?.uid
   if (!isLandmarkMissing) return beginWatch({ ...state, listing: undefined }, context)
   // The landmark is missing. Either it was deleted, or it was lost in a restore and etcd's revision has since passed
-  // `lastVersion`. If it was deleted, the resumed watch will deliver that event.
+  // `lastVersion`. If it was deleted, the resumed watch will deliver that event. Until then, `isLandmarkGone` makes any
+  // relist assume lost history.
   const awaitedDeletion = state.awaitedDeletion ?? { landmark, byVersion: page.resourceVersion }
   return beginWatch({ ...state, isLandmarkGone: true, awaitedDeletion }, context)
 }

@@ -9,8 +9,9 @@ import type { WatchResourceOptions } from './watch-options.ts'
 
 /**
  * Lists and watches a resource while subscribed. It emits all existing objects and then each change, and resumes or
- * relists after any failure. The stream never fails, and completes only when the cluster closes; errors go to
- * `onError`. Unsubscribing aborts the request. Most programs need `createInformer`, which adds a store.
+ * relists after any failure. The stream never fails, and passes errors to `options.onError`. It completes only when
+ * `close` is called on the `Cluster` that created `source`. Unsubscribing aborts the request. Most programs need
+ * `createInformer`, which adds a store.
  *
  * @see client-go `Reflector`, kube-rs `watcher`
  * @example

@@ -37,6 +37,7 @@ export async function runWorkers<K>(
     for (let key = await queue.take(signal); key !== undefined; key = await queue.take(signal)) {
       try {
         const result = await reconcile(key, signal)
+        // `forget` only clears the key's failure count. It does not remove the key from the queue.
         queue.forget(key)
         if (result) queue.addAfter(key, result.requeueAfterMs)
       } catch (error) {

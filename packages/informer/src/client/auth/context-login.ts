@@ -17,7 +17,7 @@ import { type FileReader, fileReader } from './read-file.ts'
  */
 export function loginOf({ cluster, user, directory, userDirectory = directory }: KubeconfigContext): Login {
   const server = serverUrl(cluster.server ?? '')
-  // Never send credentials over plain HTTP.
+  // Never send credentials over plain HTTP. The impersonation headers hold no secret, so they are still sent.
   if (!server.startsWith('https:'))
     return { server, credentials: async () => ({ headers: impersonationHeaders(user), tls: {} }), refresh: () => {} }
   const files = credentialFiles({ cluster, user }, directory, userDirectory)
@@ -65,7 +65,7 @@ function credentialFiles(
     ca: readerOf(cluster['certificate-authority'], clusterDirectory),
     cert: readerOf(user['client-certificate'], userDirectory),
     key: readerOf(user['client-key'], userDirectory),
-    // If both `tokenFile` and `token` are set, `token` is used only until the file can be read.
+    // The second argument is a fallback: `user.token` is used until `tokenFile` has been read successfully.
     token: user.tokenFile ? fileReader(resolve(userDirectory, user.tokenFile), user.token || undefined) : undefined,
   }
 }
@@ -117,12 +117,12 @@ function escapeHeaderName(text: string): string {
   return encodeURIComponent(text).replaceAll('(', '%28').replaceAll(')', '%29')
 }
 
-/** Returns the `spec.cluster` field of an ExecCredential. */
-function clusterInfo(cluster: KubeconfigContext['cluster'], caFile: string | undefined): object {
+/** Returns the cluster details for an exec plugin, which receives them as `spec.cluster` of an ExecCredential. */
+function clusterInfo(cluster: KubeconfigContext['cluster'], caPem: string | undefined): object {
   const { 'certificate-authority': _path, extensions, ...rest } = cluster
-  // The CA file is passed as data. Inline data in `rest` overrides it.
+  // The plugin gets the content of the CA file, not its path. `certificate-authority-data` in `rest` overrides it.
   return {
-    'certificate-authority-data': caFile && Buffer.from(caFile).toString('base64'),
+    'certificate-authority-data': caPem && Buffer.from(caPem).toString('base64'),
     ...rest,
     config: extensions?.find(({ name }) => name === 'client.authentication.k8s.io/exec')?.extension,
   }

@@ -1,6 +1,6 @@
-// Reads and merges kubeconfig files and resolves a context, for `connectCluster` and `connectKubeconfig`. client-node's
-// reader is not used, because it cannot merge files as client-go's `clientcmd` does, and loading it would add two
-// seconds to a daemon's startup.
+// Reads and merges kubeconfig files and resolves a context, for `connectCluster` and `connectKubeconfig`. The reader of
+// `@kubernetes/client-node` is not used, because it cannot merge files as client-go's `clientcmd` does, and loading it
+// would add two seconds to a daemon's startup.
 
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
@@ -50,8 +50,9 @@ export interface KubeconfigContext {
 type Located<T> = T & { readonly directory: string }
 
 /**
- * Reads a kubeconfig and resolves the selected context, without connecting. Rejects with `INF_CONNECT` if the file,
- * context or server is missing, or if a field has the wrong type.
+ * Reads a kubeconfig and resolves the selected context, without connecting. Rejects with `INF_CONNECT` if a file is
+ * unreadable or malformed, if the selected context does not exist, or if no server is set. If the `server` option is
+ * set, no context needs to be selected.
  */
 export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<KubeconfigContext> {
   const contextOrError = await findContext(options)
@@ -60,8 +61,9 @@ export async function readKubeconfig(options: KubeconfigOptions = {}): Promise<K
 }
 
 /**
- * Like `readKubeconfig`, but returns the error instead of throwing it if neither the caller nor a file selects a
- * context. Only in that case may `connectCluster` fall back to the Pod's service account.
+ * Like `readKubeconfig`, but returns the error instead of throwing it if nothing selects a cluster: no context is
+ * named, and there is no `server` option. `connectCluster` may then fall back to the Pod's service account. It still
+ * throws if the `path` option names only missing files.
  */
 export async function findContext(options: KubeconfigOptions): Promise<KubeconfigContext | WatchError> {
   const { path, text, env = process.env } = options
@@ -95,8 +97,9 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
 }
 
 /**
- * Converts the URL scheme to lower case, or adds `http://` if there is none. COMPAT: kubectl treats `host:port` as
- * plain HTTP, even if the cluster has a CA.
+ * Converts the URL scheme to lower case, or adds `http://` if there is none.
+ *
+ * COMPAT: kubectl treats `host:port` as plain HTTP, even if the cluster has a CA.
  */
 export function serverUrl(server: string): string {
   return server.includes('://') ? server.replace(/^\w+/, (scheme) => scheme.toLowerCase()) : `http://${server}`
@@ -142,7 +145,8 @@ async function readFiles(
   const files: Located<KubeconfigFile>[] = []
   for (const name of paths.split(delimiter)) {
     const bytes = await readFile(name).catch((error: Error) => {
-      // In a Pod, the user often has no access to the image's home directory. Treat that as a missing file.
+      // In a Pod, the user often has no access to the image's home directory. `existsSync` is then false, so the
+      // default file counts as missing.
       const isAbsent = errorCode(error) === 'ENOENT' || (isDefault && !existsSync(name))
       if (!isAbsent) throw kubeconfigError(`cannot read ${name}: ${error.message}`)
     })
@@ -152,6 +156,7 @@ async function readFiles(
 }
 
 function parseFile(text: string, name: string, directory: string): Located<KubeconfigFile> {
+  // Only the first YAML document is used. A file without any is an empty kubeconfig.
   const [document = { value: {} }] = decodeDocuments(text)
   if ('error' in document) throw kubeconfigError(`${name}: expected YAML or JSON: ${document.error}`)
   const decoded = decodeKubeconfig(document.value)

@@ -1,5 +1,5 @@
-// Implements `Cluster` over HTTP. All the connect functions call it with their credentials, whether these come from a
-// service account, a kubeconfig or client-node.
+// Implements `Cluster`, the client of one API server, over HTTP. Functions such as `connectInCluster` and
+// `connectKubeconfig` obtain the credentials and then call `createHttpCluster`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Resource } from '../../api/resource.ts'
@@ -15,11 +15,15 @@ import { withRateLimit, withRetries } from './throttle.ts'
 /** The default request timeout, which is longer than the API server's own limit of 60 s. */
 const requestTimeoutMs = 70_000
 
-/** Creates a `Cluster` for the server and credentials of `auth`, with rate limiting and retries. */
+/**
+ * Creates a rate-limited `Cluster` for the server and credentials of `auth`. Its `request` retries transient failures.
+ * Lists and watches are retried only if `scope.retries` is set, because an informer has its own backoff.
+ */
 export function createHttpCluster(auth: Login, options: HttpClientOptions = {}): Cluster {
   const { clock = systemClock } = options
   const client = withRateLimit(createHttpClient(auth, options), options, clock)
   const retrying = withRetries(client)
+  // Users of the cluster, such as watches, register here so that `close` stops them.
   const closeHandlers = new Set<() => void | Promise<void>>()
   const onClose: NonNullable<Cluster['onClose']> = (stop) => {
     closeHandlers.add(stop)
@@ -40,6 +44,7 @@ export function createHttpCluster(auth: Login, options: HttpClientOptions = {}):
   }
 }
 
+/** Returns the response body, parsed if it is JSON and otherwise as text. The timeout includes any retries. */
 async function sendRequest<T>(client: HttpClient, request: ClusterRequest): Promise<T> {
   const { method, path, query = {}, body, contentType = 'application/json', signal } = request
   const { timeoutMs = requestTimeoutMs } = request

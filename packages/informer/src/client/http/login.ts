@@ -1,5 +1,5 @@
 // The interface through which the HTTP client gets the server URL and credentials. It is implemented for kubeconfig
-// contexts, service accounts and client-node's `KubeConfig`.
+// contexts, service accounts and the `KubeConfig` class of `@kubernetes/client-node`.
 
 import type { Agent as HttpAgent } from 'node:http'
 import type { Agent as HttpsAgent } from 'node:https'

@@ -7,7 +7,7 @@ import { type Status, statusOf } from '../../api/status.ts'
 import type { WireResponse } from '../transport/connection.ts'
 import { parseRetryAfter } from './retry-after.ts'
 
-/** Reading an error response stops after this many bytes. */
+/** Reading an error response stops once more than this many bytes have been read. */
 const errorBodyBytes = 64 * 1024
 /**
  * The size of decompressed chunks is a trade-off: each chunk costs a round trip to the thread pool, and its memory is
@@ -20,6 +20,7 @@ export async function* readBody(response: WireResponse, asError: (thrown: unknow
   const { body, headers } = response
   try {
     const isGzip = headers['content-encoding'] === 'gzip'
+    // `pipeline` requires a callback. It can ignore errors, because iterating over the stream throws them.
     yield* isGzip ? pipeline(body, createGunzip({ chunkSize: gunzipChunkBytes }), () => undefined) : body
   } catch (thrown) {
     throw asError(thrown)
@@ -28,7 +29,10 @@ export async function* readBody(response: WireResponse, asError: (thrown: unknow
   }
 }
 
-/** Reads the `Status` of a response that is not 2xx. */
+/**
+ * Reads the Kubernetes `Status` of a response that is not 2xx. `nowMs` converts a Retry-After date to a delay if the
+ * response has no `Date` header.
+ */
 export async function readStatus(response: WireResponse, nowMs: number): Promise<Status> {
   const pieces: Buffer[] = []
   let size = 0
@@ -42,7 +46,9 @@ export async function readStatus(response: WireResponse, nowMs: number): Promise
 
 /** Returns the texts of the `Warning` headers with code 299, which Kubernetes uses (RFC 7234 §5.5). */
 export function readWarnings({ headers }: WireResponse): readonly string[] {
+  // Node decodes headers as Latin-1, but the API server sends UTF-8.
   const warnings = Buffer.from(headers.warning ?? '', 'latin1').toString('utf8')
+  // A warning has the form `299 - "text"`. A backslash in the text escapes the next character.
   return [...warnings.matchAll(/\b299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) => text.replace(/\\(.)/g, '$1'))
 }
 
@@ -57,6 +63,7 @@ function statusOfResponse(response: WireResponse, text: string, nowMs: number): 
   } catch {
     // The body is truncated or malformed. The HTTP status code still describes the error.
   }
+  // Both the body and the Retry-After header can request a delay. The longer one applies.
   const { 'retry-after': retryAfter, date } = response.headers
   const seconds = Math.max(status.retryAfterSeconds ?? 0, parseRetryAfter(retryAfter, date, nowMs))
   return { ...status, code, ...(seconds > 0 ? { retryAfterSeconds: seconds } : {}) }

@@ -1,5 +1,5 @@
-// Splits a watch response into lines for `readFrames`. It works on bytes, so a multi-byte character that spans two
-// chunks is decoded correctly. An incomplete line is kept as a list of chunks until its end arrives.
+// Splits a watch response into lines, each of which is one JSON event. It works on bytes, so a multi-byte character
+// that spans two chunks stays intact. An incomplete line is kept as a list of chunks until its end arrives.
 
 const newline = 0x0a
 const carriageReturn = 0x0d
@@ -12,8 +12,8 @@ const longestLineBytes = 64 * 1024 * 1024
 /** An incremental line splitter. */
 export interface LineSplitter {
   /**
-   * Calls `onLine` for each non-empty line that this chunk completes, without the line ending. Lines are passed as byte
-   * ranges to avoid allocating a buffer for each of possibly hundreds of thousands.
+   * Calls `onLine` for each non-empty line that this chunk completes, without the line ending. A line is passed as a
+   * range of `bytes`, with `end` exclusive, which avoids allocating a buffer for every line of a large response.
    */
   push(chunk: Buffer, onLine: (bytes: Buffer, start: number, end: number) => void): void
   /** The length of the buffered incomplete line. */

@@ -12,6 +12,7 @@ export interface WireRequest {
   readonly body: string | undefined
   /** Aborts the request, including the reading of the response body. */
   readonly signal: AbortSignal
+  /** Fails the request with `ETIMEDOUT` after this long without data. `undefined` disables the timeout. */
   readonly idleTimeoutMs: number | undefined
 }
 
@@ -31,16 +32,19 @@ export interface HttpConnection {
   readonly isMultiplexed: boolean
   /** Resolves when the socket is closed. */
   readonly closed: Promise<unknown>
+  /** Reports whether the connection can take another request now. Check it before calling `send`. */
   canSend(): boolean
+  /** Resolves when the response headers arrive. */
   send(request: WireRequest): Promise<WireResponse>
   /** Stops accepting requests, and closes the connection when the open ones have finished. */
   retire(): void
+  /** Closes the connection immediately, which fails its open requests. */
   destroy(): void
 }
 
 /**
  * Creates an error with a Node-style `code`. `ECONNRESET` means that the connection or stream was lost, and
- * `REFUSED_STREAM` that the server did not process the request.
+ * `ETIMEDOUT` that a time limit has passed. `REFUSED_STREAM` means that the server did not process the request.
  */
 export function connectionError(code: 'ECONNRESET' | 'ETIMEDOUT' | 'REFUSED_STREAM', message: string): Error {
   return Object.assign(new Error(message), { code })

@@ -14,8 +14,8 @@ export interface Http1Target {
 }
 
 /**
- * The TCP keep-alive delay. Keep-alive detects an unreachable host; the watch's idle timeout detects a server that is
- * reachable but stuck.
+ * The idle time before TCP keep-alive probes start. The probes detect only an unreachable host. A server that is
+ * reachable but stuck is detected by an idle timeout instead.
  */
 export const keepAliveMs = 30_000
 
@@ -24,8 +24,10 @@ export function http1Connection(socket: Socket, target: Http1Target): HttpConnec
   // A dedicated agent for this one socket. Its `free` event signals that the socket can take another request.
   const agent = new Agent({ keepAlive: true, keepAliveMsecs: keepAliveMs })
   Object.assign(agent, { createConnection: () => socket })
+  // An idle connection must not keep the process alive. `send` references the socket again.
   socket.unref()
   let isIdle = true
+  // A retired connection closes as soon as it has no open request.
   let isRetired = false
   agent.on('free', () => {
     isIdle = true
@@ -48,6 +50,7 @@ export function http1Connection(socket: Socket, target: Http1Target): HttpConnec
   }
 }
 
+/** Sends one request, and resolves when the response headers arrive. An idle timeout of 0 disables that timeout. */
 function exchange(agent: Agent, target: Http1Target, wireRequest: WireRequest): Promise<WireResponse> {
   const { method, path, headers, body, signal, idleTimeoutMs = 0 } = wireRequest
   return new Promise((resolve, reject) => {

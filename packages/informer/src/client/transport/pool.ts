@@ -7,7 +7,7 @@ import type { Dial } from './dial.ts'
 
 /**
  * If a request is aborted after waiting this long for response headers, the server may be stuck. The pool then retires
- * its connections: they take no new requests, and close when their open ones end.
+ * the connections that it could reuse: they take no new requests, and close when their open ones end.
  */
 const suspectAfterMs = 1000
 const maxRetries = 3
@@ -63,7 +63,7 @@ export class HttpConnectionPool {
     }
   }
 
-  /** Closes each connection once its requests have ended. */
+  /** Closes each connection once its requests have ended. The pool can still send, but retires new connections too. */
   retire(): void {
     this.#isRetired = true
     for (const connection of this.#connections) connection.retire()
@@ -85,8 +85,8 @@ export class HttpConnectionPool {
     const sentAtMs = performance.now()
     const { signal } = request
     if (signal.aborted) throw abortError()
-    // A caller's timeout aborts the signal. Whatever made this request hang, such as a stuck load balancer, may affect
-    // the other connections too. Retire them, so that the next request does not wait for another timeout.
+    // An abort may mean that the caller timed out. Whatever made this request hang, such as a stuck load balancer, may
+    // affect every reusable connection. Retiring them makes the next request open a new one instead of hanging too.
     const retireAvailable = (): void => {
       for (const other of this.#connections) if (other.canSend()) other.retire()
     }
@@ -96,7 +96,8 @@ export class HttpConnectionPool {
     signal.addEventListener('abort', retireAvailableIfLate)
     try {
       const response = await connection.send(request)
-      // HTTP/1.1 has no ping to check the idle connections, so they are also retired if reading the body is aborted.
+      // Unlike HTTP/2, HTTP/1.1 has no ping that would find dead idle connections. So any abort while the body is being
+      // read also retires them, however soon it comes.
       if (!connection.isMultiplexed) {
         signal.addEventListener('abort', retireAvailable)
         response.body.once('close', () => signal.removeEventListener('abort', retireAvailable))

@@ -1,5 +1,6 @@
 // Builds the TLS options that dial.ts uses to verify the API server and an HTTPS proxy: the trusted CAs and the
 // expected host name. `TlsMaterial` holds the cluster's TLS settings, under the names of Node's options (`ca`, `cert`).
+// Where Node's OpenSSL differs from Go, verification follows Go, so that certificates that work with kubectl work here.
 
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -32,13 +33,13 @@ const serverAuth = '1.3.6.1.5.5.7.3.1'
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
 
 /**
- * Works around a difference in verification: Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does
- * not. If that is why OpenSSL rejected `peer`, and `peer` is a cluster CA or is signed by one, returns the options for
- * a second handshake that trusts only this certificate. Otherwise returns `undefined`.
+ * Returns the options for a second handshake that trusts only `peer`, the server's certificate. This is needed because
+ * Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does not. Returns `undefined` unless
+ * `isValidThroughAnyUsage` accepts `peer` with one of the cluster's CAs.
  *
- * OpenSSL reports only its last error. It checks dates and name constraints after the usage, so a usage error means
- * that those have passed. It checks the issuer before the usage, so a usage error could hide a wrong issuer, and the
- * issuer is verified again here.
+ * Call it only after OpenSSL has rejected `peer` for its key usage. OpenSSL checks the issuer, then the usage, then the
+ * dates and name constraints, and reports only the last error. A usage error therefore proves that the dates and name
+ * constraints are valid. It can hide a wrong issuer, so the issuer is verified again here.
  */
 export function anyUsageTrust(
   host: string,
@@ -46,6 +47,7 @@ export function anyUsageTrust(
   peer: X509Certificate,
 ): ConnectionOptions | undefined {
   if (!certificatesIn(String(material.ca)).some((caPem) => isValidThroughAnyUsage(peer, caPem))) return undefined
+  // OpenSSL's TRUSTED CERTIFICATE format is the certificate followed by its trust settings, in 64-column base64.
   const lines = Buffer.concat([peer.raw, trustedForServers])
     .toString('base64')
     .replace(/.{1,64}/g, '$&\n')
@@ -75,7 +77,8 @@ function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
 type Authorities = (string | Buffer)[]
 
 /**
- * Returns the certificates in `ca` one by one, and also the whole text, for the other PEM formats that OpenSSL reads.
+ * Returns the whole text of `ca`, and then each of its certificates. The text covers PEM blocks of other types than
+ * CERTIFICATE. The separate certificates are needed because OpenSSL stops reading a text at the first damaged one.
  */
 function clusterAuthorities({ ca }: TlsMaterial): Authorities {
   return ca ? [ca, ...certificatesIn(String(ca))] : []
