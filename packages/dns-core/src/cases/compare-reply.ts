@@ -22,11 +22,11 @@ export interface SeenReply {
   readonly additional: readonly DnsRecord[]
   /** The RA, RD, AD and CD flags, at their bit positions in the header. */
   readonly otherFlags: number
-  /** The OPT record as text: size, DO bit, options; absent when there is none. */
+  /** The OPT record, if any, as text: the UDP size, `do` if the DO bit is set, and each option as `CODE:HEX`. */
   readonly opt?: string
 }
 
-/** Decodes and joins the messages of one reply. Returns `undefined` if any of them is malformed. */
+/** Decodes and joins the messages of one reply. Returns `undefined` if there are none, or one is malformed. */
 export function readReply(messages: readonly Uint8Array[]): SeenReply | undefined {
   const decoded = messages.map(decodeMessage)
   const [first] = decoded
@@ -51,7 +51,7 @@ function optText({ udpSize, dnssecOk, options }: Edns): string {
   return [udpSize, ...(dnssecOk ? ['do'] : []), ...texts].join(' ')
 }
 
-/** Returns one message for each difference between the expected and the received reply. */
+/** Describes how the received reply differs from the expected one. Fields that `expected` omits are not compared. */
 export function compareReply(expected: ExpectedReply, received: SeenReply | undefined): string[] {
   if (received === undefined) return ['expected a reply, got none']
   const differences: string[] = []
@@ -86,6 +86,7 @@ function compareSection(
   isOrdered: boolean,
 ): string[] {
   const expected = expectedTexts.map(canonicalText)
+  // If an expected SOA record has the serial `*`, print the received serials as `*` too, so that any serial matches.
   const allowsAnySerial = expected.some((text) => text.includes(' SOA ') && text.includes(' * '))
   const printed = received.map((record) => (allowsAnySerial ? printWithAnySerial(record) : printRecord(record)))
   if (isOrdered) {

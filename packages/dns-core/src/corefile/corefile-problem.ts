@@ -1,5 +1,6 @@
-// Creates the problems that the Corefile parser and the plugins report, and prints each as the line that CoreDNS writes
-// to stderr.
+// Creates the configuration errors that the Corefile parser and the plugins report, and formats each as the line that
+// CoreDNS writes to stderr. Each is a `Problem`, the record that is also used for errors in Kubernetes objects. Its
+// `path` names a field of such an object, so it is empty here. Its `fallback` tells the user what happens as a result.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { DirectiveToken } from './directive.ts'
@@ -11,7 +12,7 @@ export function corefileProblem(text: string, at: DirectiveToken, code = 'DNS_CO
     severity: 'error',
     object: { kind: 'Corefile', name: at.file },
     path: '',
-    message: parseErrorMessage(text),
+    message: withParseErrorPrefix(text),
     fallback: 'the configuration is not used',
     position: { file: at.file, line: at.line },
   }
@@ -24,13 +25,14 @@ export function pluginProblem(plugin: string, text: string, at?: DirectiveToken)
     severity: 'error',
     object: { kind: 'plugin', name: plugin },
     path: '',
-    message: at === undefined ? sanitize(text) : parseErrorMessage(text),
+    message: at === undefined ? sanitize(text) : withParseErrorPrefix(text),
     fallback: 'the configuration is not used',
     ...(at === undefined ? {} : { position: { file: at.file, line: at.line } }),
   }
 }
 
-function parseErrorMessage(text: string): string {
+/** Adds CoreDNS's prefix for parse errors, unless the text already has the prefix of a syntax error. */
+function withParseErrorPrefix(text: string): string {
   return text.startsWith('Syntax error') ? sanitize(text) : `Error during parsing: ${sanitize(text)}`
 }
 
@@ -44,8 +46,8 @@ function sanitize(text: string): string {
 }
 
 /**
- * COMPAT: CoreDNS prints the `plugin/NAME: ` prefix twice for these plugins, because both the plugin and its caller add
- * it.
+ * COMPAT: in an error with a file position, CoreDNS prints the `plugin/NAME: ` prefix twice for these plugins, because
+ * both the plugin and its caller add it.
  */
 const pluginsWithDoublePrefix: ReadonlySet<string> = new Set(['bufsize'])
 

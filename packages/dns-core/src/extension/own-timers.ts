@@ -1,34 +1,36 @@
-// Tracks the timers of one custom plugin, so that define-plugin.ts can cancel them when the plugin is closed.
+// Tracks the timers of one custom (user-written) DNS plugin, so that they can all be canceled when it is closed.
 
 import type { Ports } from '../chain/ports.ts'
 
 /**
- * Wraps `ports.schedule`. After `close`, no callback runs and new timers are ignored. `onRejected` receives the
- * rejection of an async callback.
+ * Wraps `ports.schedule`, the server's `setTimeout`, which returns a function that cancels the timer. `close` cancels
+ * the pending timers, and makes later calls of `schedule` do nothing.
+ *
+ * @param onRejected - receives the rejection of an async callback. A synchronous exception is not caught here.
  */
 export function createOwnTimers(
   ports: Pick<Ports, 'schedule'>,
   onRejected: (cause: unknown) => void,
 ): Pick<Ports, 'schedule'> & { close(): void } {
-  const pending = new Set<() => void>()
+  const pendingCancels = new Set<() => void>()
   let isClosed = false
   return {
     schedule(delayMs, callback) {
       if (isClosed) return () => {}
       const cancel = (): void => {
-        pending.delete(cancel)
-        stop()
+        pendingCancels.delete(cancel)
+        cancelUnderlyingTimer()
       }
-      const stop = ports.schedule(delayMs, () => {
-        pending.delete(cancel)
+      const cancelUnderlyingTimer = ports.schedule(delayMs, () => {
+        pendingCancels.delete(cancel)
         Promise.resolve(callback()).catch(onRejected)
       })
-      pending.add(cancel)
+      pendingCancels.add(cancel)
       return cancel
     },
     close() {
       isClosed = true
-      for (const cancel of pending) cancel()
+      for (const cancel of pendingCancels) cancel()
     },
   }
 }

@@ -1,6 +1,6 @@
 // Reduces Kubernetes objects to the fields that DNS needs, before zone-index.ts stores them (CoreDNS
 // plugin/kubernetes/object). This keeps an index of 50,000 endpoints small. An absent text field becomes an empty
-// string. `recordFamily` classifies a text as `A`, `AAAA`, or `name` if it is not an IP address.
+// string. `COMPAT:` marks behavior that is copied from CoreDNS.
 
 import { type EndpointSlice, type Pod, type Service, type ServiceImport, serviceNameLabel } from '@kubewire/kube-model'
 import { foldName } from '../message/name.ts'
@@ -8,8 +8,8 @@ import type { RecordFamily } from './go-ip.ts'
 import { recordFamily } from './go-ip.ts'
 
 /**
- * The port number of a placeholder port, used when an object declares none. It yields address records but no SRV
- * record.
+ * Stands for a missing port number. A Service or EndpointSlice without ports gets one placeholder port with this
+ * number, so that it still has address records. SRV lookups skip such a port.
  */
 export const noPort = -1
 
@@ -38,10 +38,12 @@ export interface ClusterService {
 /** One ready address of an EndpointSlice. */
 export interface EndpointAddress {
   readonly address: string
+  /** `A` for an IPv4 address, `AAAA` for an IPv6 address, or `name` for any other text. */
   readonly family: RecordFamily
   readonly hostname: string
   /** The name in the endpoint's `targetRef`, usually that of a Pod. */
   readonly targetName: string
+  /** The topology zone (not a DNS zone), in lower case. Empty if it is unknown or `keepsZones` is off. */
   readonly zone: string
 }
 
@@ -50,14 +52,14 @@ export interface ClusterSlice {
   readonly name: string
   readonly namespace: string
   readonly service: string
-  /** The source cluster of an imported slice. Empty for a local slice. */
+  /** For an imported slice (one that backs a multi-cluster ServiceImport), its source cluster. Otherwise empty. */
   readonly cluster: string
   readonly addresses: readonly EndpointAddress[]
   readonly ports: readonly ClusterPort[]
   readonly version: string
 }
 
-/** The fields of a Pod that Pod records, `autopath` and metadata need. */
+/** The fields of a Pod that Pod records and the `autopath` and `metadata` plugins need. */
 export interface ClusterPod {
   readonly name: string
   readonly namespace: string
@@ -83,7 +85,7 @@ export function clusterService(service: Service): ClusterService {
     name: service.metadata?.name ?? '',
     namespace: service.metadata?.namespace ?? '',
     kind,
-    // Drop invalid cluster IPs, which would otherwise be treated as host names and become CNAMEs.
+    // Drop cluster IPs that are not valid IP addresses (family `name`). They would be served as CNAME targets.
     addresses: kind === 'clusterIP' ? clusterIPs.filter((text) => recordFamily(text) !== 'name') : clusterIPs,
     externalAddresses: [
       ...(spec.externalIPs ?? []),
@@ -100,7 +102,7 @@ function serviceKindOf(type: string | undefined, clusterIPs: readonly string[]):
   return clusterIPs[0] === 'None' ? 'headless' : 'clusterIP'
 }
 
-/** Extracts the DNS-relevant fields of a ServiceImport. One without ports gets no records. */
+/** Extracts the DNS-relevant fields of a ServiceImport. Without ports it gets no placeholder, and so no records. */
 export function importedService(object: ServiceImport): ClusterService {
   const { spec = {} } = object
   return {
@@ -129,6 +131,7 @@ export interface SliceOptions {
 export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: SliceOptions): ClusterSlice {
   const labels = slice.metadata?.labels ?? {}
   const addresses: EndpointAddress[] = []
+  // The EndpointSlice API defines an absent `ready` condition as ready.
   const readyEndpoints = (slice.endpoints ?? []).filter((endpoint) => endpoint.conditions?.ready !== false)
   // An address that appears twice gets the zone of the last endpoint that has one.
   const zones = new Map<string, string>()
@@ -146,7 +149,7 @@ export function clusterSlice(slice: EndpointSlice, { isImported, keepsZones }: S
         address,
         family,
         hostname: endpoint.hostname ?? '',
-        // COMPAT: names that are too long for a label are dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
+        // COMPAT: a name over 63 bytes, the DNS label limit, is dropped (CoreDNS plugin/kubernetes/object/endpoint.go).
         targetName: targetName.length < 64 ? targetName : '',
         zone: keepsZones ? (zones.get(address) ?? '') : '',
       })

@@ -7,6 +7,7 @@ import type { ZoneIndex } from './zone-index.ts'
 
 /** One observation of `coredns_kubernetes_dns_programming_duration_seconds`. */
 export interface ProgrammingLatency {
+  /** The metric's label. It is `headless_with_selector` for any headless Service; the selector is not checked. */
   readonly serviceKind: 'cluster_ip' | 'headless_with_selector'
   readonly seconds: number
 }
@@ -17,8 +18,8 @@ export interface ProgrammingLatency {
 const triggerAnnotation = 'endpoints.kubernetes.io/last-change-trigger-time'
 
 /**
- * Returns how long an EndpointSlice change took to reach the index, or `undefined` if its Service or trigger time is
- * unknown.
+ * Returns the time from an EndpointSlice's trigger time to `nowMs`, or `undefined` if its Service or trigger time is
+ * unknown. Call it right after applying the slice to `index`, the store of cluster objects from which DNS answers.
  */
 export function programmingLatency(index: ZoneIndex, slice: KubeObject, nowMs: number): ProgrammingLatency | undefined {
   const { namespace = '', labels = {}, annotations = {} } = slice.metadata ?? {}

@@ -1,11 +1,11 @@
-// Divides the daemon's memory limit among the structures that grow with traffic. The remainder is left for the runtime,
-// the cluster's objects and uncollected garbage. The file also defines `ByteBudget`, which tracks the use of one such
-// part. Bytes are reserved from it directly with `take`, or through a `holder`, whose reservations can be evicted.
+// Bounds the memory of the DNS server. `ByteBudget` counts the bytes that are reserved against one limit.
+// `divideMemory` divides the process's memory limit among the structures that grow with traffic, and leaves the
+// remainder for the runtime, the cluster's objects and uncollected garbage.
 
 import { createFairHolder, type FairHolder, type HolderState } from './fair-holder.ts'
 import { WaitingList } from './waiting-list.ts'
 
-/** A part of a `ByteBudget` that is guaranteed to one user, so that other shares cannot use it up. @beta */
+/** A part of a `ByteBudget` that other shares cannot use up. The deprecated `ByteBudget.share` creates it. @beta */
 export interface BudgetShare {
   /** Reserves bytes. Returns false and reserves nothing if they do not fit. */
   take(bytes: number): boolean
@@ -14,7 +14,12 @@ export interface BudgetShare {
   close(): void
 }
 
-/** A memory budget that several users reserve bytes from. @beta */
+/**
+ * A memory budget that several users reserve bytes from. Bytes reserved with `take` stay reserved until they are
+ * released. Bytes reserved through a `holder` can also be evicted to make room for another holder.
+ *
+ * @beta
+ */
 export class ByteBudget {
   readonly total: number
   private free: number
@@ -48,8 +53,8 @@ export class ByteBudget {
   }
 
   /**
-   * Creates a share. Half of the budget is divided among the shares by weight, and guaranteed to them. The other half
-   * is first come, first served.
+   * Creates a share. Half of the budget is divided among the shares by weight, and no share can take another's part.
+   * The other half is first come, first served. Direct calls of `take` and holders ignore these guarantees.
    *
    * @deprecated Since 0.2.0. Use `holder`: an idle share keeps memory that a busy one needs.
    */
@@ -88,7 +93,7 @@ export class ByteBudget {
 export interface MemoryLimits {
   /** The total for all `cache` plugins. */
   readonly cacheBytes: number
-  /** The total for the pre-encoded responses of all listeners. */
+  /** The total for the response bytes that all listeners store to answer repeated queries without running plugins. */
   readonly hotBytes: number
   /** Queries that wait for an upstream. */
   readonly pendingQueries: ByteBudget
@@ -105,7 +110,7 @@ export interface MemoryLimits {
 const kibibyte = 1024
 const mebibyte = 1024 * kibibyte
 
-/** Divides a process's memory limit among caches, waiting queries and connections. The default is 4 GiB. @beta */
+/** Divides a process's memory limit among caches, waiting queries and connections. It defaults to 4 GiB. @beta */
 export function divideMemory(limitBytes: number = 2 ** 32): MemoryLimits {
   return {
     cacheBytes: limitBytes / 10,

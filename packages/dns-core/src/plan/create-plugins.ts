@@ -7,7 +7,7 @@ import { orderPlugins } from './order-plugins.ts'
 
 /**
  * Returns the plugins of an extension file. `extension` is the file's default export: a function that takes `pluginKit`
- * and returns a plugin or a list of plugins.
+ * (`definePlugin` and helpers for writing plugins) and returns a plugin or a list of plugins.
  *
  * @throws Error if the export or its plugins are invalid
  */
@@ -19,6 +19,8 @@ export function createPlugins(extension: unknown): readonly PluginDefinition<unk
   }
   const result: unknown = extension(pluginKit)
   const plugins = [result].flat() as PluginDefinition<unknown>[]
+  // A result of `definePlugin` is recognized by two members: `before`, the name of the plugin that it precedes in the
+  // plugin chain, and `configure`, which parses its Corefile directive.
   if (!plugins.every((plugin) => typeof plugin?.before === 'string' && typeof plugin.configure === 'function')) {
     const found = describeResult(result)
     throw new Error(

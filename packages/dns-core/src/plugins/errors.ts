@@ -1,5 +1,8 @@
 // The `errors` plugin: logs the errors of later plugins. Errors that match a `consolidate` pattern are counted, and
 // logged as one summary for each period.
+//
+// `input.fail` rejects the Corefile but does not throw, so parsing continues with placeholder values. `ports` gives the
+// plugin its log and timers. `whenReady` is `then` for a value that may not be a promise.
 
 import { printGoDuration as goDuration } from '@kubewire/kube-model'
 import type { Plugin } from '../chain/plugin.ts'
@@ -19,6 +22,7 @@ interface Consolidation {
   /** The pattern as written in the Corefile. */
   readonly text: string
   readonly level: 'warning' | 'error' | 'info' | 'debug'
+  /** `show_first`: the first error of each period is also logged in full. */
   readonly showsFirst: boolean
 }
 
@@ -56,7 +60,7 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
           consolidations.push(consolidationOf(input, line))
           continue
         }
-        // `stacktrace` takes no argument, so an argument after it is reported as an unknown property.
+        // The only other valid line is a bare `stacktrace`. For `stacktrace foo`, the unknown property is `foo`.
         const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
         if (unknownToken === undefined) continue
         // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
@@ -104,6 +108,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
   const summarize = (rule: Consolidation): void => {
     const count = periods.get(rule)?.count ?? 0
     periods.delete(rule)
+    // Skip the summary if the period's only error has already been logged in full.
     const loggedCount = rule.showsFirst ? 1 : 0
     if (count <= loggedCount) return
     ports.log(
@@ -127,7 +132,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
   return {
     handle(query, context) {
       return whenReady(context.next(query), (outcome) => {
-        // If `rewrite` has turned a failure into a reply, the error is in `answeredBy.error`.
+        // The `rewrite` plugin can turn a failure into a reply. It then leaves the error in `answeredBy.error`.
         const error = outcome.kind === 'fail' ? outcome.error : context.answeredBy.error
         if (error === undefined) return outcome
         const level = countError(error)
@@ -140,9 +145,9 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
         return outcome
       })
     },
-    // This plugin always calls the next one (`isWrapper`) and changes no answer (`isTransparent`), whatever the name
-    // (`treatsAlike`). The server may therefore bypass it with pre-encoded responses, or give it records in wire format
-    // (`acceptsEncoded`).
+    // These four members let the server optimize. The plugin changes no answer (`isTransparent`), so the server may
+    // resend stored responses without calling it. It always calls the next plugin (`isWrapper`), does not need the
+    // records decoded (`acceptsEncoded`), and treats all names the same (`treatsAlike`).
     isTransparent: true,
     isWrapper: true,
     acceptsEncoded: true,

@@ -1,4 +1,6 @@
-// The `header` plugin: sets or clears the AA, RA and RD flags of queries and replies.
+// The `header` plugin: sets or clears the AA, RA and RD flags of queries and replies, as in `response set aa ra`.
+//
+// `input.fail` rejects the Corefile, and `input.failPlain` does so without a file position. Neither throws.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -23,13 +25,14 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
     query: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the query.' },
     response: { min: 2, max: 9, syntax: 'set|clear FLAG...', summary: 'Flags of the reply.' },
   },
-  // `configure` validates the lines of the block itself, with its own error messages.
+  // `configure` validates the lines of the block, with CoreDNS's messages. `properties` only documents them.
   checksItself: true,
   // COMPAT: only the first directive that has rules is used (CoreDNS plugin/header/setup.go).
   configure(input) {
     for (const { block = [] } of input.directives) {
       if (block.length > 0) return block.flatMap((line) => rulesOfLine(input, line))
     }
+    // No `header` directive has a rule, which is an error.
     const last = input.directives[input.directives.length - 1]
     if (last !== undefined)
       input.fail(`Wrong argument count or unexpected line ending after '${last.end.text}'`, last.end)
@@ -40,10 +43,12 @@ export const header: PluginDefinition<readonly FlagRule[]> = definePlugin({
       const queryRules = rules.filter((rule) => rule.appliesTo === 'query')
       const responseRules = rules.filter((rule) => rule.appliesTo === 'response')
       const modified = queryRules.reduce(applyToQuery, query)
-      // The reply copies RD from the modified query, which is the one that later plugins saw.
+      // The server normally copies RD from the client's query to the response. If a rule changed RD in the query, the
+      // response must have the changed value instead.
       const rdOverride =
         modified.recursionDesired === query.recursionDesired ? {} : { recursionDesired: modified.recursionDesired }
       return whenReady(context.next(modified), (outcome) => {
+        // A failure is an rcode without a reply; the server builds one later. `response` rules do not apply to it.
         if (outcome.kind === 'fail') return { ...outcome, ...rdOverride }
         return editReply(outcome, (reply) => responseRules.reduce(applyToReply, { ...reply, ...rdOverride }))
       })
@@ -71,7 +76,7 @@ function rulesOfLine(input: ConfigureInput, { name, args }: Directive): FlagRule
   })
 }
 
-/** Applies a rule to a query. A query has no AA or RA flag, so only RD has an effect. */
+/** Applies a rule to a query. AA and RA have no meaning in a query, so only RD has an effect. */
 function applyToQuery(query: Query, { flag, value }: FlagRule): Query {
   return flag === 'rd' ? { ...query, recursionDesired: value } : query
 }

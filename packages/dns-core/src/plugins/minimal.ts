@@ -14,9 +14,12 @@ export const minimal: PluginDefinition<null> = definePlugin({
   configure: () => null,
   create: () => ({
     handle(query, context) {
+      // Run the later plugins, and edit their outcome, which may or may not be a promise.
       return whenReady(context.next(query), (outcome) => {
+        // Negative answers, delegations and errors are not of the class `success`, and keep all their sections.
         if (outcome.kind !== 'reply' || classifyReply(query, outcome.reply) !== 'success') return outcome
-        // COMPAT: the reply's own OPT record is an additional record, so it is removed too.
+        // COMPAT: CoreDNS also removes the OPT record that a later plugin attached, since it is in the additional
+        // section. Here that record is stored in three separate fields, which are omitted from `rest`.
         const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = outcome.reply
         return replied({ ...rest, authority: [], additional: [] })
       })

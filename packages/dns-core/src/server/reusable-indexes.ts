@@ -1,6 +1,7 @@
-// Makes the `previous` option of `createResolver` cheap. A new resolver takes over the previous one's zone indexes (the
-// lookup tables of Services, endpoints and Pods), and applies only the changed objects. If the previous resolver is
-// queried again, it rebuilds its indexes.
+// Avoids indexing the whole cluster again after each change. A resolver (`createResolver`) answers DNS queries from a
+// snapshot, a fixed set of cluster objects, through indexes: lookup tables of its Services, endpoints and Pods. The
+// resolver for a newer snapshot can take over the previous one's indexes, and apply only the changed objects. If the
+// previous resolver is queried again, it rebuilds its indexes.
 
 import { type ClusterSnapshot, emptySnapshot, type KubeObject, keyOf, objectKey } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
@@ -19,7 +20,7 @@ export class ReusableIndexes {
   readonly #snapshot: ClusterSnapshot
   /** Keyed by the JSON of the arguments of `open`. */
   readonly #filled = new Map<string, FilledIndex>()
-  /** For each collection, the position of each object in the input, by key. It is built on first use. */
+  /** For each list of the snapshot, such as `services`, the position of each object in it. Built on first use. */
   readonly #positionsByCollection = new Map<keyof ClusterSnapshot, ReadonlyMap<string, number>>()
 
   constructor(snapshot: ClusterSnapshot, previous?: ReusableIndexes) {
@@ -33,13 +34,15 @@ export class ReusableIndexes {
   }
 
   /**
-   * Implements `Ports.sharedIndex`. The returned index always reflects this resolver's objects, even after a later
-   * resolver takes over the underlying one. With `keepsZones`, the index stores each endpoint's topology zone.
+   * Returns the index that a plugin answers from. It is a wrapper that finds or rebuilds the real index on each lookup,
+   * so lookups reflect this resolver's objects even after a later resolver has taken that index over. With
+   * `keepsZones`, the index stores each endpoint's topology zone. `close` has nothing to release.
    */
   open(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void } {
     const key = JSON.stringify([request, keepsZones])
     const currentIndex = (): ZoneIndex => this.#index(key, request, keepsZones)
     const index: ZoneIndex = {
+      // The SOA serials of the zones. Unlike the lookups below, this keeps referring to the first real index.
       serials: currentIndex().serials,
       apply: (change, nowMs) => currentIndex().apply(change, nowMs),
       // A resolver's objects never change, so the index is always synced and has no changes to report.
@@ -71,13 +74,13 @@ export class ReusableIndexes {
       snapshot: emptySnapshot,
     }
     if (snapshot === this.#snapshot) return index
-    // A resolver has no clock.
+    // The time of a change is used only for SOA serials. A snapshot has no such time, so the serials stay 0.
     const nowMs = 0
     for (const [kind, collection] of watchedCollections) {
       if (request.kinds[kind] === undefined) continue
       const { gone, added } = changedObjects<KubeObject>(snapshot[collection], this.#snapshot[collection])
       // A changed object is in both lists. It is removed before it is added again, because the index ignores an update
-      // with the same resourceVersion.
+      // with the same resourceVersion. `applyObject` removes an object when it is given only the name.
       for (const object of gone) applyObject(index, request, kind, nameOf(object), nowMs)
       for (const object of added) applyObject(index, request, kind, { object, ...nameOf(object) }, nowMs)
     }
@@ -86,8 +89,8 @@ export class ReusableIndexes {
   }
 
   /**
-   * Sorts values into the order of the input objects. The index lists them in order of change, which must not affect
-   * answers.
+   * Sorts values into the order of their objects in the snapshot. The index lists them in the order in which they
+   * changed, but a reused index must give the same answers as a new one.
    */
   #inOrder<T extends ReturnType<typeof nameOf>>(collection: keyof ClusterSnapshot, values: Iterable<T>): readonly T[] {
     const list = [...values]

@@ -8,7 +8,7 @@ import { maxLabelBytes } from './layout.ts'
 export type NameOffsets = Map<string, number>
 
 /** A pointer can address only the first 16 KiB of a message (RFC 1035 §4.1.4). */
-const maxPointer = 16384
+const pointerOffsetLimit = 16384
 
 const dotCode = 46
 const backslashCode = 92
@@ -17,8 +17,10 @@ const backslashCode = 92
  * Writes an absolute name and returns the offset after it. Returns -1 if it would exceed `limit`, or a label is empty
  * or too long.
  *
- * @param offsets - the names written so far; `undefined` disables compression
- * @param mayCompress - whether this name may be compressed (RFC 2782 and RFC 3597 forbid it for newer types)
+ * @param name - the name as zone-file text, such as `www.example.org.`, in which `\.` and `\046` are escapes
+ * @param offsets - the suffixes written so far, to which this name's are added; `undefined` disables compression
+ * @param mayCompress - whether this name may be compressed (RFC 2782 and RFC 3597 forbid it in the data of SRV and
+ *   newer record types). Even if it may not, later names can point to it.
  */
 export function writeName(
   bytes: Uint8Array,
@@ -35,7 +37,7 @@ export function writeName(
     if (offsets !== undefined) {
       const knownOffset = offsets.get(rest)
       if (knownOffset === undefined) {
-        if (at < maxPointer) offsets.set(rest, at)
+        if (at < pointerOffsetLimit) offsets.set(rest, at)
       } else if (mayCompress) {
         if (at + 2 > limit) return -1
         // A pointer is the offset with its two high bits set.
@@ -61,8 +63,8 @@ function isPlainName(name: string): boolean {
 }
 
 /**
- * The fast path for a name without escapes or compression: copies it in one pass, replacing each dot with the next
- * label's length.
+ * The fast path for a name without escapes or compression: copies it in one pass, shifted by one byte. At each dot, the
+ * length of the label that just ended is written in front of that label, at `lengthAt`: `ab.c.` gives `2 a b 1 c 0`.
  */
 function writePlainName(bytes: Uint8Array, start: number, limit: number, name: string): number {
   if (start + name.length + 1 > limit) return -1

@@ -1,6 +1,6 @@
 // The fast path for upstream responses: validates one without decoding its records, so that they can be relayed as
-// bytes. It accepts only the usual positive and negative responses to A and AAAA queries. exchange-result.ts passes all
-// others to `decodeMessage`.
+// bytes. It accepts only the usual positive and negative responses to A and AAAA queries. The caller passes all others
+// to the full decoder, `decodeMessage`.
 
 import type { Name } from '../message/name.ts'
 import { rcode, rrType } from '../message/record-types.ts'
@@ -25,20 +25,20 @@ import {
 } from './layout.ts'
 import { readName, readUint16, readUint32 } from './reader.ts'
 
-/** A message whose records are in `encoded` instead of its sections. */
+/** A message whose section lists are empty. `encoded` holds its bytes and a summary of its records instead. */
 export interface ScannedResponse extends Message {
   readonly encoded: EncodedRecords
 }
 
-/** Larger responses go to the full decoder. */
+/** The EDNS UDP size that DNS Flag Day 2020 recommends. Larger responses go to the full decoder. */
 const maxMessageBytes = 1232
 /** The five 32-bit numbers that end a SOA record. */
 const soaNumberBytes = 20
 const emptyList: readonly never[] = []
 
 /**
- * Indexed by offset in the message that is being scanned. Where a label starts, it holds the uncompressed length of the
- * name from that label on. Elsewhere it holds 0.
+ * Scratch space for validating compression pointers, indexed by offset in the message and cleared for each scan. Where
+ * a scanned label starts, it holds the uncompressed length of the name from that label on. Elsewhere it holds 0.
  */
 const nameLengths = new Uint8Array(maxMessageBytes)
 
@@ -75,15 +75,20 @@ export function scanResponse(bytes: Uint8Array): ScannedResponse | undefined {
   return message
 }
 
-/** Accepts a CNAME chain from the question's name that ends either in addresses or in one SOA record. */
+/**
+ * Scans the answer and authority sections. They must be a CNAME chain from the question's name, possibly empty, that
+ * ends either in addresses or in one SOA record. Returns `undefined` for anything else.
+ */
 function scanRecords(bytes: Uint8Array, start: number, addressType: number): EncodedRecords | undefined {
   const answerCount = readUint16(bytes, answerCountOffset)
   const addressBytes = addressType === rrType.A ? 4 : 16
   const aliases: Name[] = []
   let addressCount = 0
+  // The minimum starts at the largest valid TTL (RFC 2181 §8).
   let leastTtlSeconds = 2 ** 31 - 1
   // A compression pointer is a 16-bit number: `pointerTag` (the two high bits) plus the offset of a name.
-  // Each owner must be a pointer to the current name of the chain, which is at first the question's name.
+  // Each record's owner name must be a pointer to the current name of the chain. At first that is the question's name,
+  // which directly follows the header.
   let ownerPointer = pointerTag | headerBytes
   let end = start
   for (let i = 0; i < answerCount; i++) {
@@ -129,7 +134,7 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
 /**
  * Validates a name, records its labels in `nameLengths`, and returns the offset after it, or -1 if it is invalid. A
  * pointer must lead to a label of an earlier name. One that points into the header, a TTL or an address would change
- * its meaning when those are rewritten. A `start` of -1 gives -1.
+ * its meaning when the server rewrites those for a client. A `start` of -1 gives -1.
  */
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start
@@ -155,7 +160,10 @@ function pointedNameLength(bytes: Uint8Array, at: number, limit: number): number
   return target >= 0 && target < limit ? (nameLengths[target] as number) : 0
 }
 
-/** Reads an OPT record, but only if it has version 0, no options and no extended response code. */
+/**
+ * Reads an OPT record, but only if it has version 0, no options and no extended response code. Its fields are at these
+ * offsets (RFC 6891 §6.1.2): name 0, type 1, UDP size 3, extended code 5, version 6, flags 7, length of the options 9.
+ */
 function readEmptyOpt(bytes: Uint8Array, at: number): Message['edns'] {
   if (at + emptyOptBytes > bytes.length) return undefined
   const hasRootName = bytes[at] === 0

@@ -1,7 +1,7 @@
 // Parses and prints the zone-file text of the less common ("rare") record types: DNSSEC, SSHFP, TLSA, CAA and RP (RFC
-// 4034, 5155, 4255, 6698, 8659, 1183). `wire/rare-record.ts` converts their data to and from bytes. If it cannot,
-// print-record.ts falls back to the generic form of RFC 3597. That conversion uses the npm package dns-packet, so the
-// parsed data has the fields of its record objects.
+// 4034, 5155, 4255, 6698, 8659, 1183). The conversion has two steps. This file converts between text and the record
+// objects of the npm package dns-packet, and `encodeRareData` and `decodeRareData` use that package to convert between
+// those objects and wire format.
 
 import type { Name } from '../message/name.ts'
 import { typeName, typeNumber } from '../message/record-types.ts'
@@ -36,11 +36,13 @@ interface RareInput {
   toAbsolute(text: string): Name | undefined
 }
 
+/** The parser of each type. It reads the fields in zone-file order, and returns `undefined` if one is invalid. */
 const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
   CAA({ tokens }) {
     const [flags] = numbersOf(tokens, [8]) ?? []
     const [, tag = '', value] = tokens
     if (flags === undefined || value === undefined || tokens.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
+    // `unescapeText` returns one character for each byte, but dns-packet takes a string that it encodes as UTF-8.
     const text = Buffer.from(unescapeText(value), 'latin1').toString('utf8')
     // Any tag is valid, but dns-packet's type lists only a few.
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
@@ -67,6 +69,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
   },
   NSEC3({ tokens }) {
     const [algorithm, flags, iterations] = numbersOf(tokens, [8, 8, 16]) ?? []
+    // `-` stands for an empty salt (RFC 5155 §3.3).
     const salt = tokens[3] === '-' ? Buffer.alloc(0) : hexOf(tokens.slice(3, 4))
     const nextDomain = base32Of(tokens[4] ?? '')
     const rrtypes = typesOf(tokens.slice(5))
@@ -91,6 +94,7 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
     if (signersName === undefined || signature === undefined) return
     const numbers = { algorithm, labels, originalTTL, expiration, inception, keyTag }
+    // dns-packet accepts any record type by its number, in the form `UNKNOWN_N`.
     return { kind: 'RRSIG', data: { typeCovered: `UNKNOWN_${covered}`, ...numbers, signersName, signature } }
   },
   SSHFP({ tokens }) {
@@ -142,7 +146,7 @@ function printRare({ kind, data }: RareData): string {
   }
 }
 
-/** Parses the leading tokens as unsigned numbers of the given bit widths. */
+/** Parses the leading tokens as unsigned numbers of the given bit widths. Returns `undefined` if one is invalid. */
 function numbersOf(tokens: readonly string[], bits: readonly number[]): number[] | undefined {
   const values = bits.map((_, i) => (/^[0-9]{1,10}$/.test(tokens[i] ?? '') ? Number(tokens[i]) : Number.NaN))
   return values.every((value, i) => value < 2 ** (bits[i] ?? 0)) ? values : undefined
@@ -165,7 +169,7 @@ function base64Of(tokens: readonly string[]): Buffer | undefined {
 /** The base32hex alphabet (RFC 4648 §7), used without padding. */
 const base32Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUV'
 
-// In both conversions, the lowest `bits` bits of `value` have been read but not yet written.
+// In `base32Of` and `base32Text`, the lowest `bits` bits of `value` have been read but not yet written.
 function base32Of(text: string): Buffer | undefined {
   if (!/^[0-9A-Va-v]{2,400}$/.test(text)) return undefined
   let [bits, value] = [0, 0]

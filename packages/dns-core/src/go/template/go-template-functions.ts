@@ -1,5 +1,5 @@
-// The built-in functions of Go's text/template except `call`, plus the `parseInt` that CoreDNS's template plugin adds.
-// go-template.ts looks them up by name.
+// The functions that a Corefile can call in the `template` plugin, whose records are written in Go's text/template
+// language. They are Go's built-in functions except `call`, plus the `parseInt` that CoreDNS adds.
 
 import { compareText } from '@kubewire/kube-model'
 import { Buffer } from '../../wire/buffer.ts'
@@ -23,8 +23,10 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     return Buffer.byteLength(String(value))
   },
   not: ([value]) => !isTrue(value),
+  // As in Go, `and` returns its first false argument and `or` its first true one, or else the last argument.
   and: (args) => args.find((arg) => !isTrue(arg)) ?? args[args.length - 1],
   or: (args) => args.find(isTrue) ?? args[args.length - 1],
+  // `eq a b c` means that a equals b or a equals c.
   eq: ([first, ...others]) => {
     for (const other of others) checkComparable(first, other)
     return others.includes(first)
@@ -54,7 +56,7 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     encodeURIComponent(concatenate(args))
       .replaceAll('%20', '+')
       .replaceAll(/[!'()*]/g, percentEscape),
-  // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates. `bits` is ignored.
+  // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates. A third argument is ignored.
   parseInt: ([text, base]) => {
     const digits = String(text)
     const radix = Number(base)
@@ -82,9 +84,9 @@ function elementAt(collection: TemplateValue, key: TemplateValue): TemplateValue
     throw new Error(`can't index item of type ${typeof collection}`)
   if (typeof key !== 'string')
     throw new Error(`value has type ${typeof key === 'number' ? 'int' : typeof key}; should be string`)
-  // COMPAT: a missing map key yields the zero value, which is an empty string for every map that templates can access.
   const found = (collection as TemplateObject)[key]
   // A member may be a function, which computes the value on demand.
+  // COMPAT: a missing map key yields Go's zero value, which is an empty string for every map that templates can access.
   return typeof found === 'function' ? found() : (found ?? '')
 }
 
@@ -124,6 +126,7 @@ function percentEscape(character: string): string {
 function formatText(format: string, args: readonly TemplateValue[]): string {
   let argIndex = 0
   return format.replaceAll(
+    // Matches `%[flags][width][.precision]verb`, such as `%-8.3s`.
     /%([-+0 #]*)([0-9]*)(?:\.([0-9]+))?(.)/gs,
     (_, flags: string, width: string, precision, verb: string) => {
       if (verb === '%') return '%'

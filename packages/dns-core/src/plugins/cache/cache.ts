@@ -1,8 +1,8 @@
 // The `cache` plugin: caches the replies of later plugins, with prefetch and serve-stale. Unlike in CoreDNS:
 // - An entry is evicted as soon as cluster data that it depends on changes. An *eviction key*, such as
 //   `NAMESPACE/SERVICE`, names such data.
-// - The server may store the bytes of a hit ("pre-encode" it), and resend them without running the plugin chain, for as
-//   long as an `ItemResendPermit` allows.
+// - The server may keep the bytes of a response (a *pre-encoded response*) and resend them without running the plugin
+//   chain. It does so for the kubernetes plugin's answers, and for cache hits while an `ItemResendPermit` allows it.
 //
 // `ports` is the plugin's interface to the clock, timers and metrics. `context.answeredBy` carries information about
 // the current reply between the plugins and the server. `whenReady` is `then` for a value that may not be a promise.
@@ -45,8 +45,9 @@ export const cache: PluginDefinition<CacheConfig> = definePlugin({
   args: { min: 0, max: Number.POSITIVE_INFINITY },
   properties: cacheProperties,
   isOnce: true,
+  // COMPAT: the errors of `configure` are printed without a file position.
   hasPlainProblems: true,
-  // COMPAT: CoreDNS reports an unknown cache property with this message.
+  // COMPAT: CoreDNS reports an unknown cache property with this message. `%` stands for the property's name.
   unknownProperty: "Wrong argument count or unexpected line ending after '%'",
   configure: configureCache,
   create: (config, ports) => createCache(config, ports),
@@ -77,10 +78,11 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
       ports.metrics.add('coredns_cache_hits_total', cacheTypeLabels(state, context, cacheTypeOf(item.replyClass)))
       return serveItem(state, item, reply, query, context)
     },
-    // The server may bypass the cache with the kubernetes plugin's pre-encoded responses. This is safe for a reply that
-    // the cache does not store, because the cache only sets its TTL, to the same value each time. Stored replies are
-    // marked `isCacheable`, and the cache decides how long they are resent.
+    // Lets the server skip this plugin when it has a pre-encoded response of the kubernetes plugin. That is safe if the
+    // cache does not store the reply, because it then only sets the TTL, to the same value each time. A reply that the
+    // cache does store is marked `answeredBy.isCacheable`, and the cache decides how long it may be resent.
     isTransparent: true,
+    // Later plugins may return records in wire format (`Reply.encoded`) instead of decoding them.
     acceptsEncoded: true,
     // One pre-encoded NXDOMAIN may answer for all names below `suffix`, unless one of the cache's zones is at or below
     // `suffix`.
@@ -88,6 +90,7 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
     // Once all plugins of the block exist, subscribe to the cluster changes that they see.
     join(plugins) {
       const report = (count: number): void => ports.metrics.add('kubewire_cache_changes_total', [], count)
+      // The zones of the `k8s_external` plugin, whose answers also depend on Services.
       const externalZones = plugins.flatMap(({ plugin }) => (isExternal(plugin) ? plugin.externalZones : []))
       for (const { plugin } of plugins) if (isKubernetes(plugin)) store.follow(plugin, externalZones, report)
       state.watchingPlugins = subscribeToWatchingPlugins(plugins, (evictionKey) => report(store.drop([evictionKey])))
@@ -95,10 +98,10 @@ function createCache(config: CacheConfig, ports: Ports): Plugin {
   }
 }
 
-/** Reports whether the index of the kubernetes plugin shows that an ancestor of the name does not exist. */
+/** Reports whether this is an A or AAAA query below a cluster name that the kubernetes plugin knows not to exist. */
 function isBelowMissingName(name: string, type: number, server: Context['server']): boolean {
-  // Both fields give access to that index: `hot` for direct queries, and `searched` for those that `autopath`
-  // generates.
+  // Both fields hold the kubernetes plugin's cluster data, if its responses may be pre-encoded: `hot` for the queries
+  // of clients, and `searched` for those that `autopath` generates.
   const cluster = server.hot ?? server.searched
   return cluster !== undefined && coveringAncestorOf(name, type, cluster) !== undefined
 }
@@ -248,7 +251,8 @@ function queryAndStore(
       return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
     }
     if (outcome.kind === 'fail') {
-      // An error response uses the RD flag that the query had before the cache, so discard any change by later plugins.
+      // A later `header` plugin may have overridden the RD flag. Remove that override, so that the error response
+      // copies RD from the query as the cache received it.
       if (outcome.recursionDesired === undefined) return outcome
       const { recursionDesired: _rd, ...failure } = outcome
       return failure
@@ -306,8 +310,9 @@ function evictionKeysOf(state: CacheState, query: Query, reply: Reply, aliases: 
 }
 
 /**
- * Reports whether a new success removes a stored denial (NXDOMAIN or NODATA), which would otherwise hide it. It does if
- * it comes from a background refresh. With `prefer_positive`, it does if it contains the queried type.
+ * Reports whether storing a success removes the denial (such as NXDOMAIN) that is stored for the same question. The two
+ * are kept in separate caches, and the denial is normally served first. By default, only a background refresh removes
+ * it. With `prefer_positive`, any reply that contains the queried type does.
  */
 function replacesDenial(config: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
   if (config.prefersPositive) return isPositiveAnswer(query, reply)
@@ -374,6 +379,7 @@ class ItemResendPermit implements ResendPermit {
   }
 }
 
+/** Counts a hit toward the `prefetch` threshold. The count restarts after more than `gapMs` without a hit. */
 function countHit({ prefetch }: CacheConfig, item: CacheItem, nowMs: number): void {
   if (prefetch === undefined || prefetch.hits <= 0) return
   item.hits = nowMs - item.lastHitMs > prefetch.gapMs ? 1 : item.hits + 1

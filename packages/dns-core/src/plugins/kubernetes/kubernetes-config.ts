@@ -31,6 +31,7 @@ export interface KubernetesConfig {
 
 const unlimited = Number.POSITIVE_INFINITY
 
+/** The properties allowed in the directive's block. `min` and `max` limit the number of arguments of each. */
 export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
   endpoint: { min: 1, max: unlimited, syntax: 'URL', summary: 'URL of the API server when no kubeconfig is given.' },
   tls: { min: 3, max: 3, syntax: 'CERT KEY CACERT', summary: 'Client certificate for `endpoint`.' },
@@ -58,6 +59,7 @@ export const kubernetesProperties: { readonly [name: string]: PropertySpec } = {
     summary: 'How IP-based Pod names are answered, default disabled.',
   },
   endpoint_pod_names: { min: 0, max: 0, syntax: '', summary: 'Uses the Pod name for endpoints without a hostname.' },
+  // `ttl` and `startup_timeout` accept extra arguments, but only the first is used.
   ttl: { min: 1, max: 99, syntax: 'N', summary: 'TTL of records in seconds, 0 to 3600, default 5.' },
   noendpoints: {
     min: 0,
@@ -136,7 +138,8 @@ function watchedKinds(settings: {
 }): WatchRequest['kinds'] {
   const scope = (labelSelector: string, fieldSelector = ''): WatchScope => ({ labelSelector, fieldSelector })
   const activePodSelector = 'status.phase!=Succeeded,status.phase!=Failed,status.phase!=Unknown'
-  // Select the EndpointSlices of ServiceImports: those that have the label `importedServiceLabel`, with any value.
+  // `ImportedSlice` is not an API kind. It is a second watch of EndpointSlices, for those that back a ServiceImport.
+  // They have the label `multicluster.kubernetes.io/service-name` (`importedServiceLabel`), with any value.
   const importedSliceSelector =
     settings.labels === '' ? importedServiceLabel : `${settings.labels},${importedServiceLabel}`
   return {
@@ -184,6 +187,7 @@ function podModeOf(input: ConfigureInput, line: Directive | undefined): PodMode 
 function ttlOf(input: ConfigureInput, line: Directive | undefined): number {
   const token = line?.args[0]
   if (token === undefined) return 5
+  // `plainInteger` reports a malformed number through `failPlain`, and then returns `undefined`.
   const ttl = plainInteger(input, token) ?? 5
   if (ttl < 0 || ttl > 3600) input.fail(`ttl must be in range [0, 3600]: ${ttl}`, token)
   return ttl
@@ -242,6 +246,7 @@ function kubeconfigOf(file: string, context: string | undefined): NonNullable<Cl
   return context === undefined ? { file } : { file, context }
 }
 
+/** Returns a property's integer, or 0 if the property is absent. Errors are worded like those of Go's strconv.Atoi. */
 function nonNegativeInteger(input: ConfigureInput, line: Directive | undefined, name: string): number {
   if (line === undefined) return 0
   const text = line.args[0]?.text ?? ''
