@@ -1,6 +1,8 @@
-// Runs one DNS test case, for `kubewire test` and the conformance suites. It starts a server, sends the queries, then
-// applies each step and sends the step's queries. Each query yields one `ProbeResult`, in which `probe` is the query's
-// label. A "bench" is the factory that starts the server, either in this process or as a real daemon.
+// Runs one DNS test case, for `kubewire test` and the conformance suites. A case has initial queries, followed by
+// steps. A step applies or deletes cluster objects, and then sends its own queries.
+//
+// A "bench" is the factory that starts the server under test, either in this process or as a real daemon. Each query
+// yields one `ProbeResult`, whose `probe` field is a label such as `steps[0].queries[1] example.org. A`.
 
 import type { CaseFile, ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -30,8 +32,8 @@ export async function runDnsCase(
     }))
   }
   try {
-    // Maps each query's text (`q`) to the SOA serial in its last reply, with which `expect.serial` compares the next
-    // one.
+    // A query can expect the SOA serial to have increased or stayed the same since the last reply to the same question.
+    // This map holds those last serials by `q`, the question in the form `NAME TYPE`.
     const serials = new Map<string, number | undefined>()
     const results = await runQueries(server, scenario.queries, '', serials)
     for (const [stepIndex, step] of scenario.steps.entries()) {
@@ -47,11 +49,11 @@ export async function runDnsCase(
 
 /** The timing of a step on a real server. */
 const stepTimes = {
-  /** Exceeds one second, because SOA serials count seconds. */
+  /** A SOA serial is the time of the last change in seconds, so a change within the same second would not raise it. */
   pauseBeforeChangeMs: 1100,
   firstQueryDelayMs: 1000,
   retryIntervalMs: 100,
-  /** Counted from the change. */
+  /** How long after the change a failed attempt is still retried. */
   retryDeadlineMs: 2000,
 }
 

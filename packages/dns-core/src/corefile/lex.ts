@@ -1,5 +1,6 @@
-// Splits Corefile text into tokens for parse.ts, as the caddyfile lexer of CoreDNS does. Environment variables are
-// expanded afterwards, in each token.
+// Splits Corefile text into tokens for parse.ts, as the caddyfile lexer of CoreDNS does. Whitespace separates tokens,
+// double quotes enclose a token that may contain whitespace, and `#` starts a comment. The parser then expands the
+// environment variables in each token with `expandEnvironment`.
 
 import type { DirectiveToken } from './directive.ts'
 
@@ -15,7 +16,7 @@ export function lexCorefile(text: string, file: string): Token[] {
   let state: 'space' | 'word' | 'quoted' | 'comment' = 'space'
   let line = 1
   let tokenLine = 1
-  // A quoted token can span several lines.
+  // A token starts a line unless the previous token ended on that line. A quoted token can end below its first line.
   let previousTokenEndLine = 0
   const endToken = (): void => {
     tokens.push({ text: value, file, line: tokenLine, startsLine: tokenLine !== previousTokenEndLine })
@@ -35,7 +36,9 @@ export function lexCorefile(text: string, file: string): Token[] {
       continue
     }
     if (/\s/.test(c)) {
-      // COMPAT: a # inside a token drops the rest of that token, not the rest of the line (caddyfile lexer).
+      // Whitespace ends the current token. Without a token, a newline ends the comment, if there is one.
+      // COMPAT: a # inside a token drops the rest of that token, not the rest of the line, so `a#b c` gives `a` and `c`
+      // (caddyfile lexer).
       if (value !== '') endToken()
       else if (c === '\n') state = 'space'
       if (c === '\n') line++
@@ -54,7 +57,10 @@ export function lexCorefile(text: string, file: string): Token[] {
   return tokens
 }
 
-/** Replaces `{$NAME}` and `{%NAME%}` with environment variables. A reference without a name is left unchanged. */
+/**
+ * Replaces `{$NAME}` and `{%NAME%}` with the value of the environment variable, or with nothing if it is not set. A
+ * reference without a name is left unchanged.
+ */
 export function expandEnvironment(text: string, environment: (name: string) => string | undefined): string {
   if (!text.includes('{')) return text
   const expand = (whole: string, name: string): string => (name === '' ? whole : (environment(name) ?? ''))

@@ -1,5 +1,5 @@
-// Converts the argument of `pluginKit.reply` to a `Reply`. A plugin may use the field names of `Reply` (`answer`) or
-// those of the dns-packet library (`answers`).
+// Implements `pluginKit.reply()`, with which a custom DNS plugin builds its `Reply`. The plugin may name the record
+// sections as `Reply` does (`answer`), or as the dns-packet library does (`answers`).
 
 import type { Answer } from 'dns-packet'
 import type { DnsRecord } from '../message/record.ts'
@@ -7,8 +7,8 @@ import { emptyReply, type Reply } from '../message/reply.ts'
 import { toDnsRecord } from '../packet/packet-record.ts'
 
 /**
- * The fields of a reply. Each section has a singular and a plural name, and accepts both dns-packet records and
- * `DnsRecord`s.
+ * The fields of a reply. Each section accepts both dns-packet records (`Answer`) and this package's `DnsRecord`s. If a
+ * section is given under both its singular and its plural name, the plural is used.
  */
 export type ReplyParts = Partial<Omit<Reply, 'answer' | 'authority' | 'additional'>> & {
   readonly [section in 'answers' | 'authorities' | 'additionals' | 'answer' | 'authority' | 'additional']?:
@@ -32,15 +32,15 @@ const replyFields: { readonly [field in keyof Reply]-?: unknown } = {
 /**
  * Builds a reply, which is authoritative by default.
  *
- * @throws Error if the argument is malformed, or if a misspelled key would silently drop data
+ * @throws Error if the argument is malformed, has only unknown keys, or has records under an unknown key
  */
 export function buildReply(parts: ReplyParts): Reply {
   if (typeof parts !== 'object' || Array.isArray(parts) || parts instanceof Promise)
     throw new Error('expected an object such as { answers: [record] } as the argument of reply()')
   const { answer, answers, authority, authorities, additional, additionals, ...rest } = parts
   const unknownEntries = Object.entries(rest).filter(([key]) => !Object.hasOwn(replyFields, key))
-  // An unknown key is taken for a misspelling if its value contains records, or if the argument has no known key at
-  // all.
+  // Reject a likely misspelling, such as `{ anwsers: [record] }` or `{ rcod: 3 }`: an unknown key that holds records,
+  // or an argument without any known key. Other unknown keys are copied into the reply.
   const areAllKeysUnknown = unknownEntries.length === Object.keys(parts).length
   const misspelledEntry = unknownEntries.find(([, value]) => areAllKeysUnknown || containsRecords(value))
   if (misspelledEntry !== undefined)
@@ -57,6 +57,7 @@ export function buildReply(parts: ReplyParts): Reply {
   }
 }
 
+/** Reports whether a value is a record or a list that has one. Any object with a `data` field counts as a record. */
 function containsRecords(value: unknown): boolean {
   return [value].flat().some((item) => typeof item === 'object' && item !== null && 'data' in item)
 }

@@ -1,9 +1,9 @@
-// Encodes a reply as a `ResponseEntry`, a pre-encoded response that `HotAnswers` resends to identical queries without
+// Encodes a reply as a `ResponseEntry`: stored response bytes with which the server answers a repeated query without
 // running the plugin chain. To "fold" a name is to convert it to lower case.
 //
 // The reply comes from one of two plugins, and the options show which:
-// - The kubernetes plugin. `cluster` has its index and clock, and `evictionKey` is a string such as
-//   `NAMESPACE/SERVICE`, which names the object whose change evicts the entry.
+// - The kubernetes plugin. `cluster` then holds that plugin's index of cluster objects and its clock. `evictionKey` is
+//   a string such as `NAMESPACE/SERVICE`, which names the object whose change evicts the entry.
 // - The cache plugin. `evictionKey` is then a `ResendPermit`, through which the cache says whether the reply may still
 //   be sent, and with which TTL.
 
@@ -21,7 +21,8 @@ import type { ResponseTable } from './response-table.ts'
 
 /**
  * The fields of a new entry that the caller supplies. `group` has its metric labels, `condition` restricts it to
- * certain clients, and `coversSubtree` marks an NXDOMAIN that also answers every name below the query's.
+ * certain clients, and `coversSubtree` marks an NXDOMAIN that also answers every name below the query's. `logger`
+ * writes the query log, and `maxUdpBytes` is the limit of the `bufsize` plugin.
  */
 export interface ResponseEntryOptions
   extends Pick<
@@ -42,7 +43,7 @@ export function createResponseEntry(
   const { group, evictionKey, coversSubtree, logger, condition, isShuffled, cluster, maxUdpBytes } = entryOptions
   const resendPermit = typeof evictionKey === 'string' ? undefined : evictionKey
   const isCached = resendPermit !== undefined
-  // The bytes are in the encoder's buffer, so they are copied below.
+  // The encoder reuses its buffer for the next reply, so these bytes are copied into `table` below.
   const bytes = isCached ? encodeCachedReply(query, reply) : encodeClusterReply(query, reply, entryOptions)
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
   const questionLength = questionEnd - headerBytes
@@ -66,18 +67,20 @@ export function createResponseEntry(
     at,
     questionLength,
     recordsLength,
-    // Whether a question must match in letter case. If not, it is folded before it is compared.
+    // If set, only a lower-case question matches, like the stored one. Otherwise a question matches in any letter case.
     isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
+    // A cached reply matches only queries with the same DO, AD and CD bits.
     dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
     rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
     sentCount: 0,
     maxUdpBytes,
     cluster,
+    // Used only for the kubernetes plugin. A cached reply expires through `resendPermit`.
     expiresMs: cluster === undefined ? 0 : Math.floor((cluster.nowMs?.() ?? 0) + 1000 * minTtlSeconds(reply)),
     // A negative response ends in a SOA record, whose serial is kept up to date from `serials`.
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     resendPermit,
-    // A record's TTL starts 6 bytes before its data.
+    // Where to write the remaining TTL of a cached reply. A record's TTL (4 bytes) and RDLENGTH (2) precede its data.
     ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
     patchedValue: notPatched,
   }
@@ -89,9 +92,11 @@ function encodeCachedReply(query: Query, reply: Reply): Uint8Array {
 }
 
 /**
- * Encodes a reply of the kubernetes plugin in lower case. Name compression is forced, so that its names point into the
- * question and take on each client's letter case. An NXDOMAIN for a whole subtree cannot point into the question, whose
- * length varies, so it is compressed only where CoreDNS compresses (`original`).
+ * Encodes a reply of the kubernetes plugin in lower case. Name compression is forced, so that owner names are pointers
+ * to the question. Each response copies the client's question, so these names then have the client's letter case.
+ *
+ * Compression is not forced (`original`) for an NXDOMAIN that covers a subtree. It answers questions of different
+ * lengths, so a stored pointer into the question would be wrong.
  */
 function encodeClusterReply(query: Query, reply: Reply, { coversSubtree }: ResponseEntryOptions): Uint8Array {
   const canonicalQuery = canonicalQueryOf(query)
@@ -105,8 +110,8 @@ function canonicalQueryOf({ name, type }: Query): Query {
 }
 
 /**
- * Reports whether rotating the address records can stand in for the shuffling of `loadbalance`. Glue records are
- * ignored, because clients do not choose by their order.
+ * Reports whether rotating the address records can stand in for the `loadbalance` plugin, which shuffles A, AAAA and MX
+ * records. Addresses in the additional section are ignored, because clients do not choose by their order.
  */
 export function isRotatable({ answer }: Reply): boolean {
   const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
@@ -120,7 +125,10 @@ export function isRotatable({ answer }: Reply): boolean {
 }
 
 const noOffsets: readonly number[] = []
-/** Differs from every serial and TTL, so that the first response writes the current one into the stored bytes. */
+/**
+ * The initial `patchedValue`, which is the serial or TTL last written into the stored bytes. It differs from every real
+ * one, so that the first response writes the current value.
+ */
 const notPatched = -1
 const maxTtlSeconds = 3600
 
@@ -145,10 +153,10 @@ function dnssecBitsOf({ edns, checkingDisabled, authenticData }: Query): number 
 
 /** Reports whether the encoded reply is valid only for a question in the same letter case. */
 function dependsOnLetterCase({ name }: Query, reply: Reply): boolean {
+  // Records other than addresses may have names in their data, which compression can point at the question.
   if (reply.answer.length > 0) return !reply.answer.every(({ data }) => data.kind === 'address')
-  // The SOA contains the names `ns.dns.ZONE` and `hostmaster.ZONE`. If the question is under `dns.ZONE` or
-  // `hostmaster.ZONE`, compression makes those labels point into the question too, and they would take on its letter
-  // case.
+  // A negative reply has a SOA with the names `ns.dns.ZONE` and `hostmaster.ZONE`. If the question is under `dns.ZONE`
+  // or `hostmaster.ZONE`, compression points those labels at the question, and they would take on its letter case.
   const zone = foldName(reply.authority[0]?.name ?? '.')
   return ['dns', 'hostmaster'].some((label) => isUnder(joinName(label, zone), foldName(name)))
 }

@@ -10,11 +10,13 @@ import type { ChangedNames } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the eviction key of a name, or `undefined` if it is outside the cluster's zones. The key is:
+ * Returns the eviction key of a name, or `undefined` if it is outside the kubernetes plugin's zones. The key is:
  *
- * - `NAMESPACE/SERVICE` for a name at or below a Service name, whether or not the Service exists;
- * - the canonical reverse name of the address, for a reverse name, and for a Pod name with `pods verified`;
- * - otherwise the name itself.
+ * - `NAMESPACE/SERVICE` for a name at or below `SERVICE.NAMESPACE.svc.ZONE`, whether or not the Service exists;
+ * - for a reverse name, the canonical reverse name of its address, such as `5.1.244.10.in-addr.arpa.`;
+ * - that same key for a Pod name such as `10-244-1-5.NAMESPACE.pod.ZONE`, if the Corefile has `pods verified`, because
+ *   the answer then depends on whether a Pod has that address;
+ * - otherwise the name itself, in lower case.
  */
 export function evictionKeyOf(queryName: Name, options: ZoneOptions): string | undefined {
   const name = foldName(queryName)
@@ -40,7 +42,7 @@ export function externalEvictionKeyOf(queryName: Name, zones: readonly Name[]): 
   return service === undefined ? name : `${namespace}/${service}`
 }
 
-/** Returns the eviction keys that a change of one object affects. */
+/** Returns the eviction keys for a changed object: its `service` (`NAMESPACE/SERVICE`), and one key per address. */
 export function evictionKeysOfChange({ service, addresses }: ChangedNames): readonly string[] {
   const keys = service === undefined ? [] : [service]
   for (const address of new Set(addresses)) {
@@ -51,8 +53,8 @@ export function evictionKeysOfChange({ service, addresses }: ChangedNames): read
 }
 
 /**
- * Returns up to three labels of a name below its zone, from right to left: `tea.shop.svc.ZONE` gives `['svc', 'shop',
- * 'tea']`.
+ * Returns up to three labels of a name below its zone, from right to left. `name` must be in `zone`. For example,
+ * `tea.shop.svc.ZONE` gives `['svc', 'shop', 'tea']`.
  */
 export function labelsInZone(name: Name, zone: Name): string[] {
   const zoneLength = zone === '.' ? 0 : zone.length

@@ -1,13 +1,18 @@
-// The result that every plugin's `handle` returns, and helpers to build and transform it. It replaces CoreDNS's pair of
-// response code and error, in which four codes implicitly mean that no reply has been written yet (CoreDNS
-// plugin/plugin.go).
+// The result that a DNS plugin returns for a query, and helpers to build and transform it. A plugin does not write to
+// the client as it does in CoreDNS (plugin/plugin.go). It returns an `Outcome`, and the server sends the response.
 
 import type { Reply } from './reply.ts'
 
 /**
- * What a plugin does with a query. `reply` sends a response and `next` calls the next plugin. `fail` sends an empty
- * response with an error code; `unreached` lists the upstreams that did not answer. `drop` sends nothing, and `stream`
- * sends the messages of a zone transfer.
+ * What a plugin does with a query:
+ *
+ * - `reply` sends a response.
+ * - `next` calls the next plugin.
+ * - `fail` sends an empty response with the error code `rcode`. `error` is only logged, and `unreached` lists the
+ *   upstreams that did not answer, for diagnostics. The fields picked from `Reply` set the RD flag, the EDNS UDP size
+ *   and the echoed EDNS options of that response.
+ * - `drop` sends nothing.
+ * - `stream` sends the messages of a zone transfer.
  */
 export type Outcome =
   | { readonly kind: 'reply'; readonly reply: Reply }

@@ -1,5 +1,9 @@
 // The `acl` plugin: allows, blocks, filters or drops queries by type and client address. The first matching policy
-// decides, and a query that matches none is allowed.
+// decides, and a query that matches none is allowed. Each `acl` directive is a rule, and each line in it a policy:
+//
+//   acl example.org {
+//     block type AAAA net 10.0.0.0/8
+//   }
 
 import { type Cidr, contains, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { ServerFacts } from '../chain/plugin.ts'
@@ -39,7 +43,7 @@ export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
   summary: 'Allows, blocks, filters or drops queries by type and client.',
   syntax: '[ZONES...]',
   args: { min: 0, max: Number.POSITIVE_INFINITY },
-  // The lines of the block are policies, which `policyOf` checks.
+  // `undefined` turns off the generic check of `NAME ARGS` lines. The lines are policies, which `policyOf` checks.
   properties: undefined,
   configure: (input) =>
     input.directives.map((directive) => ({
@@ -48,7 +52,8 @@ export const acl: PluginDefinition<readonly AclRule[]> = definePlugin({
     })),
   create: (rules, ports) => ({
     handle: (query, context) => decide(rules, query, context.server, ports),
-    // The result depends on the client, so the server must not bypass this plugin with pre-encoded responses.
+    // The server may answer a repeated query from stored bytes without calling the plugins that are transparent. This
+    // one must see every query, because its result depends on the client.
     isTransparent: false,
   }),
 })
@@ -76,6 +81,7 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
       input.fail(`unexpected token ${JSON.stringify(token.text)}; expect 'type | net'`, token)
     else section.push(token)
   }
+  // Each `type` or `net` keyword needs at least one value after it.
   for (const [i, { text }] of line.args.entries()) {
     const following = line.args[i + 1]?.text
     const isEmpty = isSectionKeyword(text) && (following === undefined || isSectionKeyword(following))
@@ -92,12 +98,14 @@ function isSectionKeyword(text: string): boolean {
   return /^(?:type|net)$/i.test(text)
 }
 
+/** Parses a query type such as `AAAA`. If it is invalid, reports the error and returns an empty list. */
 function typeOf(input: ConfigureInput, token: DirectiveToken): number[] {
   const type = parseTypeMnemonic(token.text)
   if (type === undefined) input.fail(`unexpected token ${JSON.stringify(token.text)}; expect legal QTYPE`, token)
   return type === undefined ? [] : [type]
 }
 
+/** Parses a CIDR or a single address. If it is invalid, reports the error and returns an empty list. */
 function netOf(input: ConfigureInput, token: DirectiveToken): Cidr[] {
   const { text } = token
   const prefix = text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`

@@ -5,8 +5,8 @@ import { type ConfigureInput, definePlugin, type PluginDefinition } from '../cha
 import { parseIntegerOrError } from './shared/zone-arguments.ts'
 
 /**
- * Settings of the https plugin. An absent limit means the default. With a `maxConnections` of 0, connections are
- * limited only by the daemon's overall limit, which it derives from the available memory.
+ * Settings of the https plugin. An absent `maxConnections` means 200. With 0, connections are limited only by the DNS
+ * daemon's overall limit, which it derives from the available memory.
  */
 export interface HttpsConfig {
   readonly maxConnections?: number
@@ -35,21 +35,27 @@ export const https: PluginDefinition<HttpsConfig> = definePlugin({
   },
   configure(input) {
     const maxConnections = limitOf(input, 'max_connections')
+    // HTTP/2 sends this limit as a 32-bit setting.
     const maxStreams = limitOf(input, 'max_streams', 2 ** 32 - 1)
     return {
       ...(maxConnections === undefined ? {} : { maxConnections }),
       ...(maxStreams === undefined ? {} : { maxStreams }),
     }
   },
-  // The plugin handles no queries. `isTransparent` says that it changes no answers, so pre-encoded responses may bypass
-  // it.
+  // The plugin handles no queries. `isTransparent` says that it changes no answers, so the server may answer a repeated
+  // query from stored bytes without calling it.
   create: () => ({ isTransparent: true }),
 })
 
+/**
+ * Returns the value of the line `name N` in the first `https` directive, or `undefined` if there is no such line. An
+ * invalid or repeated line also gives `undefined`, after `input.fail` has recorded the error without throwing.
+ */
 function limitOf(input: ConfigureInput, name: string, max: number = Number.POSITIVE_INFINITY): number | undefined {
   const [line, duplicate] = (input.directives[0]?.block ?? []).filter((candidate) => candidate.name.text === name)
   const token = line?.args[0]
   if (token === undefined) return undefined
+  // A string result is the error message of Go's `strconv.Atoi`, which is the wording that CoreDNS reports.
   const limit = parseIntegerOrError(token.text, 'Atoi')
   if (typeof limit === 'string') input.fail(`invalid ${name} value '${token.text}': ${limit}`, token)
   else if (limit < 0) input.fail(`${name} must be a non-negative integer: ${limit}`, token)

@@ -1,5 +1,6 @@
-// The list of built-in plugins, from which `serverPlans` builds each chain. Plugins run in this order regardless of
-// their order in the Corefile, as with CoreDNS's plugin.cfg. Changing the order changes behaviour.
+// The list of built-in DNS plugins. A server block's plugins run in the order of this list, regardless of their order
+// in the Corefile, as with CoreDNS's plugin.cfg. A query passes down the list and its reply passes back up, so an
+// earlier plugin can act on the replies of later ones. Changing the order changes behaviour.
 
 import type { AnyPluginDefinition, PluginDefinition } from '../chain/plugin-definition.ts'
 import { acl } from './acl.ts'
@@ -41,7 +42,7 @@ import { whoami } from './whoami.ts'
 /** The built-in plugins, in the order in which they run. */
 export const pluginRegistry: readonly AnyPluginDefinition[] = [
   eraseConfigType(root),
-  eraseConfigType(metadata), // early, so that every later plugin can read labels
+  eraseConfigType(metadata), // early, so that every later plugin can read the query's metadata labels
   eraseConfigType(cancel),
   eraseConfigType(https),
   eraseConfigType(timeouts),
@@ -65,16 +66,16 @@ export const pluginRegistry: readonly AnyPluginDefinition[] = [
   eraseConfigType(rewrite), // before the cache, so that cache keys use the rewritten name
   eraseConfigType(autopath),
   eraseConfigType(acl),
-  eraseConfigType(cache), // caches the replies of template, hosts and kubernetes
+  eraseConfigType(cache), // before template, hosts, kubernetes and forward, whose replies it caches
   eraseConfigType(header),
   eraseConfigType(tls),
   eraseConfigType(minimal),
   eraseConfigType(template),
-  eraseConfigType(transfer), // before the plugins that refuse transfers
+  eraseConfigType(transfer), // before plugins such as file, which would refuse AXFR and IXFR queries
   eraseConfigType(hosts), // can override names of the kubernetes plugin
   eraseConfigType(k8sExternal), // serves zones other than the cluster's
   eraseConfigType(kubernetes),
-  eraseConfigType(k8sGateway), // after kubernetes, so that a hostname cannot shadow a cluster name
+  eraseConfigType(k8sGateway), // after kubernetes, so that an Ingress or route hostname cannot shadow a cluster name
   eraseConfigType(file),
   eraseConfigType(auto),
   eraseConfigType(loop),
@@ -92,6 +93,7 @@ export const unsupportedPlugins: readonly string[] = [
   'grpc', 'on', 'sign', 'nomad',
 ]
 
+/** Hides a plugin's configuration type `C`, so that plugins with different types fit in one list. */
 function eraseConfigType<C>(definition: PluginDefinition<C>): AnyPluginDefinition {
   return definition as unknown as AnyPluginDefinition
 }

@@ -1,4 +1,5 @@
-// Lists and prints the records of a server's cluster zones, for `dns render` and library users.
+// Lists and prints the records of the zones that a server's kubernetes plugins serve, such as cluster.local, for the
+// `kubewire dns render` command and for library users.
 
 import { listZone } from '../kube/zone-listing.ts'
 import { isReverseName } from '../kube/zone-options.ts'
@@ -15,8 +16,10 @@ export interface ListedZone {
 }
 
 /**
- * Lists the zones of all kubernetes plugins, with the same records as a zone transfer. Zones below in-addr.arpa and
- * ip6.arpa are omitted.
+ * Lists the zones of all kubernetes plugins, except reverse zones. As in a zone transfer, each has its SOA, name server
+ * and Service records, but no Pod names. If several server blocks serve the same zone, the last one is listed.
+ *
+ * @param localAddresses - the DNS server's own IP addresses, from which the name server records are derived
  */
 export function listClusterZones(server: DnsServer, localAddresses: readonly string[] = []): readonly ListedZone[] {
   const zones = new Map<Name, ListedZone>()

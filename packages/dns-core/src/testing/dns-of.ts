@@ -1,5 +1,5 @@
-// The entry point `@kubewire/dns-core/testing`, with which users' tests query the DNS that a set of objects would
-// produce.
+// The entry point `@kubewire/dns-core/testing`. It lets a test query the cluster DNS that a set of Kubernetes objects
+// would produce, from an in-process server and without a cluster.
 
 import { type AnyObject, type KubeObject, serviceNameLabel, snapshotOf } from '@kubewire/kube-model'
 import { manifestObjects } from '@kubewire/kube-model/infer'
@@ -12,9 +12,9 @@ import type { DnsUnderTest } from './match-answer.ts'
 export { type DnsUnderTest, dnsMatchers } from './match-answer.ts'
 
 /**
- * Returns a DNS server for the objects, to query with `ask` or the `toAnswer` matcher. The default Corefile has
- * `errors`, and `kubernetes` for cluster.local. Missing addresses, endpoints and Namespaces are inferred, as in the
- * CLI.
+ * Returns a DNS server for the objects, to query with `ask` or the `toAnswer` matcher. Addresses, endpoints and
+ * Namespaces that the manifests lack are inferred. The default Corefile has the `errors` plugin, and the `kubernetes`
+ * plugin for cluster.local. `options.files` has the contents of the files that a Corefile names, such as zone files.
  *
  * @example
  * const reply = await dnsOf([service('shop/tea', { clusterIP: '10.96.4.4' })]).ask('tea.shop.svc.cluster.local. A')
@@ -28,6 +28,8 @@ export function dnsOf(
   return {
     addressesOf: (name) => addressesOf(name, testedObjects),
     async ask(question, more = {}) {
+      // The first query starts the server. The code for test case files is reused, so the input is given as a case.
+      // Each query has an `expect`, which stays empty because the caller checks the reply.
       server ??= createLibraryBench().start(
         readDnsCase({ cluster: manifestObjects(objects), ...definedOptions(options) }),
       )
@@ -41,6 +43,7 @@ export function dnsOf(
  * Service, or the ready endpoints of a headless one.
  */
 function addressesOf(name: string, objects: readonly KubeObject[]): readonly string[] {
+  // Expand the short name. `pods` has the Pods of a workload such as a Deployment.
   const {
     text,
     snapshot,
@@ -50,6 +53,7 @@ function addressesOf(name: string, objects: readonly KubeObject[]): readonly str
   // `text` is the resolved name, such as `service/shop/api:80`.
   const [, namespace, service = ''] = /^service\/([^/]+)\/([^:]+)/.exec(text) ?? []
   const { clusterIP, clusterIPs = [] } = snapshot.services.get(service, namespace)?.spec ?? {}
+  // Unless the Service is headless, `parsePlace` finds the object's primary IP. `clusterIPs` adds a second IP family.
   if (clusterIP !== 'None') return [...new Set([parsePlace(text, snapshot).ip.text, ...clusterIPs])]
   return [...snapshot.endpointSlices]
     .filter(({ metadata }) => metadata?.namespace === namespace && metadata?.labels?.[serviceNameLabel] === service)

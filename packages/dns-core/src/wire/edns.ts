@@ -1,6 +1,6 @@
-// Builds and writes the OPT record (RFC 6891) for the encoders. By default, a reply mirrors the query's UDP size and DO
-// bit. As in CoreDNS 1.15, it has only the options that a plugin or upstream set, and does not echo those of the query
-// by itself.
+// Builds and writes the OPT record of a reply (EDNS, RFC 6891). By default, it repeats the query's UDP size and DO bit.
+// As in CoreDNS 1.15, it has only the options that a plugin or an upstream set. The query's options are echoed only if
+// the `rewrite` plugin asks for that.
 
 import type { Query } from '../message/query.ts'
 import { rcode, rrType } from '../message/record-types.ts'
@@ -25,13 +25,15 @@ export function negotiateOpt(query: Query, reply: Reply): ReplyOpt | undefined {
   // `repeatedOptions` are options of the query that the `rewrite` plugin wants echoed.
   const options = reply.ednsOptions ?? reply.repeatedOptions
   if (edns === undefined && options === undefined) return undefined
+  // `saysDnssecOk` is set by a plugin that wants the DO bit regardless of the query.
   const wantsDnssecOk = edns?.dnssecOk === true || reply.saysDnssecOk === true
   return {
-    // `reply.udpSize` is the limit of the `bufsize` plugin, and `reply.ednsSize` the size in the reply's own OPT
-    // record.
+    // The limit of the `bufsize` plugin (`reply.udpSize`) comes first, then the client's size. For a client without
+    // EDNS, the size is the one that came with the reply's options (`reply.ednsSize`).
     udpSize: reply.udpSize ?? edns?.udpSize ?? reply.ednsSize ?? defaultUdpSize,
+    // The header holds the low 4 bits of the response code, and the OPT record the rest.
     extendedRcode: reply.rcode >> 4,
-    // COMPAT: a BADVERS response gets a new OPT record, which does not copy the query's DO bit.
+    // COMPAT: a BADVERS response (unsupported EDNS version) does not copy the query's DO bit.
     dnssecOk: reply.rcode !== rcode.BADVERS && wantsDnssecOk,
     options: options ?? [],
   }
@@ -50,7 +52,7 @@ export function writeOpt(bytes: Uint8Array, start: number, opt: ReplyOpt): numbe
   bytes[start + 5] = opt.extendedRcode
   bytes[start + 6] = 0 // the EDNS version
   writeUint16(bytes, start + 7, opt.dnssecOk ? doFlag : 0)
-  writeUint16(bytes, start + 9, optLength(opt) - emptyOptBytes)
+  writeUint16(bytes, start + 9, optLength(opt) - emptyOptBytes) // RDLENGTH, the size of the options
   let at = start + emptyOptBytes
   for (const { code, data } of opt.options) {
     writeUint16(bytes, at, code)

@@ -1,6 +1,6 @@
 // Encodes replies in wire format, with the size rules of CoreDNS (request.Scrub and miekg/dns Truncate). A reply is
-// normally sent uncompressed if it fits (`fragmentBytes` is the exception). Otherwise it is compressed, and whole
-// records are written in section order until the next would not fit.
+// sent uncompressed if it fits the client's size limit and, over UDP, would not be fragmented. Otherwise it is
+// compressed, and whole records are written in section order until the next would not fit.
 
 import { type Query, replyLimit } from '../message/query.ts'
 import type { EncodedRecords, Reply } from '../message/reply.ts'
@@ -36,7 +36,7 @@ import { writeRecord, writeUint16 } from './write-record.ts'
  */
 export const fragmentBytes = { 4: 1480, 6: 1220 } as const
 
-/** The buffer that all replies are encoded into. */
+/** The buffer that all replies are encoded into. It exceeds the largest DNS message, which has 65535 bytes. */
 const scratch = new Uint8Array(65535 + 512)
 
 /** The length of an encoded message, and how many records of each section fit in it. */
@@ -49,8 +49,8 @@ export interface Written {
 }
 
 /**
- * Encodes the response to a query, truncated to the size that the client accepts. Names are compressed only where
- * CoreDNS would compress them, unless `form` is `compressed`.
+ * Encodes the response to a query, truncated to the size that the client accepts. If `form` is `original`, names are
+ * compressed only when CoreDNS would compress them. With `compressed`, they always are.
  */
 export function encodeReply(query: Query, reply: Reply, form: 'original' | 'compressed' = 'original'): Uint8Array {
   return borrowEncodedReply(query, reply, form).slice()
@@ -70,8 +70,8 @@ export function borrowEncodedReply(
 }
 
 /**
- * Drops the records that `encodeReply` would drop for this client, and sets TC if it drops any. It is used for internal
- * lookups, to which CoreDNS also applies its size rules.
+ * Drops the records that `encodeReply` would drop for this client, and sets TC if it drops any. The server uses it
+ * when a plugin makes an internal query, as for a CNAME target, because CoreDNS truncates those replies too.
  */
 export function truncateReply(query: Query, reply: Reply): Reply {
   const written = writeReply(query, reply)
@@ -85,6 +85,7 @@ export function truncateReply(query: Query, reply: Reply): Reply {
   }
 }
 
+/** Writes a reply into `scratch`, and compresses or truncates it only if its size requires that. */
 function writeReply(query: Query, reply: Reply): Written {
   // A plugin such as `bufsize` can override the UDP size. Every client accepts 512 bytes (RFC 1035 §2.3.4).
   const limit =
@@ -110,6 +111,7 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
   const length = encoded.end + optLength(opt)
   if (length > limit) return undefined
   // Encoded records are a CNAME chain that ends either in addresses or, in a negative response, in one SOA record.
+  // `aliases` has one entry for each CNAME.
   const answers = encoded.aliases.length + encoded.addressCount
   const authorities = encoded.addressCount === 0 ? 1 : 0
   writeEncodedRecords(scratch, encoded)
@@ -119,14 +121,15 @@ function writeEncoded(query: Query, reply: Reply, encoded: EncodedRecords, limit
 }
 
 /**
- * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. Names are
- * compressed only if `offsets` is given, an empty map in which the positions of the written names are collected.
+ * Writes the message into `scratch`, and drops the records from the first one that would exceed `limit`. To compress
+ * names, pass an empty map as `offsets`, in which the positions of the written names are then collected.
  */
 function writeSections(query: Query, reply: Reply, limit: number, offsets: NameOffsets | undefined): Written {
   const opt = negotiateOpt(query, reply)
   const budget = limit - optLength(opt)
   let at = headerBytes
   if (reply.hasQuestion !== false) {
+    // The last argument allows compression. `writeName` and `writeRecord` return a negative offset on failure.
     at = writeName(scratch, headerBytes, scratch.length, query.name, offsets, true)
     if (at < 0) throw new Error(`a question that came from the wire must fit: ${query.name}`)
     writeUint16(scratch, at, query.type)

@@ -2,8 +2,10 @@
 // plugin/file/lookup.go). If the DO bit is set, the RRSIG and NSEC records of a pre-signed zone are included (RFC 4035
 // §3.1). Zones are never signed here.
 //
-// In `ZoneData`, `records` holds the records by owner name, except for the apex's SOA and NS. `existing` contains those
-// owner names and the empty non-terminals, which are names that have no records but names below them.
+// The parsed zone is a `ZoneData`. Its `origin` is the name of the apex. `records` holds the records by owner name,
+// except for the apex's SOA and NS records. `existing` is the set of those owner names and of the empty non-terminals,
+// which are names without records of their own that have names below them.
+// `isUnder(parent, name)` is true for `parent` and the names below it, and `foldName` converts a name to lower case.
 
 import { foldName, isUnder, labelsOf, type Name, parentName } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -29,7 +31,7 @@ export interface ZoneQuery {
   readonly zone: ZoneData
   readonly type: number
   readonly dnssecOk: boolean
-  /** Resolves a CNAME target through the whole server. */
+  /** Resolves a CNAME target as a new query through all of the server's plugins. Gives `undefined` if it is dropped. */
   readonly external: (name: Name) => Eventually<Reply | undefined>
 }
 
@@ -50,12 +52,14 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
     if (referral !== undefined) return referral
   }
   if (zone.records.has(name)) return answerFromOwner(query, name, name)
-  // COMPAT: a wildcard also answers for an empty non-terminal at its level, contrary to RFC 4592 §2.2.2 (CoreDNS
-  // plugin/file).
+  // COMPAT: `*.example.org` also answers for `b.example.org` if that is an empty non-terminal, contrary to RFC 4592
+  // §2.2.2 (CoreDNS plugin/file).
   const wildcard = `*.${closestEncloser(zone, name)}`
   if (zone.records.has(wildcard)) return answerFromOwner(query, name, wildcard)
+  // The wildcard is itself an empty non-terminal, so it matches but has no records.
   if (zone.existing.has(wildcard)) return result('nodata', [], soaOf(query))
-  // COMPAT: an empty non-terminal is a success without records, so `fallthrough` applies to it.
+  // COMPAT: an empty non-terminal gives an empty `success` rather than `nodata`. The response is the same, but the
+  // Corefile's `fallthrough` option passes only the former to the next plugin.
   if (zone.existing.has(name)) return result('success', [], [...soaOf(query), ...nsecCovering(query, name)])
   return result('nxdomain', [], [...soaOf(query), ...nxdomainProof(query, name)])
 }
@@ -79,7 +83,10 @@ function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<
 
 const maxCnameSteps = 9
 
-/** Follows a CNAME chain inside the zone. A target without records here is resolved through `external`. */
+/**
+ * Follows a CNAME chain inside the zone, starting with `alias`, whose signatures are stored under `owner`. A target
+ * without records here is resolved through `external`. After `maxCnameSteps`, the chain so far is returned.
+ */
 function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
   const { zone, type } = query
   const answer = [alias, ...(query.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
@@ -92,8 +99,8 @@ function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventuall
         if (referral !== undefined) return { ...referral, answer }
       }
     }
-    // The apex's SOA and NS records are not in `records`. So two more cases are resolved through the whole server: an
-    // SOA query whose CNAME target is the apex, and any NS query.
+    // The apex's SOA and NS records are not in `records`, so `external` also resolves the target if they might be the
+    // answer: for any NS query, and for a SOA query whose target is the apex.
     const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
     if (!zone.records.has(folded) || mayNeedApexRecords) return resolveExternally(query, answer, target)
     const cnames = recordsOf(zone, folded, rrType.CNAME)
@@ -119,6 +126,7 @@ function resolveExternally(query: ZoneQuery, answer: readonly DnsRecord[], targe
   })
 }
 
+/** Classifies the reply for a CNAME target. If there is no reply, the CNAME chain alone counts as a success. */
 function externalKind(reply: Reply | undefined): ZoneResultKind {
   if (reply === undefined) return 'success'
   if (reply.rcode === rcode.NXDOMAIN) return 'nxdomain'
@@ -140,7 +148,7 @@ function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord
   }))
 }
 
-/** Returns a referral if `ancestor` is a zone cut at or above `name`. */
+/** Returns a referral if `ancestor`, which is `name` or a name above it, is delegated to other name servers. */
 function delegationAt(query: ZoneQuery, ancestor: Name, name: Name): ZoneResult | undefined {
   if (ancestor === query.zone.origin) return undefined
   const servers = recordsOf(query.zone, ancestor, rrType.NS)
@@ -225,6 +233,7 @@ function glueOf(query: ZoneQuery, servers: readonly DnsRecord[]): DnsRecord[] {
   })
 }
 
+/** Returns the additional section: the zone's addresses for the SRV, MX, SVCB and HTTPS targets in `answer`. */
 function additionalOf(query: ZoneQuery, answer: readonly DnsRecord[]): DnsRecord[] {
   const targets = answer.flatMap((record) => {
     const target = foldName(additionalTarget(record) ?? '')

@@ -32,6 +32,7 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
   args: { min: 1, max: Number.POSITIVE_INFINITY },
   properties: {
     ...zoneFileProperties,
+    // `min` and `max` bound the number of arguments. A `max` of 99 is in effect no limit.
     reload_by_mtime: {
       min: 0,
       max: 99,
@@ -50,8 +51,8 @@ export const file: PluginDefinition<FileConfig> = definePlugin({
 })
 
 function configureFile(input: ConfigureInput): FileConfig {
-  // COMPAT: a directive's reload settings carry over to later directives, and the last `fallthrough` applies to all of
-  // them.
+  // COMPAT: the reload settings of one `file` directive carry over to the later ones in the server block, and the
+  // last `fallthrough` line applies to all `file` directives.
   let reloadMs = defaultReloadMs
   let reloadsByMtime = false
   let fallthrough: readonly Name[] = []
@@ -71,9 +72,11 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
   for (const source of sources) {
     for (const zone of source.zones) zones.set(zone, servedZone(source))
   }
+  // Loads each zone whose file is new or has changed. The result has an error message or `undefined` for each zone.
   const load = (): (string | undefined)[] => [...zones].map(([name, zone]) => loadZone(name, zone, ports))
   const startError = load().find((error) => error !== undefined)
-  // One timer polls all zones at the shortest interval. That interval is infinite if no zone has reloading enabled.
+  // One timer polls all zones, even those with `reload 0`, at the shortest interval above 0. If there is no such
+  // interval, `Math.min` returns infinity, for which `pollEvery` starts no timer.
   const reloadMs = Math.min(...sources.map((source) => source.reloadMs).filter((ms) => ms > 0))
   const poll = (): void => {
     for (const error of load()) if (error !== undefined) ports.log('error', `plugin/file: ${error}`)
@@ -83,12 +86,15 @@ function createFile({ sources, fallthrough }: FileConfig, ports: Ports): Plugin 
     ...served,
     handle(query, context) {
       const outcome = served.handle?.(query, context)
+      // `handle` is optional in the `Plugin` type, but `serveZones` always defines it.
       if (outcome === undefined) return drop
       const isReply = !(outcome instanceof Promise) && outcome.kind === 'reply'
-      // NOTIFY is for secondary zones, which are not supported. CoreDNS's file plugin sends no reply either.
+      // Discard the reply to a NOTIFY, as CoreDNS's file plugin does: NOTIFY is for secondary zones, which are not
+      // supported. Failures, and outcomes that are still pending, are passed on unchanged.
       return isReply && query.opcode === opcode.NOTIFY ? drop : outcome
     },
     startError,
+    // `pollEvery` starts the timer and returns the function that stops it.
     close: pollEvery(ports, reloadMs, poll),
   }
 }

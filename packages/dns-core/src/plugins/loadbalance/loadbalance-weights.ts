@@ -25,6 +25,7 @@ type WeightTable = ReadonlyMap<Name, ReadonlyMap<string, number>>
 
 /** The weights of a file, which are reloaded when it changes. */
 export interface Weights {
+  /** Reorders the records so that an address picked at random by weight comes before the other addresses. */
   arrange(records: readonly DnsRecord[]): readonly DnsRecord[]
   /** Set if the file was invalid at startup, which prevents the server from starting. */
   readonly startError: string | undefined
@@ -47,12 +48,16 @@ export function weightedSource(
   return { path: pathAtRoot(input.block.root, file), reloadMs }
 }
 
-/** Loads the weight file and polls it for changes. If a changed file is invalid, the previous weights stay active. */
+/**
+ * Loads the weight file and polls it for changes. If a changed file is invalid, the previous weights stay active.
+ * `ports` provides file access, timers, logging and random numbers.
+ */
 export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports): Weights {
   let table: WeightTable = new Map()
   const file = new FollowedFile()
   // Returns an error message if the file is invalid. An unreadable file only causes a warning.
   const loadIfChanged = (): string | undefined => {
+    // False if the last load could read the file, and its size and modification time are unchanged.
     const needsLoad = file.beginLoad(ports)
     if (!needsLoad) return undefined
     const text = file.read(ports, path)
@@ -93,7 +98,9 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
       table.set(foldName(absoluteName(first)), current)
       continue
     }
+    // The address in canonical form, or `undefined` if it is invalid.
     const address = parseGoIp(first)
+    // Text that is not a number of up to three digits becomes 0, which the range check below rejects.
     const weight = /^[0-9]{1,3}$/.test(second) ? Number(second) : 0
     if (fields.length > 2) return { error: `could not parse weight line:"${line.trim()}"` }
     if (current === undefined) return { error: 'missing domain name' }
@@ -105,8 +112,8 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
 }
 
 /**
- * Picks one address at random by weight and moves it before the others, which keep their order. Records of a name
- * without weights are unchanged.
+ * Picks one address at random by weight and moves it before the other addresses, which keep their order. The weights
+ * are those for the name of the first address record. If that name has none, the records are returned unchanged.
  */
 function arrangeByWeight(
   records: readonly DnsRecord[],
@@ -126,6 +133,6 @@ function arrangeByWeight(
   if (chosen === undefined) return records
   const ordered = [chosen, ...addresses.filter((record) => record !== chosen)]
   const others = records.filter((record) => !addresses.includes(record))
-  // As with round robin, the addresses come after all other records except MX.
+  // The order is that of the plugin's `round_robin` policy: other records such as CNAMEs, then addresses, then MX.
   return [...others.filter((r) => r.type !== rrType.MX), ...ordered, ...others.filter((r) => r.type === rrType.MX)]
 }

@@ -36,18 +36,21 @@ const keywords: readonly string[] = [
 
 /** Compiles the `var` and `expr` lines of a directive. An expression may use the variables of earlier lines. */
 export function conditionsOf(input: ConfigureInput, lines: readonly Directive[]): TemplateConditions {
-  // `group(name)` returns a capture group of the `match` pattern.
+  // The names that this plugin adds to the expression language, with their types. Each `var` line adds its variable.
+  // `group(name)` is a function that returns a capture group of the directive's `match` regular expression.
   const names = new Map<string, ValueType>([['group', 'any']])
   const variables: { name: string; expression: Expression }[] = []
   const conditions: Expression[] = []
   for (const line of lines) {
     const [first, ...others] = line.args.map(({ text }) => text)
+    // The lines have the forms `var NAME EXPRESSION` and `expr EXPRESSION`.
     if (line.name.text === 'var' && first !== undefined) {
       const problem = nameProblem(first)
       const compiled = compileExpression(others.join(' '), names)
       if (problem !== undefined) input.fail(problem, line.end)
       else if ('error' in compiled) input.fail(`could not compile expression: ${first}, ${compiled.error}`, line.end)
       else variables.push({ name: first, expression: compiled.expression })
+      // `input.fail` does not throw. The name is declared even after an error, so that later lines can still use it.
       names.set(first, 'type' in compiled ? compiled.type : 'any')
     }
     if (line.name.text === 'expr') {
@@ -68,7 +71,8 @@ function nameProblem(name: string): string | undefined {
 
 /**
  * Evaluates the variables for a query and returns their values. Returns `'unmet'` if a condition is not met, and
- * `'failed'` if an expression throws.
+ * `'failed'` if an expression throws. `data` is the input of the directive's Go templates. Only its `Group` field is
+ * read, which holds the capture groups of `match` by number and by name.
  */
 export function variablesOf(
   { variables, conditions }: TemplateConditions,
@@ -87,6 +91,7 @@ export function variablesOf(
     // As in CoreDNS, an evaluation error results in SERVFAIL, even with `fallthrough`.
     return 'failed'
   }
+  // The values go to Go templates, which represent nil as `undefined`, whereas expressions use `null`.
   return Object.fromEntries(
     Object.entries(values).map(([name, value]) => [name, value === null ? undefined : value]),
   ) as TemplateObject
