@@ -43,7 +43,10 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   readonly events$: Observable<InformerEvent<T>>
   /** Like `events$`, but without the initial `added` events for objects that are already stored. */
   readonly changes$: Observable<InformerEvent<T>>
-  /** Emits errors as they occur, except repeated transform and index errors. The informer retries by itself. */
+  /**
+   * Emits errors as they occur; the informer retries failed requests by itself. If the caller's index function or
+   * object transform throws the same error again, the repeat is normally omitted.
+   */
   readonly errors$: Observable<WatchError>
   /**
    * Emits the current status and then every change. Changes of only the resourceVersion or event time are emitted at
@@ -55,8 +58,8 @@ export interface Informer<T extends KubeObject, Index extends string = never> ex
   /** Starts watching; later calls do nothing. The informer closes when the signal aborts or its cluster closes. */
   start(options?: { readonly signal?: AbortSignal }): this
   /**
-   * Resolves when the initial list is in the store. Rejects if the signal aborts or the informer is closed first; if a
-   * request had failed by then, the error has its `code`, `status` and message.
+   * Resolves when the initial list is in the store. Rejects if the signal aborts or the informer is closed first. If a
+   * request had failed by then, the rejection includes the `code`, `status` and message of the last failure.
    */
   synced(options?: { readonly signal?: AbortSignal }): Promise<void>
   /**
@@ -102,8 +105,9 @@ export function createInformer<T extends KubeObject, Index extends string = neve
     ...(options.indexers === undefined ? {} : { indexers: options.indexers }),
     onError: reportError,
   })
-  // The changes of one watch event are published as one batch, after the store has been updated. A subscriber that
-  // joins in the middle of a batch gets those objects from the store, and does not receive that batch too.
+  // One watch event can change many objects, as the end of a list does. The store is updated first, and the changes are
+  // then published as one array. A subscriber that joins `events$` during its delivery gets those objects from the
+  // store and none of the array, so it sees no duplicates.
   const batches = new Subject<readonly InformerEvent<T>[]>()
   const tracker = createStatusTracker()
   const { status } = tracker

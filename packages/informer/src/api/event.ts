@@ -4,14 +4,17 @@
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 
 /**
- * An event of `watchResource`. Each list emits `init`, any number of `initApply` and `delete`, and `initDone`; then
- * `apply`, `delete` and `bookmark` follow until the next `init`. If `init` is not followed by `initDone`, the list
- * failed: discard its objects.
+ * An event of `watchResource`, which lists a resource and then watches it.
+ *
+ * - A list starts with `init`, has one `initApply` for each existing object, and ends with `initDone`. A `delete` in
+ *   between removes an object from that list. If another `init` comes first, the list failed: discard its objects.
+ * - The watch then emits `apply` for an added or modified object, `delete` for a deleted one, and `bookmark` for a
+ *   newer resourceVersion without a change. The next `init` starts a relist.
  */
 export type ResourceEvent<T> =
   | {
       readonly type: 'init'
-      /** The server may have lost part of its history, so equal resourceVersions do not imply equal objects. */
+      /** etcd may have been restored from a backup, so equal resourceVersions do not imply equal objects. */
       readonly isHistoryUncertain?: boolean
     }
   | { readonly type: 'initApply'; readonly object: T }
@@ -21,8 +24,8 @@ export type ResourceEvent<T> =
       readonly type: 'delete'
       readonly object: T
       /**
-       * The object still exists, but the resource's transform filtered it out. `object` has only its name, namespace,
-       * uid and resourceVersion.
+       * The server did not delete the object. The resource's transform (the caller's function that trims or filters
+       * objects) dropped it or threw. Rely only on the name, namespace, uid and resourceVersion of `object`.
        */
       readonly isHidden?: true
     }

@@ -1,6 +1,8 @@
 // The interfaces between informers and an API server. A `ResourceSource` lists and watches one resource, like
-// client-go's `ListerWatcher`, and a `Cluster` creates sources. They are implemented in client/, in testing/ and by
-// daemon-kit's `manifestCluster`.
+// client-go's `ListerWatcher`, and a `Cluster` creates sources. Besides the HTTP client, there are implementations for
+// tests and for manifest files.
+//
+// A resource may have a "transform": the caller's function that trims or filters each object as it is received.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Resource } from './resource.ts'
@@ -53,9 +55,10 @@ export type WatchFrame<T> =
        */
       readonly isHidden?: true
     }
+  /** `isInitialEventsEnd` marks the bookmark that follows the existing objects, in a watch with `sendInitialEvents`. */
   | { readonly type: 'BOOKMARK'; readonly resourceVersion: string; readonly isInitialEventsEnd: boolean }
   | { readonly type: 'ERROR'; readonly status: Status }
-  /** An event that is malformed or whose transform threw. It is reported and skipped. */
+  /** Created by the client for an event that is malformed or whose transform threw. The watch continues. */
   | { readonly type: 'INVALID'; readonly error: WatchError; readonly resourceVersion?: string }
 
 /**

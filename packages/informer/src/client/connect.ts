@@ -1,5 +1,5 @@
-// The entry `@kubewire/informer/connect`. `connectCluster` connects with a client-node `KubeConfig`, a kubeconfig file
-// or the Pod's service account.
+// The entry point `@kubewire/informer/connect`. `connectCluster` connects with a kubeconfig file, the Pod's service
+// account, or a `KubeConfig` object of `@kubernetes/client-node` ("client-node").
 
 import type { Cluster } from '../api/source.ts'
 import { WatchError } from '../api/watch-error.ts'
@@ -16,8 +16,8 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
    * An already loaded `KubeConfig` of client-node. If it is set, `path`, `text` and `server` are ignored, and `context`
    * selects a context without modifying the `KubeConfig`.
    *
-   * The exception is a custom implementation that keeps its current context in a closure, a private field or another
-   * object. Its context is switched, so pass an instance that nothing else uses.
+   * A custom implementation may be modified, however: if it stores its current context in a closure, a private field or
+   * another object, `context` changes it for all of its users. Pass an instance that nothing else uses.
    */
   readonly kubeConfig?: LoadedKubeConfig
 }
@@ -40,18 +40,20 @@ export interface ConnectOptions extends KubeconfigOptions, ClientOptions {
  * ```
  */
 export async function connectCluster(options: ConnectOptions | LoadedKubeConfig = {}): Promise<Cluster> {
+  // Only a `KubeConfig` has this method.
   if ('applyToHTTPSOptions' in options) return clientNodeCluster(options, {})
   if (options.kubeConfig !== undefined) return clientNodeCluster(options.kubeConfig, options)
   const contextOrError = await findContext(options)
-  // `findContext` returns an error, instead of throwing it, if no context is selected. In a Pod, the service account is
-  // then used.
   if (!(contextOrError instanceof WatchError)) return connectContext(contextOrError, options)
+  // No context is selected; `findContext` throws all other errors. Fall back to the service account, unless the caller
+  // passed a kubeconfig as `text` or the process is not in a Pod.
   const { env = process.env, text } = options
   if (text !== undefined || !env['KUBERNETES_SERVICE_HOST']) throw contextOrError
   return connectInCluster(options)
 }
 
 function clientNodeCluster(config: LoadedKubeConfig, options: ConnectOptions): Cluster {
+  // `view` acts as `config` with the requested context selected.
   const view = contextView(config, options.context)
   return createHttpCluster(clientNodeCredentials(view), { ...options, proxyUrl: view.getCurrentCluster()?.proxyUrl })
 }

@@ -6,8 +6,8 @@ import type { InformerEvent } from '../api/event.ts'
 
 /**
  * Collects events for `maxMs` after the first one, and emits a map with the net change for each key. `added` followed
- * by `deleted` cancels out. `deleted` followed by `added` becomes `updated` with `isReplaced`. Several updates become
- * one, from the first state to the last.
+ * by `deleted` cancels out. `deleted` followed by `added` becomes `updated` with `isReplaced`, which marks a recreated
+ * object. Several updates become one, from the first state to the last. An empty map is not emitted.
  */
 export function batchByKey<T extends KubeObject>(options: {
   readonly maxMs: number
@@ -45,7 +45,10 @@ export function batchByKey<T extends KubeObject>(options: {
     })
 }
 
-/** Merges two consecutive events of the same key. Returns `undefined` if they cancel out. */
+/**
+ * Merges two consecutive events of the same key. Returns `undefined` if they cancel out, and `second` if `first` is
+ * missing or has another key.
+ */
 export function mergeEvents<T extends KubeObject>(
   first: InformerEvent<T> | undefined,
   second: InformerEvent<T>,
@@ -58,6 +61,7 @@ export function mergeEvents<T extends KubeObject>(
   const previous = first.type === 'updated' ? first.previous : first.object
   if (second.type === 'deleted') return { ...second }
   const { key, object } = second
+  // An `added` event has no cause of its own, so a re-creation is attributed to the watch.
   const cause = second.type === 'updated' ? second.cause : 'watch'
   const wasReplaced = first.type === 'deleted' || first.isReplaced || (second.type === 'updated' && second.isReplaced)
   return { type: 'updated', key, object, previous, cause, isReplaced: wasReplaced }

@@ -1,11 +1,13 @@
-// An RxJS operator that maps the objects of a `watchResource` stream. With an informer, use `transformed` instead.
+// An RxJS operator that maps and filters the objects in a stream of list and watch events, as `watchResource` emits. To
+// do the same for the objects of an informer, wrap its resource with `transformed` instead.
 
 import { concatMap, type OperatorFunction } from 'rxjs'
 import type { ResourceEvent } from '../api/event.ts'
 
 /**
- * Applies `select` to the object of each event. If it returns `undefined`, a listed object is omitted and a later
- * change becomes a deletion. If the events go into a store, `select` must keep the name, namespace, uid and
+ * Replaces the object of each event with `select(object)`. If `select` returns `undefined`, an event of a list
+ * (`initApply`) is dropped, and a watch event (`apply` or `delete`) becomes a `delete`, because the consumer may have
+ * an earlier version of the object. If the events go into a store, `select` must keep the name, namespace, uid and
  * resourceVersion.
  */
 export function project<T, S>(
@@ -20,7 +22,7 @@ function projected<T, S>(event: ResourceEvent<T>, select: (object: T) => S | und
   if (event.type === 'initApply') return object === undefined ? [] : [{ type: 'initApply', object }]
   if (event.type === 'apply' && object !== undefined) return [{ type: 'apply', object }]
   if (event.type === 'delete' && object !== undefined) return [{ ...event, object }]
-  // `select` filtered the object out, so emit a deletion. `isHidden` says that the object still exists in the cluster.
-  // The event can carry the original object, because the store reads only its metadata and emits the stored object.
+  // `isHidden` marks a deletion of an object that `select` filtered out, which may still exist in the cluster. There is
+  // no `S` to emit, so the original object is cast. That is safe for a store, which reads only its metadata.
   return [{ type: 'delete', object: event.object as unknown as S, isHidden: true }]
 }

@@ -1,15 +1,19 @@
-// Helpers that produce the event streams of `createInformer`.
+// Helpers for an informer's event streams. `flatten` delivers changes, `currentEvents` replays the store (the local
+// cache) to a new subscriber, and `resyncEvents` implements the periodic resync.
 //
-// The informer publishes all changes from one watch event as one batch. This prevents duplicates: a subscriber that
-// joins while a batch is being delivered reads those objects from the store, and does not receive the rest of the
-// batch.
+// One watch event can change many objects, as the end of a list does. The informer updates the store first, and then
+// publishes the changes as one array, a "batch". A subscriber that joins during its delivery gets those objects from
+// the store and none of the batch, so it sees no duplicates.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { Observable } from 'rxjs'
 import type { InformerEvent } from '../api/event.ts'
 import type { Store } from './store.ts'
 
-/** Emits the events of each batch one by one. Unsubscribing takes effect immediately, even in the middle of a batch. */
+/**
+ * Emits the events of each batch one by one. Unsubscribing takes effect immediately, even in the middle of a batch.
+ * Errors are not forwarded, because an informer's streams never fail.
+ */
 export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
   return new Observable((subscriber) =>
     batches.subscribe({
@@ -26,6 +30,7 @@ export function flatten<T>(batches: Observable<readonly T[]>): Observable<T> {
 
 /** Yields an `added` event for each stored object. */
 export function* currentEvents<T extends KubeObject>(store: Store<T, string>): Iterable<InformerEvent<T>> {
+  // The keys are copied, because the consumer runs between yields and may cause the store to change.
   for (const key of [...store.keys()]) {
     const object = store.getByKey(key)
     if (object !== undefined) yield { type: 'added', key, object, isInInitialList: true }

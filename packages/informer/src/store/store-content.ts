@@ -1,4 +1,5 @@
-// The data of a store: its objects by key and their indexes. A relist builds a new `StoreContent` and swaps it in.
+// The data of an informer's store (its local cache): the objects by key, and their indexes. A relist builds a new
+// `StoreContent` and swaps it in.
 
 import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 import type { IndexTable } from './index-table.ts'
@@ -24,12 +25,14 @@ export class StoreContent<T extends KubeObject> {
     for (const table of this.#indexes.values()) table.update(key, before, object)
   }
 
+  /** Returns the named index, which maps each indexed value to object keys. Throws if there is no such index. */
   index(name: string): IndexTable<T> {
     const table = this.#indexes.get(name)
     if (table === undefined) throw new Error(`expected an index of this store, got "${name}"`)
     return table
   }
 
+  /** Returns the objects that the named index has under `value`, as in `byIndex('node', 'node-1')`. */
   byIndex(name: string, value: string): T[] {
     const found: T[] = []
     for (const key of this.index(name).keys(value)) {

@@ -5,8 +5,8 @@ import type { Clock } from '../clock.ts'
 /** A clock for tests that moves only when it is advanced. */
 export interface FakeClock extends Clock {
   /**
-   * Moves time forward by `ms` and resolves the sleeps that become due, in order. The work that each one triggers runs
-   * before the next.
+   * Moves time forward by `ms` and resolves the sleeps that become due, in order. After each one, the code that it
+   * wakes gets three turns of the event loop to run.
    */
   advance(ms: number): Promise<void>
   /** The number of pending sleeps. */
@@ -38,6 +38,7 @@ export function fakeClock(startMs = 0): FakeClock {
       }),
     advance: async (ms) => {
       const untilMs = nowMs + ms
+      // Let work that has already started register its sleeps before time moves.
       await settle()
       for (;;) {
         const due = [...sleepers].filter((sleeper) => sleeper.dueMs <= untilMs).sort((a, b) => a.dueMs - b.dueMs)[0]
@@ -55,7 +56,7 @@ export function fakeClock(startMs = 0): FakeClock {
   }
 }
 
-/** Lets pending asynchronous work run, by waiting for three turns of the event loop. */
+/** Lets pending promises and short chains of `setImmediate` run. Work that needs over three turns is not awaited. */
 export async function settle(): Promise<void> {
   for (let round = 0; round < 3; round++) await new Promise((resolve) => setImmediate(resolve))
 }

@@ -13,7 +13,7 @@ export interface Backoff {
 
 /** Options of `exponentialBackoff`; the defaults are client-go's. */
 export interface ExponentialBackoffOptions {
-  /** The first delay. Defaults to 800 ms. */
+  /** The first delay before jitter. Defaults to 800 ms. */
   readonly initialMs?: number
   /** The maximum delay before jitter. Defaults to 30 seconds. */
   readonly maxMs?: number
@@ -24,7 +24,10 @@ export interface ExponentialBackoffOptions {
    * on.
    */
   readonly jitter?: number
-  /** The delay returns to `initialMs` after this long without a failure. Defaults to 2 minutes. */
+  /**
+   * The delay returns to `initialMs` after this long without a failure, counted from the end of the last delay without
+   * its jitter. Defaults to 2 minutes.
+   */
   readonly resetAfterMs?: number
   /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
@@ -37,15 +40,15 @@ export function exponentialBackoff(options: ExponentialBackoffOptions = {}): Bac
   const { initialMs = 800, maxMs = 30_000, factor = 2, jitter = 1, resetAfterMs = 120_000 } = options
   const { random = Math.random, clock = systemClock } = options
   let delayMs = initialMs
-  let lastDelayEndMs = Number.NEGATIVE_INFINITY
+  let lastBaseDelayEndMs = Number.NEGATIVE_INFINITY
   return {
     next() {
       const nowMs = clock.nowMs()
-      if (nowMs - lastDelayEndMs > resetAfterMs) delayMs = initialMs
+      if (nowMs - lastBaseDelayEndMs > resetAfterMs) delayMs = initialMs
       const currentMs = Math.min(delayMs, maxMs)
       delayMs = Math.min(delayMs * factor, maxMs)
-      // Count the time without failures from the end of this delay, not from the failure.
-      lastDelayEndMs = nowMs + currentMs
+      // No attempt is made during the delay, so that time does not count as time without failures.
+      lastBaseDelayEndMs = nowMs + currentMs
       return currentMs * (1 + jitter * random())
     },
     reset() {

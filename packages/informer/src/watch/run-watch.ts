@@ -1,13 +1,12 @@
-// Drives the watch state machine (watch-machine.ts) for `createInformer` and `watchResource`. It executes the machine's
-// commands on a `ResourceSource`, and feeds responses, errors and timeouts back as signals. All requests and timers of
-// a watch are here. It never fails, and runs until it is closed.
+// Runs the list-and-watch loop of one resource, like client-go's `Reflector`, until it is closed. Failures are reported
+// and retried. A pure state machine (`watchStep`) makes the decisions. This file executes its commands, such as sending
+// a request or waiting, and passes responses, errors and timeouts back to it as inputs (`WatchSignal`).
 //
-// A `WatchSignal` is an input of the state machine, and is called `input` here. `signal` is always an `AbortSignal`. A
-// frame is one event of a watch response, and a streamed list is a watch with `sendInitialEvents`.
+// A "frame" is one event of a watch response, and a "streamed list" is a watch with `sendInitialEvents`. The "sink" is
+// the caller's `WatchOutput`. Listed objects need no decision, so they go straight to the sink as `initApply` events.
 //
-// The objects of a list go straight to the sink as `initApply` events, since they need no decision. The state machine
-// learns only which of them changed last (the "landmark"). After an outage, it lists just that object (a "probe") to
-// check that the server has not lost history.
+// The "landmark" is the object that changed last. Before an interrupted watch resumes, the state machine lists just
+// that object (a "probe"). An older version of it reveals that the server lost changes, as in an etcd restore.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { ResourceEvent } from '../api/event.ts'
@@ -51,7 +50,8 @@ export function runWatch<T extends KubeObject>(
 }
 
 /**
- * The interval at which an event of a streamed list is passed through the state machine, to extend its idle deadline.
+ * During a streamed list, one object per this interval goes through the state machine, which would otherwise consider
+ * the connection idle and time it out.
  */
 const keepAliveIntervalMs = 500
 /** The minimum time that a watch must stay open before the backoff is reset. */
@@ -113,7 +113,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
     const hasWatchEnded = before.phase === 'watching' && state.phase !== 'watching'
     if (hasWatchEnded) this.#resetBackoffIfHealthy(before, context.nowMs)
-    // Without this reset, each throttled page of a long list would wait twice as long as the previous one.
+    // Reset the backoff when a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
+    // long as the previous one.
     const pageRetries = before.listing?.repeats ?? 0
     if (input.kind === 'page' && pageRetries > 0) this.#delays.reset()
     const delayMs = this.#nextDelayMs(input, commands)
@@ -151,7 +152,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
   #nextDelayMs(input: WatchSignal<T>, commands: readonly WatchCommand<T>[]): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
     if (wait === undefined) return undefined
-    // A request that failed before it got a successful response may be retried quickly, without backoff.
+    // Only an error before the response headers is passed on. If it is a lost connection or has a Retry-After header,
+    // `#delays` by default allows a few quick retries before the exponential backoff starts.
     const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
     this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
     return this.#lastDelayMs
@@ -159,7 +161,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
 
   // Resets the backoff if the watch stayed open for longer than both `healthyWatchMs` and the previous delay, because
   // the server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets
-  // only after two minutes, so it reconnects up to a minute late to a server that restarts more often than that.
+  // only after two minutes without a failure, so a server that restarts more often drives its delay up to a minute.
   #resetBackoffIfHealthy({ connection }: WatchState, nowMs: number): void {
     if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(healthyWatchMs, this.#lastDelayMs))
       this.#delays.reset()
@@ -243,8 +245,8 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     this.#dispatch({ kind: 'frame', frame: { type: 'ADDED', object }, landmark: this.#landmark })
   }
 
-  // Sends `tick` when the state's deadline passes. One timer serves all connections, and events only move the deadline,
-  // so they start no timers.
+  // Times out requests: sleeps until the state's deadline and then sends `tick`. The state machine ignores an early
+  // `tick`, so a watch event can postpone the deadline without restarting the timer.
   async #tickAtDeadlines(): Promise<void> {
     while (!this.#lifetime.signal.aborted) {
       this.#wake = new AbortController()

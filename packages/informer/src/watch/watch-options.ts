@@ -12,18 +12,18 @@ export interface WatchResourceOptions {
    */
   readonly initialList?: 'auto' | 'streaming' | 'paged'
   /**
-   * The number of objects per page. Defaults to 500. If set, it also applies to relists that the watch cache would
-   * otherwise serve in one response.
+   * The number of objects per page. Defaults to 500. A relist is normally not paginated, so that the API server's watch
+   * cache can serve it. Setting this option paginates relists too.
    */
   readonly pageSize?: number
   /**
-   * The consistency of the first paged list. `any`, the default, allows a cached response (version "0"). `mostRecent`
-   * requests a consistent read.
+   * The consistency of the first paged list. `any`, the default, allows a possibly stale response from the API server's
+   * cache (`resourceVersion=0`). `mostRecent` requests a consistent read.
    */
   readonly listSemantics?: 'any' | 'mostRecent'
   /**
-   * The minimum of a watch's `timeoutSeconds`. Each watch picks a random timeout of up to twice this value, and is
-   * resumed when the server ends it. Defaults to 300.
+   * Each watch request has a random `timeoutSeconds` between this value and twice this value, so that the watches of
+   * many clients do not end together. The watch is resumed when the server ends it. Defaults to 300.
    */
   readonly minWatchTimeoutSeconds?: number
   /**
@@ -36,12 +36,15 @@ export interface WatchResourceOptions {
    * server.
    */
   readonly connectTimeoutMs?: number
-  /** The delays between failed attempts. Defaults to client-go's policy; see `exponentialBackoff`. */
+  /**
+   * The delays between failed attempts. By default they grow from 0.8 to 30 seconds, plus jitter, and a request that
+   * lost its connection or got a Retry-After header first has up to ten quick retries. A custom backoff replaces both.
+   */
   readonly backoff?: Backoff
   /** The clock for delays and timeouts. Defaults to `systemClock`; tests can pass `fakeClock()`. */
   readonly clock?: Clock
   /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
-  /** Called for every error, including those that the next retry fixes. */
+  /** Called with each reported error, even if the next retry fixes it. An error does not stop the watch. */
   readonly onError?: (error: WatchError) => void
 }

@@ -1,5 +1,11 @@
-// The state, input signals and output commands of the watch state machine in watch-machine.ts, as plain data. A
-// frame is one event of a watch response, and a streamed list is a watch with `sendInitialEvents`.
+// The state, input signals and output commands of the state machine (`watchStep`) that lists a resource and then
+// watches it, like client-go's `Reflector`. They are plain data; the machine's caller does the I/O.
+//
+// A "frame" is one event of a watch response, and a "streamed list" is a watch with `sendInitialEvents`.
+//
+// After an etcd restore, the server has "lost history", and a resumed watch could miss changes without any error. To
+// detect this, the state keeps the object that changed last, the "landmark". Before an interrupted watch resumes, a
+// "probe" lists just that object. If it has gone back to an older version, all objects are listed again.
 
 import type { ResourceEvent } from '../api/event.ts'
 import type { ListOptions, WatchFrame, WatchOptions } from '../api/source.ts'
@@ -9,7 +15,7 @@ import type { WatchError } from '../api/watch-error.ts'
 export interface WatchSettings {
   readonly initialList: 'auto' | 'streaming' | 'paged'
   readonly pageSize: number
-  /** True if the caller set `pageSize`, which then applies to every list. */
+  /** True if the caller set `pageSize`, which then also applies to relists. */
   readonly isPageSizeExplicit: boolean
   readonly listSemantics: 'any' | 'mostRecent'
   readonly minWatchTimeoutSeconds: number
@@ -24,7 +30,7 @@ export interface WatchConnection {
   readonly timeoutSeconds: number
   /** When the last frame arrived, to within a second. `undefined` before the first frame. */
   readonly lastFrameAtMs: number | undefined
-  /** The server has sent a bookmark other than the one that ends the initial events. */
+  /** True once a bookmark has arrived after the initial events. Only then is a silent watch reported as an error. */
   readonly hasBookmark: boolean
 }
 
@@ -33,21 +39,18 @@ export interface Listing {
   /** The requested resourceVersion. `''` means the most recent. */
   readonly version: string
   readonly page: number
-  /** True if the list was requested without pagination. */
+  /** True if the list was restarted without pagination, because a continue token had expired. */
   readonly isFull: boolean
   /**
-   * The continue token of the requested page. It is cleared when the response starts, after which the page cannot be
-   * retried.
+   * The continue token of the requested page. It is cleared when the response starts: the page's objects are then
+   * being emitted, so it can no longer be retried.
    */
   readonly continue?: string | undefined
   /** The number of retries of this page. */
   readonly repeats?: number
 }
 
-/**
- * The most recently changed object. After an outage, a list request for just this object (a "probe") checks that the
- * server has not lost history, as it would after an etcd restore.
- */
+/** The identity and resourceVersion of the most recently changed object, which a probe reads again. */
 export interface Landmark {
   readonly name: string
   readonly namespace: string | undefined
@@ -76,22 +79,25 @@ export interface WatchState {
   readonly lastVersion: string | undefined
   /** `undefined` if no object has been seen, or if the most recently changed one was deleted. */
   readonly landmark: Landmark | undefined
-  /** The server rejected `lastVersion`, so the next request is for the most recent state. */
+  /**
+   * True if `lastVersion` cannot be used: the server rejected it, lost history, or let a relist time out. The next list
+   * then requests the most recent state.
+   */
   readonly isVersionUnavailable: boolean
-  /** True if the probe did not find the landmark, so the server may have lost history. */
+  /** True if the probe did not find the landmark. The next list then warns its consumer that history may be lost. */
   readonly isLandmarkGone?: boolean
   /**
-   * The landmark that the probe did not find. If it was simply deleted, the resumed watch delivers that deletion before
-   * it passes the resourceVersion `byVersion`.
+   * The landmark that the probe did not find, and the resourceVersion of the probe's response (`byVersion`). If the
+   * landmark was simply deleted, the resumed watch delivers that deletion by that version. Otherwise history was lost.
    */
   readonly awaitedDeletion?: { readonly landmark: Landmark; readonly byVersion: string } | undefined
   /** The number of consecutive attempts to resume that failed although the server was reachable. */
   readonly failedResumes?: number
-  /** True if a backoff delay has elapsed, and no list has started and no frame has arrived since. */
+  /** True from the end of a backoff delay until the next list or frame. A relist then needs no second delay. */
   readonly hasWaited?: boolean
-  /** True if the server paginates even lists served from its cache. */
+  /** True if the server paginated a list with `resourceVersion=0`. Relists are then paginated too. */
   readonly isPaginated: boolean
-  /** Streamed lists are not attempted until this time. */
+  /** After the server has turned out not to support streamed lists, paged lists are used until this time. */
   readonly pagedUntilMs: number
   readonly listing: Listing | undefined
   readonly connection: WatchConnection | undefined

@@ -22,15 +22,21 @@ export interface WorkQueue<K> {
   take(signal?: AbortSignal): Promise<K | undefined>
   /** Marks a key as processed. Call it once for each key from `take`. */
   done(key: K): void
-  /** Stops accepting keys; queued keys can still be taken. With `isDraining`, it also waits for every `done`. */
+  /**
+   * Stops accepting keys and discards the delayed ones. Queued keys can still be taken. With `isDraining`, it resolves
+   * only when no key is queued or being processed.
+   */
   shutDown(options?: { readonly isDraining?: boolean }): Promise<void>
 }
 
 /** Options of `createWorkQueue`. */
 export interface WorkQueueOptions<K> {
-  /** Computes the delays of `addRateLimited`. Defaults to `rateLimiters.controllerDefault()`. */
+  /**
+   * Computes the delays of `addRateLimited`. Defaults to `rateLimiters.controllerDefault()`: exponential from 5 ms to
+   * 1000 s per key, and 10 retries per second overall.
+   */
   readonly rateLimiter?: RateLimiter<unknown>
-  /** Returns the value by which duplicate items are recognized. Defaults to the item itself. */
+  /** For a queue of objects, returns the key by which duplicates are recognized. Defaults to the added value itself. */
   readonly keyOf?: (item: K) => unknown
   /** The clock for delays. Defaults to `systemClock`. */
   readonly clock?: Clock
@@ -83,7 +89,7 @@ class KeyedQueue<K> implements WorkQueue<K> {
 
   addAfter(item: K, delayMs: number): void {
     if (this.#isShutDown) return
-    // This form also covers NaN.
+    // Unlike `delayMs <= 0`, this condition is also true for NaN.
     if (!(delayMs > 0)) {
       this.add(item)
       return
@@ -157,8 +163,8 @@ class KeyedQueue<K> implements WorkQueue<K> {
   }
 
   /**
-   * Hands queued items to the pending `take` calls. After a shutdown, it also resolves the calls that have nothing left
-   * to wait for.
+   * Hands queued items to the pending `take` calls. After a shutdown, once the queue is empty, it resolves the
+   * remaining `take` calls with `undefined`, and ends the drain if no key is being processed.
    */
   #dispatch(): void {
     while (this.#takers.length > 0 && this.#queue.length > 0) {

@@ -70,8 +70,11 @@ export function clientNodeCredentials(config: LoadedKubeConfig): Login {
 }
 
 /**
- * Returns a view of `config`: an object that inherits from it and has `context` selected, by default the current one.
- * Selecting a context in one does not affect the other, but renewed credentials are shared.
+ * Returns a view of `config` that has `context` selected, by default the current one. Selecting a context in one does
+ * not affect the other, but renewed credentials are shared.
+ *
+ * A custom implementation without `getCurrentContext` may get no view. `config` itself is returned if no `context` is
+ * given, or if its methods fail on a view; in the second case, `context` is selected on `config`.
  */
 export function contextView(config: LoadedKubeConfig, context?: string): LoadedKubeConfig {
   const selected = context ?? config.getCurrentContext?.()
@@ -106,10 +109,11 @@ function writableView(config: LoadedKubeConfig): LoadedKubeConfig {
 }
 
 // Returns a view of `config` whose user has no exec plugin. This package runs the plugin itself, because client-node
-// cannot cancel it and does not set KUBERNETES_EXEC_INFO. The view always has a user, because client-node would
-// otherwise not apply the cluster's CA.
+// cannot cancel it and does not set KUBERNETES_EXEC_INFO. If the context has no user, the view gets an empty one,
+// because client-node would otherwise not apply the cluster's CA.
 function withoutExecPlugin(config: LoadedKubeConfig): LoadedKubeConfig {
-  // Without `getCurrentContext`, `contextView` would return the caller's own object, which must not be modified.
+  // Without `getCurrentContext`, `contextView` would return the caller's own object, which must not be modified. Such a
+  // `config` keeps its plugin.
   if (config.getCurrentContext === undefined) return config
   const configView = contextView(config)
   configView.getCurrentUser = () => {

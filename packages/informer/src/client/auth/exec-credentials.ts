@@ -16,7 +16,8 @@ const renewBeforeMs = 10_000
 
 /**
  * Returns a provider that runs `plugin` on demand and caches the result until it expires or `forget` is called.
- * Concurrent callers share one run. `clusterInfo` is called only if the plugin sets `provideClusterInfo`.
+ * Concurrent callers share one run, which only the first caller's `signal` cancels. `clusterInfo` returns the server's
+ * address and CA for the plugin, and is called only if the plugin sets `provideClusterInfo`.
  */
 export function execCredentials(
   plugin: ExecPlugin,
@@ -49,9 +50,11 @@ async function runPlugin(
   cluster: object | undefined,
   signal?: AbortSignal,
 ): Promise<ExecCredential> {
+  // File descriptor 0 is stdin.
   const interactive = plugin.interactiveMode !== 'Never' && isatty(0)
   if (plugin.interactiveMode === 'Always' && !interactive) throw pluginError(plugin, 'needs a terminal')
   const output = await pluginOutput(plugin, { interactive, cluster }, signal)
+  // `decodeDocuments` parses the text, and `decodePluginOutput` checks the fields of the result.
   const [document] = decodeDocuments(output)
   // Omit the parser's message, because it would quote the output, which may contain a secret.
   if (document === undefined || 'error' in document) throw pluginError(plugin, 'did not print valid JSON')

@@ -1,5 +1,5 @@
-// Supports the `auth-provider` field of a kubeconfig user, such as OIDC, by delegating to client-node. client-node is
-// slow to load, so it is imported on first use.
+// Supports the `auth-provider` field of a kubeconfig user, such as OIDC, by delegating to `@kubernetes/client-node`.
+// That library is slow to load, so it is imported on first use.
 
 import type { KubeConfig } from '@kubernetes/client-node'
 
@@ -9,6 +9,7 @@ export function providerToken(server: string, authProvider: unknown): () => Prom
   let reading: Promise<string | undefined> | undefined
   const read = async (): Promise<string | undefined> => {
     config ??= loadConfig(server, authProvider)
+    // client-node provides the token by writing an Authorization header into the request options that it is given.
     const headers: Record<string, string> = {}
     await (await config).applyToHTTPSOptions({ headers })
     return headers['Authorization']?.replace('Bearer ', '')
@@ -22,6 +23,7 @@ export function providerToken(server: string, authProvider: unknown): () => Prom
   }
 }
 
+/** Builds a minimal `KubeConfig` whose only purpose is to run the auth provider. */
 async function loadConfig(server: string, authProvider: unknown): Promise<KubeConfig> {
   const clientNode = await import('@kubernetes/client-node/dist/config.js')
   const config = new clientNode.KubeConfig()

@@ -1,5 +1,5 @@
-// Implements `ResourceSource` over HTTP, for `Cluster.source`. Objects are split from the response stream, parsed and
-// transformed one at a time, so a whole list is never held in memory as text.
+// Sends the list and watch requests for one resource to the API server, like client-go's `ListWatch`. Objects are
+// parsed one at a time as the response arrives, so a whole list is never held in memory as text.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { type Resource, resourcePath } from '../../api/resource.ts'
@@ -10,12 +10,13 @@ import { printQuery } from './print-query.ts'
 import { readFrames } from './read-frames.ts'
 import { readPage } from './read-page.ts'
 
-/**
- * A list request fails if no data arrives for this long. Idle watches are detected by the watch state machine instead.
- */
+/** A list request fails if no data arrives for this long. A watch has no such limit here: its caller times it out. */
 const listIdleMs = 300_000
 
-/** Creates the source that lists and watches `resource` within `scope`. */
+/**
+ * Creates the source that lists and watches `resource`. `scope` applies to every request: it can set a namespace and
+ * selectors, and ask for metadata only.
+ */
 export function createHttpSource<T extends KubeObject>(
   client: HttpClient,
   resource: Resource<T>,
@@ -25,7 +26,7 @@ export function createHttpSource<T extends KubeObject>(
   return {
     list: async (options, signal) => {
       const target = path + printQuery({ ...scopedSelectors(scope, options), ...listQuery(options) })
-      const accept = acceptOf(scope, 'PartialObjectMetadataList')
+      const accept = acceptHeader(scope, 'PartialObjectMetadataList')
       const response = await client.send({
         step: 'list',
         method: 'GET',
@@ -43,7 +44,7 @@ export function createHttpSource<T extends KubeObject>(
         step: 'watch',
         method: 'GET',
         target,
-        accept: acceptOf(scope, 'PartialObjectMetadata'),
+        accept: acceptHeader(scope, 'PartialObjectMetadata'),
         signal,
       })
       if (!/\bjson\b/.test(response.contentType)) throw notJson('watch', response.contentType)
@@ -73,9 +74,9 @@ function scopedSelectors(scope: Scope, options: Pick<ListOptions, 'labelSelector
   }
 }
 
-// Returns the Accept header. `kind` must be `PartialObjectMetadataList` for a list and `PartialObjectMetadata` for a
-// watch, or the API server responds with 406.
-function acceptOf(scope: Scope, kind: string): string {
+// With `metadataOnly`, the header asks the API server to convert its response to `kind`. That must be
+// `PartialObjectMetadataList` for a list and `PartialObjectMetadata` for a watch, or the server responds with 406.
+function acceptHeader(scope: Scope, kind: string): string {
   return scope.metadataOnly ? `application/json;as=${kind};g=meta.k8s.io;v=v1` : 'application/json'
 }
 

@@ -1,5 +1,8 @@
-// Parses the body of a watch response into `WatchFrame` events, for `createHttpSource`. An unusable object becomes an
-// `INVALID` frame and the stream continues. Invalid JSON ends the stream with an error.
+// Parses the body of a watch response, which has one JSON event per line, into `WatchFrame` values ("frames"). Each
+// object passes through the resource's transform, if any: the caller's function that trims or filters objects.
+//
+// An event with an unknown type or an unusable object becomes an `INVALID` frame, and the stream continues. Invalid
+// JSON ends the stream with an error.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { identityOf, projectObject, type Resource } from '../../api/resource.ts'
@@ -11,8 +14,9 @@ import { receiveObject } from './receive-object.ts'
 import { bodyReadError, transformError } from './response-errors.ts'
 import { createLineSplitter } from './split-lines.ts'
 
+/** The annotation on the bookmark that follows the existing objects, in a watch with `sendInitialEvents`. */
 const initialEventsEnd = 'k8s.io/initial-events-end'
-/** The JSON nesting depth of the API object, which is inside the event's own object. */
+/** The depth of the API object in `{"type":…,"object":{…}}`. The parser needs it to find and drop `managedFields`. */
 const apiObjectDepth = 2
 
 /** Yields the events of a watch, parsed and transformed as they arrive. Throws a `WatchError` if the stream breaks. */
@@ -55,7 +59,7 @@ function collectFrames<T extends KubeObject>(
   frames: WatchFrame<T>[],
 ): void {
   const type = raw?.type
-  // The JSON may have `null` here.
+  // Treat `"object": null` like a missing object.
   const object = raw?.object ?? undefined
   const metadata = object?.metadata
   switch (type) {
@@ -91,6 +95,7 @@ function collectTransformed<T extends KubeObject>(
 ): void {
   let object: T | undefined
   try {
+    // `receiveObject` normalizes the object, for example by filling in `kind`. `projectObject` runs the transform.
     object = projectObject(resource, receiveObject(raw, resource))
   } catch (cause) {
     frames.push({ type: 'INVALID', error: transformError(raw, cause) })
@@ -99,8 +104,8 @@ function collectTransformed<T extends KubeObject>(
     frames.push({ type, object })
     return
   }
-  // The transform filtered the object out or threw, so delete any stored object of that name. `isHidden` says that the
-  // object still exists in the cluster.
+  // The transform filtered the object out or threw. The consumer may have cached an earlier version, so send a deletion
+  // with just the identifying metadata. `isHidden` says that the object still exists in the cluster.
   if (type === 'DELETED') frames.push({ type, object: identityOf<T>(raw) })
   else frames.push({ type: 'DELETED', object: identityOf<T>(raw), isHidden: true })
 }

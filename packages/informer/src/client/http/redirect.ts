@@ -4,8 +4,9 @@
 import type { WireResponse } from '../transport/connection.ts'
 
 /**
- * Returns the URL to follow, the reason for rejecting the redirect, or `undefined` if the response is not a redirect
- * that applies to this method.
+ * Returns the URL to follow, or a `refusal` if it has another hostname or changes to a scheme other than HTTPS. Another
+ * port is allowed. Returns `undefined` if the status is not a redirect for this method, or if the Location header is
+ * missing or invalid.
  */
 export function redirectTarget(
   method: string,

@@ -14,7 +14,7 @@ const closeBrace = 0x7d
 const openBracket = 0x5b
 const closeBracket = 0x5d
 const empty = Buffer.alloc(0)
-/** An item is parsed alone, so it is the outermost JSON object. */
+/** The nesting depth of an item that is parsed alone. The parser needs it to find and drop `metadata.managedFields`. */
 const itemDepth = 1
 /** A separator starts with `},`. So an item ends after its first byte, and the next item starts after its second. */
 const itemEndInSeparator = 1
@@ -28,7 +28,8 @@ const maxBytesWithoutSeparator = 1024 * 1024
 /** An incremental parser for one list response. */
 export interface ListSplitter {
   /**
-   * Returns further complete items, but may hold some back for a later call. Throws a `SyntaxError` for invalid JSON.
+   * Takes the next chunk of the response and returns newly parsed items. A complete item may be returned only by a
+   * later `push` or by `end`. Throws a `SyntaxError` for invalid JSON.
    */
   push(chunk: Buffer): unknown[]
   /**
@@ -43,8 +44,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   const parser = createObjectParser(options)
   // The text up to and including `"items":[`, once it has arrived.
   let head: Buffer | undefined
-  // The bytes after `head` and the items parsed so far. When the response ends, this is the text after the last item,
-  // which for custom resources includes the list's `metadata`.
+  // The bytes that have not yet been consumed as `head` or as an item. After all items, this is the text that follows
+  // the last one, which for custom resources includes the list's `metadata`.
   let unparsed: Buffer = empty
   // The chunks that have arrived but are not yet appended to `unparsed`.
   let pendingChunks: Buffer[] = []
@@ -52,8 +53,8 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   // The bytes expected between two items. They are derived once, from the first key of an item.
   let separator: Buffer | undefined
 
-  // Both `take` functions parse items from the start of `unparsed`, append them to `items`, and remove them from
-  // `unparsed`. This one is the fast path. It stops if there is no further separator, or a match does not end an item.
+  // The fast path: moves items from the start of `unparsed` to `items`. It stops if no separator follows, or if
+  // the text before a match does not parse, as when the match is inside an item.
   const takeBySeparator = (items: unknown[]): void => {
     let start = 0
     for (;;) {
@@ -67,6 +68,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     }
     unparsed = unparsed.subarray(start)
   }
+  // The slow path: moves all complete items from `unparsed` to `items`.
   const takeByBrackets = (items: unknown[]): void => {
     const { ranges, next } = splitByBrackets(unparsed)
     for (const [from, to] of ranges) items.push(parser.parse(unparsed, from, to, itemDepth))
@@ -159,6 +161,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
 function separatorOf(bytes: Buffer, start: number): Buffer | undefined {
   if (bytes[start] !== openBrace || bytes[start + 1] !== quote) return undefined
   const close = closingQuote(bytes, start + 1)
+  // `close + 2` is the offset after the key's closing quote and colon.
   if (close < 0 || close + 2 > bytes.length) return undefined
   return Buffer.concat([Buffer.from('},'), bytes.subarray(start, close + 2)])
 }

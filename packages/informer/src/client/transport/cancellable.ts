@@ -1,8 +1,8 @@
 // Makes asynchronous operations of the HTTP client and transport cancellable by abort signals.
 
 /**
- * Runs `wait`, and rejects as soon as any of `signals` aborts. `wait` receives a signal that aborts at the same time.
- * All listeners are removed afterwards.
+ * Runs the operation `wait` and returns its result, but rejects as soon as any of `signals` aborts. `wait` receives a
+ * signal that aborts at the same time, so that it can stop its work. No listener remains on `signals` afterwards.
  */
 export async function cancellable<T>(
   signals: readonly AbortSignal[],

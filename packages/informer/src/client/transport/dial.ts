@@ -1,5 +1,9 @@
 // Opens a connection for the connection pool. The steps are TCP, the proxy tunnel if any, TLS, and HTTP/2 or HTTP/1.1
 // as negotiated by ALPN.
+//
+// A server that works with kubectl should work here too. Go's TLS, which kubectl uses, accepts a certificate whose
+// extended key usage is anyExtendedKeyUsage, but Node's OpenSSL rejects it with INVALID_PURPOSE. After that error, the
+// certificate is checked against the cluster's CA, and a second connection trusts just that certificate.
 
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -26,7 +30,7 @@ const timeoutsMs = {
   'the HTTP/2 settings': 45_000,
 }
 
-/** Maps an INVALID_PURPOSE error to the rejected server certificate, so that `anyUsageTrust` can examine it. */
+/** Maps an INVALID_PURPOSE error to the rejected certificate. `handshake` records it, and `retryTlsAfter` reads it. */
 const rejectedForUsage = new WeakMap<Error, X509Certificate>()
 
 /** The server, proxy and TLS settings of a connection. */
@@ -69,8 +73,8 @@ export function createDial({ server, proxy, tls, env }: DialOptions): Dial {
     if (secure.alpnProtocol !== 'h2') return http1Connection(secure, directTarget)
     return runStep('the HTTP/2 settings', signal, () => http2Connection(secure, server.origin))
   }
-  // OpenSSL rejects a certificate with anyExtendedKeyUsage, which Go accepts. If that made the handshake fail and the
-  // cluster's CA signed the certificate, this returns TLS options that trust it.
+  // Returns TLS options that trust the rejected certificate, if anyExtendedKeyUsage made the handshake fail and the
+  // cluster's CA signed the certificate. Returns `undefined` for any other failure.
   const retryTlsAfter = (error: unknown): ConnectionOptions | undefined => {
     const certificate = error instanceof Error ? rejectedForUsage.get(error) : undefined
     return certificate && anyUsageTrust(socketAddress(server).host, tls, certificate)
@@ -120,8 +124,10 @@ async function runStep<T>(
 }
 
 async function handshake(socket: Socket, options: ConnectionOptions): Promise<TLSSocket> {
+  // The empty listener keeps a socket error after the handshake from becoming an uncaught exception.
   const secure = connectTls({ ...options, socket }).on('error', () => undefined)
-  // After a reset at the end of the handshake, Node may never finish a write, and would then never close the socket.
+  // Destroy the socket as soon as the peer ends it. Node would first wait for pending writes, which may never finish if
+  // the connection was reset at the end of the handshake.
   secure.once('end', () => secure.destroy())
   // Save the certificate before Node's own listener runs, because that destroys the socket if verification fails.
   let peer: Buffer | undefined

@@ -21,13 +21,15 @@ export interface Http2Exchange {
  * Sends the request body and starts reading the response.
  *
  * Resetting a stream while nghttp2 is parsing its data causes a use-after-free in Node (seen with 20.20). The caller
- * therefore reads from a separate stream, and a reset is deferred to the next turn of the event loop.
+ * therefore reads the response from a separate stream, `body`, which it can destroy at any time. `stream` is reset only
+ * in the next turn of the event loop.
  */
 export function startExchange(stream: ClientHttp2Stream, request: WireRequest): Http2Exchange {
   const { signal, idleTimeoutMs = 0 } = request
   const body = new PassThrough()
   let hasResponse = false
-  // The `end` event alone does not prove success: a stream also ends when it is cancelled or its socket closes.
+  // True if the headers have arrived and the stream was neither reset (`rstCode`) nor destroyed. The `end` event
+  // alone does not prove success: a stream also ends when it is cancelled or its socket closes.
   const isIntact = (): boolean => hasResponse && !stream.rstCode && !stream.destroyed
   const saveIfComplete = (): void => {
     if (!body.writable || !stream.closed || !isIntact()) return
@@ -40,12 +42,13 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
     if (!body.writableEnded) body.destroy(error)
   }
   const cancel = (): void => void body.destroy(abortError())
-  const onLost = (error: Error = lostError()): void => {
+  const onStreamFailure = (error: Error = lostError()): void => {
     const isRefused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM
     if (isRefused) fail(connectionError('REFUSED_STREAM', 'the API server refused the HTTP/2 stream'))
     else fail(errorCode(error) === 'ERR_HTTP2_STREAM_CANCEL' ? lostError() : error)
   }
   signal.addEventListener('abort', cancel)
+  // `body` closes after success, failure or cancellation, so this releases the stream in every case.
   body.once('close', () => {
     signal.removeEventListener('abort', cancel)
     setImmediate(() => {
@@ -53,10 +56,12 @@ export function startExchange(stream: ClientHttp2Stream, request: WireRequest): 
       stream.destroy()
     })
   })
-  stream.on('error', onLost).once('close', onLost)
-  // This listener must precede Node's own, which destroys the stream.
-  stream.once('end', () => (isIntact() ? body.end() : onLost()))
+  // `close` also follows a complete response, which `fail` leaves untouched.
+  stream.on('error', onStreamFailure).once('close', onStreamFailure)
+  // This `end` listener must run before Node's own, which destroys the stream and so makes `isIntact` false.
+  stream.once('end', () => (isIntact() ? body.end() : onStreamFailure()))
   stream.pipe(body, { end: false })
+  // A timeout of 0, the default, disables the timer.
   stream.setTimeout(idleTimeoutMs, () => fail(connectionError('ETIMEDOUT', `no data for ${idleTimeoutMs} ms`)))
   if (request.body !== undefined) stream.end(request.body)
   const response = new Promise<WireResponse>((resolve, reject) => {

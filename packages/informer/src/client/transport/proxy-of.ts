@@ -6,13 +6,14 @@ import { contains, parseCidr, parseIp } from '@kubewire/kube-model'
 /** Environment variables. */
 export type EnvironmentVariables = { readonly [name: string]: string | undefined }
 
-/** Returns the proxy's URL, or `undefined` for a direct connection. Loopback addresses are never proxied. */
+/** Returns the proxy's URL for the URL `server`, or `undefined` for a direct connection. Loopback is never proxied. */
 export function proxyOf(server: string, env: EnvironmentVariables): string | undefined {
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || ''
   const isTls = server.startsWith('https:')
   const proxy = read(isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY')
   if (proxy === '' || !URL.canParse(server)) return undefined
   const url = new URL(server)
+  // Remove the brackets around an IPv6 address.
   const host = url.hostname.replace(/^\[|\]$/g, '')
   const port = url.port || (isTls ? '443' : '80')
   const exceptions = ['127.0.0.0/8', '::1', ...read('NO_PROXY').toLowerCase().split(',')]
@@ -34,8 +35,10 @@ function isExempt(entry: string, host: string, port: string): boolean {
   if (cidr !== undefined) return ip !== undefined && contains(cidr, ip)
   // Split `[host]:port` or `host:port`. An entry without a port matches every port.
   const [, bracketed, plain, wantedPort = port] = /^(?:\[(.*)\]|([^:]*)):(\d+)$/.exec(entry) ?? []
+  // An entry without a port is used whole. `*.example.org` means the same as `.example.org`.
   const name = (bracketed ?? plain ?? entry).replace(/^\*\./, '.')
   if (wantedPort !== port) return false
+  // `text` is the canonical form, so different spellings of one IPv6 address are equal.
   if (ip !== undefined) return parseIp(name)?.text === ip.text
   // `.example.org` matches only subdomains, whereas `example.org` also matches the domain itself.
   return name.startsWith('.') ? host.endsWith(name) : host === name || host.endsWith(`.${name}`)

@@ -1,4 +1,5 @@
-// Opens a tunnel through an HTTP or SOCKS proxy, for dial.ts. As in Go, the proxy resolves the server's name.
+// Opens a tunnel to the API server through an HTTP or SOCKS proxy. As with kubectl, the proxy resolves the server's
+// name. The file also has helpers that read the address, type and credentials from a URL.
 
 import { once } from 'node:events'
 import { type OutgoingHttpHeaders, request } from 'node:http'
@@ -8,7 +9,10 @@ import { unescape as percentDecode } from 'node:querystring'
 const defaultPorts: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 }
 const socksPort = 1080
 
-/** Returns the host and port of a URL, with the default port of its scheme if it has none. */
+/**
+ * Returns the host of a URL, without IPv6 brackets, and its port. The default port is that of the scheme, and any
+ * scheme other than HTTP and HTTPS is taken to be SOCKS.
+ */
 export function socketAddress(url: URL): { readonly host: string; readonly port: number } {
   const port = url.port === '' ? (defaultPorts[url.protocol] ?? socksPort) : Number(url.port)
   return { host: url.hostname.replace(/[[\]]/g, ''), port }
