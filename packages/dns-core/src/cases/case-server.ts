@@ -1,5 +1,6 @@
-// The interface through which `runDnsCase` queries a server. It is implemented for this library, for coredns-ts and for
-// CoreDNS, so that one test case runs against all three.
+// The interface through which the test runner `runDnsCase` starts and queries a DNS server, and the encoding of its
+// queries. The interface is implemented for this library, for the coredns-ts daemon and for CoreDNS, so that one test
+// case (a cluster, a Corefile, and queries with their expected replies) runs against all three.
 
 import { type EdnsOption, queryOf } from '../message/query.ts'
 import { classNumber, typeNumber } from '../message/record-types.ts'
@@ -12,7 +13,7 @@ import type { DnsCase, DnsCaseQuery, DnsCaseStep } from './dns-case.ts'
 export interface CaseServer {
   /** Sends a query and returns the reply, or `undefined` if there is no well-formed one. */
   ask(query: DnsCaseQuery): Promise<SeenReply | undefined>
-  /** Applies the changes of a step to the cluster. */
+  /** Applies and deletes the Kubernetes objects that a step of the test case lists. */
   change(step: DnsCaseStep): Promise<void>
   close(): Promise<void>
 }
@@ -21,8 +22,8 @@ export interface CaseServer {
 export interface CaseServerBench {
   start(scenario: DnsCase): Promise<CaseServer>
   /**
-   * The real clock. It is set only for a live server, whose answers reflect a cluster change after a delay. If absent,
-   * changes take effect at once.
+   * A real clock, for waiting until a cluster change shows in the answers. It is absent if the server reflects changes
+   * at once.
    */
   readonly live?: { nowMs(): number; pause(ms: number): Promise<void> }
   close(): Promise<void>
@@ -36,7 +37,10 @@ function optionsOf(texts: readonly string[] = []): EdnsOption[] {
   })
 }
 
-/** Encodes the query of a test case in wire format. RD is the only header flag that is set. */
+/**
+ * Encodes the query of a test case as a complete DNS message. `query.q` has the form `NAME TYPE [CLASS]`, such as
+ * `example.org. A`. Recursion Desired is the only header flag that is set.
+ */
 export function questionBytes(query: DnsCaseQuery, id: number): Uint8Array {
   const [name = '.', typeText = 'A', classText = 'IN'] = query.q.split(/\s+/)
   const type = typeNumber(typeText)

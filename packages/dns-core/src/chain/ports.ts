@@ -31,6 +31,7 @@ export type ExchangeResult =
       readonly reply: Reply
       /** The question section of the response, if it has one. */
       readonly question?: { name: Name; type: number; class: number }
+      /** The response in wire format, as it was received. */
       readonly bytes?: Uint8Array
     }
   /**
@@ -49,7 +50,7 @@ export interface Upstream {
 /** How to send one query to an upstream. Times are in milliseconds. */
 export interface ExchangeOptions {
   readonly useTcp: boolean
-  /** Whether the records may stay in wire format, in `Reply.encoded`. */
+  /** Whether the response's records may be left undecoded. They are then in `Reply.encoded`, in wire format. */
   readonly acceptsEncoded?: boolean
   readonly timeoutMs: number
   /** The timeout for the TLS handshake, which runs before `timeoutMs` starts. The default is `timeoutMs`. */
@@ -65,7 +66,7 @@ export interface ExchangeOptions {
   readonly method?: 'GET' | 'POST'
 }
 
-/** Where plugins record metrics. `metricDefinitions` lists the names and their labels. */
+/** Records Prometheus metrics. `labels` has the label values, in the order that the metric's definition gives. */
 export interface MetricsPort {
   add(name: string, labels: readonly string[], amount?: number): void
   /** Returns a counter that can be kept and incremented without another lookup. */
@@ -114,9 +115,9 @@ export interface Ports {
   /** Feeds the objects of a cluster into the index from which the kubernetes plugin answers, until closed. */
   watchCluster(request: WatchRequest, index: ZoneIndex): { close(): void }
   /**
-   * If present, it is used instead of `watchCluster`. Returns an index that the daemon keeps up to date, and that may
-   * have been filled before the plugin was created. `keepsZones` says whether the index must store the topology zones
-   * of endpoints. `close` removes the listeners that this caller registered.
+   * An alternative to `watchCluster`, which the kubernetes plugin prefers if present. The daemon owns the returned
+   * index and keeps it up to date, so it may already be filled. `keepsZones` says whether the index must store each
+   * endpoint's topology zone (not a DNS zone). `close` removes the change listeners that this caller added to it.
    */
   sharedIndex?(request: WatchRequest, keepsZones: boolean): { readonly index: ZoneIndex; close(): void }
   /** Feeds a resource's objects to `sink` until closed. `reader` identifies the calling plugin and its server block. */
@@ -129,7 +130,7 @@ export interface Ports {
   hostAddresses(host: string): readonly string[]
   /**
    * Resolves a name with the system's name servers. The result is empty if there are no addresses or the lookup fails.
-   * Absent offline.
+   * The method is absent if the server runs without a network.
    */
   resolveHost?(name: Name): Promise<readonly string[]>
   /** Sends one query to an upstream and waits for its response. */
@@ -137,16 +138,17 @@ export interface Ports {
   /** Frees the socket of an exchange whose result is no longer wanted. */
   abandonExchange?(upstream: Upstream, query: Query): void
   /**
-   * Sends a HINFO query for `name` to this server once a second, until it is answered or 30 s have passed. The returned
-   * function stops the probe. `probe` selects the server block to query, and is notified before each attempt.
+   * Lets the `loop` plugin detect a forwarding loop. Sends a HINFO query for `name` to this server once a second, until
+   * it is answered or 30 s have passed. `probe.block` is the server block to query, and `probe.onAttempt` is called
+   * before each query. The returned function stops the queries.
    */
   probeLoop(name: Name, answered: () => void, probe?: { readonly block: BlockFacts; onAttempt(): void }): () => void
   /** Returns the addresses of the server's interfaces, except loopback. */
   localAddresses(): readonly string[]
   hostName(): string
   /**
-   * Called after each query that a plugin sends to its own server (`Context.lookup`), so that it can be counted in
-   * metrics. `facts` has the metric labels: the listener, zone and view.
+   * Updates the metrics after a plugin has queried its own server, for example to resolve a CNAME target. `facts` has
+   * the metric labels: the listener, zone and view.
    */
   askedItself?(
     query: Query,

@@ -1,7 +1,10 @@
-// Wraps a custom plugin's `handle` for define-plugin.ts, so that a faulty plugin affects only its own queries. The
-// result is validated, and a waiting query has a deadline and counts against the memory budget for pending queries. If
-// the server gives up on a query first, the call counts as "abandoned" until its promise settles. abandoned-calls.ts
-// limits the number of such calls.
+// Wraps `handle`, the query handler of a user-written DNS plugin, so that a faulty plugin affects only its own queries:
+// - The handler's result is validated.
+// - If the handler returns a promise, the query gets a deadline and reserves memory from the server's budget.
+// - If the deadline passes or memory runs out, the query ends, and the call is "abandoned" until its promise settles.
+//   Such calls still use memory, so the plugin is no longer called for domains that have too many of them.
+//
+// `Ports` is the server's interface for I/O, such as timers and metrics. `Eventually<T>` is a T or a promise of one.
 
 import type { Context } from '../chain/plugin.ts'
 import type { Ports } from '../chain/ports.ts'
@@ -33,13 +36,13 @@ export function guardHandle(
   onError: (cause: unknown) => Outcome,
   ignores?: (query: Query) => boolean,
 ): Handle {
-  // All plugins share the memory budget. Each one reserves from it through a holder of its own.
+  // All plugins share one memory budget, if there is a limit. `holder()` opens this plugin's account in it.
   const budget = ports.pendingQueries?.holder()
   const budgetBytes = ports.pendingQueries?.total ?? Number.POSITIVE_INFINITY
   const abandoned = new AbandonedCalls(budgetBytes / waitingQueryBytes)
   return (query, context) => {
-    // Too many calls for this name or a parent domain hang, so the plugin is not called. Passing the query to the next
-    // plugin could bypass access control, so it gets REFUSED, unless the plugin declares that it ignores the query.
+    // If this name or a parent domain has too many abandoned calls, skip the plugin and answer REFUSED. The plugin may
+    // enforce access control, so the query goes to the next plugin only if this one declares that it ignores it.
     if (!abandoned.admits(query.name)) return ignores?.(query) ? next : shedQuery(ports)
     const call = new PluginCall(query.name, ports, budget, abandoned)
     const check = (outcome: Outcome): Outcome => checkOutcome(outcome, call.relayedCodes)
@@ -58,7 +61,10 @@ function shedQuery({ metrics }: Ports): Outcome {
   return failed(rcode.REFUSED)
 }
 
-/** Returns a context whose `next` and `lookup` give the plugin copies of replies, and record their response codes. */
+/**
+ * Wraps `context.next`, which queries the later plugins, and `context.lookup`, which queries the whole server. The
+ * plugin receives copies of their replies, so that it cannot modify a reply that is shared with other queries.
+ */
 function contextFor(call: PluginCall, context: Context): Context {
   const relay = (reply: Reply): Reply => {
     call.relayedCodes.push(reply.rcode)
@@ -76,11 +82,11 @@ function contextFor(call: PluginCall, context: Context): Context {
 }
 
 /**
- * One call of `handle`. A promise that never settles keeps this object alive, so it retains only the query's name after
- * the query has ended.
+ * One call of `handle`. If the plugin's promise never settles, it keeps this object alive. To keep that leak small, the
+ * object stores the query's name rather than the whole query.
  */
 class PluginCall {
-  /** The response codes that later plugins returned. */
+  /** The response codes of the replies that the plugin received. It may return these even if they are nonstandard. */
   readonly relayedCodes: number[] = []
   private readonly ports: Ports
   private readonly budget: FairHolder | undefined
@@ -134,6 +140,7 @@ class PluginCall {
     const settle = (): void => {
       const wasAbandoned = this.resolve === undefined
       if (wasAbandoned) this.abandoned.settle(this, this.name)
+      // The plugin finished in time, so it loses the mark that a missed deadline sets (see `startDeadline`).
       else if (this.budget !== undefined) this.budget.isFailing = false
       this.end(outcome)
     }

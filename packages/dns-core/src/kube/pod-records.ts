@@ -8,7 +8,10 @@ import { recordFamily } from './go-ip.ts'
 import type { ZoneIndex } from './zone-index.ts'
 import type { ZoneOptions } from './zone-options.ts'
 
-/** Returns the entry of `POD.NAMESPACE.pod.ZONE`. The caller must have checked that the namespace is exposed. */
+/**
+ * Returns the address of `POD.NAMESPACE.pod.ZONE` as an entry for building A, AAAA and SRV records, or `missing`
+ * for NXDOMAIN. The caller must have checked that the plugin is configured to serve the namespace.
+ */
 export function podEntries(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -18,12 +21,13 @@ export function podEntries(
   const address = podAddress(request.pod)
   const target = joinName(`${request.pod}.${request.namespace}.pod`, queryZone)
   const family = recordFamily(address)
-  // COMPAT: the SRV record of a Pod name has port 0, and the name itself as its target.
+  // COMPAT: as in CoreDNS, the SRV record of a Pod name has port 0, and the name itself as its target.
   const found: EntryLookup = { kind: 'entries', entries: [{ host: address, family, port: 0, target }] }
   switch (options.podMode) {
     case 'disabled':
       return missing
     case 'insecure':
+      // Any IP address resolves, whether or not a Pod has it. The family `name` means "not a valid IP address".
       return family === 'name' ? missing : found
     case 'verified':
       for (const pod of index.podsByAddress(address)) if (pod.namespace === request.namespace) return found

@@ -1,6 +1,7 @@
-// Shares a memory budget among *holders*, such as the upstreams and custom plugins that queries wait for. Any holder
-// may use the whole budget. When it is full, a new reservation can evict the oldest ones of a failing holder or of one
-// that uses more; see `victimFor`. `ByteBudget.holder` creates the holders.
+// Shares the memory budget for waiting DNS queries, so that one slow upstream or custom plugin cannot starve others.
+// Each of them has an account, called a *holder*, through which its queries reserve bytes. Any holder may use the whole
+// budget. When the budget is full, a new reservation can evict the oldest reservations of another holder; `victimFor`
+// chooses which. A `WaitingList` is a list in insertion order, from which any element can be removed.
 
 import { WaitingList, type WaitingListNode } from './waiting-list.ts'
 
@@ -15,8 +16,8 @@ export interface Claim {
 /** One user of a `ByteBudget`. @beta */
 export interface FairHolder {
   /**
-   * Set while the holder's work is expected to fail. Its reservations are then evicted first, and it can evict only
-   * those of other failing holders.
+   * Set by the holder's owner while its queries are expected to fail, for example after an upstream has timed out. The
+   * holder's reservations are then evicted first, and it can evict only those of other failing holders.
    */
   isFailing: boolean
   /**
@@ -41,7 +42,8 @@ interface ByteSource {
 /**
  * Creates a holder of `budget`.
  *
- * @param activeHolders - the budget's holders that currently have a reservation
+ * @param activeHolders - the budget's holders that currently have a reservation. The new holder adds
+ * itself with its first reservation, and removes itself when its last one ends.
  */
 export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<HolderState>): FairHolder {
   let activeNode: WaitingListNode<HolderState> | undefined
@@ -59,6 +61,7 @@ export function createFairHolder(budget: ByteSource, activeHolders: WaitingList<
       const claim: Claim = {
         onEvicted: ignore,
         release() {
+          // `node`, declared below, is this claim's list entry. It is already gone after a release or an eviction.
           if (!holder.claims.remove(node)) return
           holder.used -= bytes
           budget.release(bytes)

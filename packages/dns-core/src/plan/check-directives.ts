@@ -1,12 +1,13 @@
-// Validates directives against their plugin's definition, for `serverPlans`: unknown properties, argument counts and
-// repeated use. The messages are those of CoreDNS, plus a suggestion for a likely typo.
+// Validates Corefile directives against their plugin's definition: unknown properties, argument counts, unexpected
+// blocks and repeated use. In `forward . 8.8.8.8 { max_fails 3 }`, the directive has two arguments, and its block has
+// the property `max_fails`. The messages are those of CoreDNS, plus a suggestion for a likely typo.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
 import type { AnyPluginDefinition, Arity } from '../chain/plugin-definition.ts'
 import { pluginProblem } from '../corefile/corefile-problem.ts'
 import type { Directive, DirectiveToken } from '../corefile/directive.ts'
 
-/** Checks a plugin's directives against its arguments and properties, and returns the problems. */
+/** Checks all directives of one plugin in one server block, and returns the problems. */
 export function checkDirectives(definition: AnyPluginDefinition, directives: readonly Directive[]): Problem[] {
   const { name, args, properties, isOnce, checksItself, unknownProperty } = definition
   if (isOnce && directives.length > 1) {
@@ -19,9 +20,11 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
       problems.push(pluginProblem(name, "Unexpected token '{', expecting argument", directive.name))
       continue
     }
+    // Skip a block whose lines are not properties, as in `hosts`, or which the plugin validates with its own messages.
     if (properties === undefined || checksItself) continue
     const unknownPropertyProblem = (propertyToken: DirectiveToken): Problem => {
       const hint = nearestWord(propertyToken.text, Object.keys(properties))
+      // A plugin may have its own message, with `%` for the name. A replacer function keeps `$` in the name literal.
       const text = (unknownProperty ?? "unknown property '%'").replace('%', () => propertyToken.text)
       return pluginProblem(name, `${text}${hintText(hint)}`, propertyToken)
     }
@@ -31,6 +34,7 @@ export function checkDirectives(definition: AnyPluginDefinition, directives: rea
         problems.push(unknownPropertyProblem(line.name))
         continue
       }
+      // For some properties, CoreDNS reads a surplus argument as the name of the next property, and reports it unknown.
       const extraArgument = spec.readsExtraArgumentAsProperty ? line.args[spec.max] : undefined
       if (extraArgument !== undefined) problems.push(unknownPropertyProblem(extraArgument))
       else problems.push(...argumentCountProblems(name, line, spec))

@@ -11,10 +11,11 @@ import { authoritativeReply } from '../message/reply.ts'
 import { plainDuration, plainInteger } from './shared/zone-arguments.ts'
 
 interface ErraticConfig {
-  /** Every Nth query is dropped. Here and in the other `…Every` fields, 0 means never. */
+  /** Every Nth query is dropped, starting with the first. Here and in the other `…Every` fields, 0 means never. */
   readonly dropEvery: number
   readonly delayEvery: number
   readonly delayMs: number
+  /** Despite its name, this is applied as a bit mask; see `handle`. */
   readonly truncateEvery: number
   readonly isLarge: boolean
 }
@@ -46,7 +47,7 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
     const truncateEvery = amountOf(input, last('truncate'))
     const dropLine = last('drop')
     const hasDropAmount = dropLine !== undefined && dropLine.args.length > 0
-    // Without an explicit amount, every second query is dropped, unless `delay` or `truncate` is set.
+    // If `drop` is absent or has no amount, every second query is dropped, or none if `delay` or `truncate` is active.
     const defaultDropEvery = delayEvery > 0 || truncateEvery > 0 ? 0 : 2
     const dropEvery = hasDropAmount ? amountOf(input, dropLine) : defaultDropEvery
     const delayMs = plainDuration(input, last('delay')?.args[1]) ?? 100
@@ -65,7 +66,8 @@ export const erratic: PluginDefinition<ErraticConfig> = definePlugin({
         const wait: Eventually<void> = isEveryNth(queryNumber, config.delayEvery)
           ? new Promise((resolve) => ports.schedule(config.delayMs, resolve))
           : undefined
-        // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic).
+        // COMPAT: CoreDNS uses a bitwise AND here, not the remainder (plugin/erratic). So `truncate 2` truncates the
+        // replies to queries 0, 1, 4, 5 and so on.
         const truncated = config.truncateEvery > 0 && (queryNumber & config.truncateEvery) === 0
         return whenReady(wait, () => answerTo(query, truncated, config.isLarge))
       },
@@ -117,6 +119,8 @@ function smallZone(zone: string): readonly DnsRecord[] {
 /** Returns the AMOUNT of a property: 0 if the property is absent, and 2 if it has no number. */
 function amountOf(input: ConfigureInput, line: Directive | undefined): number {
   if (line === undefined) return 0
+  // The `plain` functions report errors without a Corefile position. `ParseInt` is the Go function that CoreDNS names
+  // in its error message.
   const value = plainInteger(input, line.args[0], 'ParseInt') ?? 2
   if (value < 0) input.failPlain(`illegal amount value given ${JSON.stringify(line.args[0]?.text)}`)
   return value

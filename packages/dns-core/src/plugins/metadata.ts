@@ -16,24 +16,25 @@ export const metadata: PluginDefinition<{ readonly zones: readonly Name[] }> = d
   isOnce: true,
   configure: (input) => ({ zones: zonesOrBlock(input, input.directives[0]?.args ?? []) }),
   create({ zones }) {
-    let sources: readonly Plugin[] = []
+    let labelProviders: readonly Plugin[] = []
     const collect = (query: Query, labels: MetadataLabels): void => {
       if (longestZone(zones, foldName(query.name)) === undefined) return
-      for (const source of sources) source.metadata?.(query, labels)
+      for (const provider of labelProviders) provider.metadata?.(query, labels)
     }
     return {
       // Once all plugins of the block exist, remember those that provide labels.
       join(plugins) {
         const others = plugins.filter(({ name }) => name !== 'metadata')
-        sources = others.flatMap(({ plugin }) => (plugin.metadata === undefined ? [] : [plugin]))
+        labelProviders = others.flatMap(({ plugin }) => (plugin.metadata === undefined ? [] : [plugin]))
       },
-      // The server calls this when it chooses a block, so that `view` can read labels before the chain runs.
+      // The server calls this while it chooses a server block, so that `view` can read labels before `handle` runs.
       metadata: collect,
-      // The plugin always calls the next one (`isWrapper`), and changes neither query nor reply. So the server may
-      // bypass it with pre-encoded responses (`isTransparent`), and one pre-encoded NXDOMAIN may answer all names below
-      // a suffix (`treatsAlike`).
+      // The server can answer a repeated query with stored response bytes, without running the plugins. This plugin
+      // allows that, because it changes neither the query nor the reply.
       isTransparent: true,
+      // `handle` always calls the next plugin and returns its result.
       isWrapper: true,
+      // No name gets special treatment, so one stored NXDOMAIN may answer for all names below a suffix.
       treatsAlike: () => true,
       handle(query, context) {
         collect(query, context.metadata)

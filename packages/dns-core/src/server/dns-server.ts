@@ -1,9 +1,14 @@
 // Starts the plugins of a parsed Corefile, and routes each query to the plugin chain of the matching server block. It
 // opens no sockets: the daemon, `createResolver` or a test passes decoded queries to `Listener.answer`.
 //
-// Terms: `Ports` is the interface through which plugins do I/O. `ServerFacts` identifies the listener, zone and view of
-// a query. `answeredBy` is a mutable record in which the plugins note how they produced a reply. `Eventually` is a
-// value or a promise, which `whenReady` chains without deferring a value.
+// Terms:
+// - A `ServerPlan` is the validated configuration of one server block.
+// - `Ports` is the interface through which plugins do I/O. It is unrelated to network ports.
+// - `ServerFacts` identifies the listener, zone and view of a query.
+// - `answeredBy` is a mutable record in which the plugins note how they produced a reply.
+// - `Eventually<T>` is a T or a promise of one. `whenReady` is its `then`, and is synchronous for a plain T.
+// - To *resend* a reply is to store its encoded bytes, and answer a repeated query with them without running the
+//   plugins. The caller does that ("pre-encoding"). This file only tells it when that is safe.
 
 import {
   type ChainContext,
@@ -43,9 +48,9 @@ export type Answer =
       /** Restricts the resending that `repeat` allows to certain clients. */
       readonly condition?: ResendCondition
       /**
-       * Whether the reply may depend on more than the Kubernetes objects behind the query name. That is so if a plugin
-       * looked up another name, such as a CNAME target, or if the `cache` plugin stores such replies. Never set
-       * together with `repeat`.
+       * Set if watching the Kubernetes objects behind the query name is not enough to tell how long the reply may be
+       * resent. Either a plugin looked up another name, such as a CNAME target, or the `cache` plugin controls the
+       * reply's lifetime. Never set together with `repeat`.
        */
       readonly hasOtherInputs?: boolean
     }
@@ -78,7 +83,10 @@ export interface Listener {
   readonly bind: readonly string[]
   readonly zones: readonly Name[]
   readonly blocks: readonly RunningBlock[]
-  /** A caller that only encodes the reply can set `acceptsEncoded`, to get forwarded records in `Reply.encoded`. */
+  /**
+   * Answers a query. A caller that does not inspect the reply's records can set `acceptsEncoded`. Records from an
+   * upstream may then stay in wire format, in `Reply.encoded`.
+   */
   answer(query: Query, observe?: ChainObserver, acceptsEncoded?: boolean): Eventually<Answer>
 }
 
@@ -152,8 +160,9 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
 function servedZonesOf({ members }: ListenerGroup<RunningBlock>, serverLabel: string, ports: Ports): ServedZone[] {
   const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
     plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // The `…PreEncoding` functions give the conditions for storing an encoded response and resending it to all clients.
-  // With views, the choice of block depends on the client, so no response may be resent.
+  // The `…PreEncoding` functions say which replies may be resent. If the listener has views, the choice of block
+  // depends on the client, so the replies of `kubernetes` and `cache` must not be. The conditions for `autopath` still
+  // apply, because they concern only its own queries, which stay within the block.
   const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
   const zones = members.map(({ zone }) => zone)
   return members.map(({ zone, block }) => {
@@ -308,9 +317,9 @@ function viewOf(plan: ServerPlan): string {
 /**
  * Chooses the server block for a query: the one with the longest matching zone whose view admits the query.
  *
- * DS records belong to the parent zone, so a DS query goes to the last admitting block of the shortest matching zone.
- * The root zone is used only for the root name, or if nothing else matches (ServeDNS in CoreDNS
- * core/dnsserver/server.go).
+ * DS queries are the exception, because DS records belong to the parent zone. They go to the last admitting block of
+ * the shortest matching zone. For them, the root zone counts only if the name is `.` or no other zone matches (ServeDNS
+ * in CoreDNS core/dnsserver/server.go). `servedZones` must be sorted longest first.
  */
 function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
   const name = foldName(query.name)
@@ -352,6 +361,7 @@ function runGuarded(
   }
 }
 
+/** Converts the result of a plugin chain to what the server sends, with the plugins' notes on resending it. */
 function answerOf(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context['answeredBy']): Answer {
   // `aliases` lists the names that plugins looked up for this reply, and `isCacheable` is set by the cache plugin.
   const { plugin, repeat, condition, aliases, isCacheable } = answeredBy

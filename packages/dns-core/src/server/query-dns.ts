@@ -64,18 +64,22 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
   if (!isValidName(name)) throw new Error(`expected a DNS name, got ${JSON.stringify(name)}`)
   const { objects, problems: skippedObjectProblems } = receivedObjects(objectsOf(manifests))
   // `ports` are the plugins' interfaces to their environment, such as the cluster, files and clock, not network ports.
+  // These are in memory. `snapshot` has the objects plus those that a cluster would add, such as EndpointSlices, and
+  // `objects` has only the given ones, with API defaults.
   const ports = plainPorts({ snapshot: manifestSnapshot(objects).snapshot, objects: appliedObjects(objects) })
   const { log, countMetric, throwIfPluginThrew } = createExceptionDetector()
   const metrics = { ...ports.metrics, add: countMetric }
   const server = startOfflineServer(corefile, { ...ports, log, metrics }, options)
   const problems = [
     ...skippedObjectProblems,
+    // The last argument is the problem code of the warnings.
     ...misspeltOptions(options, optionNames, 'DNS_NEEDS_OPTION'),
     ...server.missing,
   ]
   try {
     // Use TCP, so that a large response is not truncated.
     const query = queryOf(absoluteName(name), typeCode, { transport: 'tcp', client: { address: client, port: 53000 } })
+    // The server sends one message, none if it drops the query, or possibly several for a zone transfer.
     const sent = await server.answer(query)
     throwIfPluginThrew()
     const replies = sent.map((reply) => asReceived(query, reply))
@@ -95,8 +99,9 @@ export async function queryDns(options: QueryDnsOptions): Promise<DnsResponse> {
 }
 
 /**
- * The server turns a plugin's exception into SERVFAIL, logs it, and counts it in `coredns_panics_total`. This returns
- * the `log` and metric functions that notice that, and a function that then throws the logged errors.
+ * Lets `queryDns` throw when a plugin does. The server catches a plugin's exception, logs it, counts it in
+ * `coredns_panics_total` and answers SERVFAIL. So the server is given `log` and `countMetric`, which record this. If
+ * that metric was counted, `throwIfPluginThrew` throws the logged errors.
  */
 function createExceptionDetector(): {
   readonly log: Ports['log']
@@ -122,6 +127,7 @@ function createExceptionDetector(): {
 function asReceived(query: Query, reply: Reply): Reply {
   const message = decodeMessage(encodeReply(query, reply))
   if (message === undefined) throw new Error('the response is malformed on the wire: a record does not fit its type')
+  // `upstreamReply` only converts a decoded message to a `Reply`. No upstream is involved.
   return upstreamReply(message)
 }
 

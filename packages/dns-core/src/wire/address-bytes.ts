@@ -1,6 +1,7 @@
-// Converts IP addresses between text and bytes for the wire codec, without a library because this is on the hot path.
-// The text is not validated, because callers have already done so.
+// Converts IP addresses between text and the bytes of a DNS message. It uses no library, because it is on the hot path.
+// Nothing is validated here: the caller must pass a valid address, and a buffer with room for it.
 
+// The character codes of `.` and `0`.
 const dotCode = 46
 const zeroCode = 48
 
@@ -38,7 +39,7 @@ export function readIpv4(bytes: Uint8Array, offset: number): string {
   return `${first}${second}${third}${bytes[offset + 3]}`
 }
 
-/** The text of each octet followed by a dot. */
+/** The strings `0.` to `255.`, computed once so that `readIpv4` has fewer numbers to format. */
 const octetsWithDot: readonly string[] = Array.from({ length: 256 }, (_, value) => `${value}.`)
 
 /** Formats the 16 bytes at `offset` as an IPv6 address (RFC 5952). An IPv4-mapped address ends in dotted notation. */
@@ -48,11 +49,13 @@ export function readIpv6(bytes: Uint8Array, offset: number): string {
   const isIpv4Mapped = groups[5] === 0xffff && groups.slice(0, 5).every((group) => group === 0)
   if (isIpv4Mapped) return `::ffff:${readIpv4(bytes, offset + 12)}`
   const { start, length } = longestZeros(groups)
+  // `::` must not replace a single zero group (RFC 5952 §4.2.2).
   if (length < 2) return groups.map((g) => g.toString(16)).join(':')
   const print = (part: readonly number[]): string => part.map((g) => g.toString(16)).join(':')
   return `${print(groups.slice(0, start))}::${print(groups.slice(start + length))}`
 }
 
+/** Parses IPv6 text without `::` into 16-bit groups. An embedded IPv4 address yields two groups. */
 function groupsOf(text: string): number[] {
   if (text === '') return []
   const groups: number[] = []

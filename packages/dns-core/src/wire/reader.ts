@@ -1,5 +1,5 @@
-// The low-level readers of names and numbers that the wire decoders share. None of them throws on malformed input, and
-// `readName` enforces the limits of RFC 1035.
+// Reads names, numbers and EDNS option lengths from the bytes of a DNS message (RFC 1035 §4.1). No function here throws
+// on malformed input, and `readName` enforces the RFC's limits on the length of labels and names.
 
 import { maxLabelBytes, maxNameBytes } from './layout.ts'
 
@@ -9,6 +9,7 @@ export interface ReadName {
   readonly end: number
 }
 
+/** Limits the compression pointers that are followed for one name, so that a pointer loop ends. */
 const maxPointerHops = 126
 
 const dotCode = 46
@@ -16,14 +17,16 @@ const zeroCode = 48
 const backslashCode = 92
 
 /**
- * Reads a name at `start`, or returns `undefined` if it is malformed. Compression pointers are followed only if
- * `allowsPointers` is set.
+ * Reads a name at `start` as zone-file text, such as `example.org.`, or returns `undefined` if it is malformed. Unless
+ * `allowsPointers` is set, a compression pointer counts as malformed.
  */
 export function readName(bytes: Uint8Array, start: number, allowsPointers = true): ReadName | undefined {
   let at = start
   // Set at the first pointer, which is where the name ends in the message.
   let end = -1
+  // Starts at 1 for the zero byte that ends the name.
   let wireLength = 1
+  // The number of characters written so far to `charCodes`, the shared buffer that is declared below.
   let textLength = 0
   let hops = 0
   for (;;) {
@@ -55,6 +58,7 @@ export function skipName(bytes: Uint8Array, start: number): number {
   for (;;) {
     const size = bytes[at] ?? 0
     if (size === 0) return at + 1
+    // This function does not validate, so any byte that is too large for a label length is taken for a pointer.
     const isPointer = size > maxLabelBytes
     if (isPointer) return at + 2
     at += size + 1
@@ -64,6 +68,7 @@ export function skipName(bytes: Uint8Array, start: number): number {
 /** Reports whether the data of an OPT record consists of complete options (RFC 6891 §6.1.2). */
 export function hasWholeOptions(bytes: Uint8Array, start: number, end: number): boolean {
   let at = start
+  // Each option has a 2-byte code, a 2-byte length, and that many bytes of data.
   while (at + 4 <= end) at += 4 + readUint16(bytes, at + 2)
   return at === end
 }

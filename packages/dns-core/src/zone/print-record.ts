@@ -1,5 +1,4 @@
-// Formats a record in zone-file syntax (`owner ttl class type data`), for explanations, zone listings and test
-// comparisons.
+// Formats a DNS record in zone-file syntax (`owner ttl class type data`), for display and for comparison in tests.
 
 import type { DnsRecord, RecordData } from '../message/record.ts'
 import { className, rrType, typeName } from '../message/record-types.ts'
@@ -45,7 +44,10 @@ function printData(type: number, data: RecordData): string {
   }
 }
 
-/** Formats data that is stored as raw bytes. Returns `undefined` if the type is unknown or the bytes do not decode. */
+/**
+ * Formats the data of the record types that are stored as raw bytes (`opaque`) rather than as parsed fields. Returns
+ * `undefined` if the type is unknown or the bytes do not decode.
+ */
 function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
   switch (type) {
     case rrType.SVCB:
@@ -54,6 +56,8 @@ function printOpaqueData(type: number, bytes: Uint8Array): string | undefined {
     case rrType.LOC:
       return printLocationText(bytes)
     default:
+      // `printFieldText` handles types whose data is a simple sequence of fields. `printRareText` handles others, such
+      // as the DNSSEC types, TLSA and CAA.
       return printFieldText(type, bytes) ?? printRareText(type, bytes)
   }
 }

@@ -1,5 +1,6 @@
-// Compiles the regular expressions of a Corefile with re2js, which gives them Go's syntax, error messages and linear
-// matching time.
+// Compiles the regular expressions of a Corefile, and substitutes their groups into replacements. CoreDNS is written in
+// Go, so Corefiles use Go's regexp syntax. The re2js library has that syntax, Go's error messages and linear-time
+// matching.
 
 import { RE2JS, RE2JSSyntaxException } from 're2js'
 
@@ -16,7 +17,8 @@ export interface GoRegexp {
   readonly namedGroups: { readonly [name: string]: number }
   test(text: string): boolean
   /**
-   * Returns the leftmost match followed by its groups. A group that did not match is empty (Go's FindStringSubmatch).
+   * Returns the leftmost match followed by its groups, or `undefined` if there is no match. A group that did not match
+   * is an empty string, as in Go's FindStringSubmatch.
    */
   exec(text: string): readonly string[] | undefined
 }
@@ -46,7 +48,10 @@ export function mustCompile(pattern: string): GoRegexp {
   }
 }
 
-/** Substitutes groups into a replacement: `{1}` is the first group, and `{0}` is the whole match. */
+/**
+ * Substitutes a result of `exec` into a replacement: `{1}` is the first group, and `{0}` is the whole match. A
+ * placeholder for a group that does not exist is left unchanged.
+ */
 export function fillGroups(replacement: string, match: readonly string[]): string {
   return replacement.replaceAll(/\{([0-9]{1,3})\}/g, (whole, index: string) => match[Number(index)] ?? whole)
 }

@@ -1,7 +1,8 @@
-// The storage of the cache plugin: a success cache and a denial cache (NXDOMAIN, NODATA and failures). It also indexes
-// entries by eviction key, which names the Service or address that a reply depends on, so that a cluster change evicts
-// only the affected entries. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
-// A plain `key`, or cache key, identifies a question. Both caches may have an item for the same key.
+// The storage of the cache plugin: a success cache and a denial cache (NXDOMAIN, NODATA and failures). A stored reply
+// is an *item*, which is found by two kinds of key:
+// - Its cache key (`key`) identifies the DNS question. Both caches may have an item for the same key.
+// - Its eviction keys name the Services or addresses that it depends on, so that a cluster change evicts only the
+//   affected items. For example, the reply for `web.shop.svc.cluster.local` has the eviction key `shop/web`.
 
 import { evictionKeyOf, evictionKeysOfChange, externalEvictionKeyOf } from '../../kube/eviction-keys.ts'
 import type { ChangedNames } from '../../kube/zone-index.ts'
@@ -46,7 +47,7 @@ export class CacheStore {
     return this.queues[cacheType].size
   }
 
-  /** Reports whether replies of this class may be stored for a name, which `disable` can forbid. */
+  /** Reports whether a reply may be stored. `except` has the zones of the Corefile's `disable` property. */
   accepts(replyClass: CacheItem['replyClass'], name: Name): boolean {
     return longestZone(this.config[cacheTypeOf(replyClass)].except, foldName(name)) === undefined
   }
@@ -57,8 +58,9 @@ export class CacheStore {
   }
 
   /**
-   * Returns the item to serve, which is fresh or stale by less than `staleMs`. If both caches have one, the denial
-   * normally wins. The success wins over a SERVFAIL, and also if `prefersPositive` is set and `staleMs` is not 0.
+   * Returns the item to serve: one that is fresh, or that expired less than `staleMs` ago (`serve_stale`). If both
+   * caches have such an item, the denial wins, except in two cases: it is a SERVFAIL, or stale items are allowed
+   * and `prefersPositive` is set (`serve_stale_policy prefer_positive`).
    */
   get(key: string, nowMs: number, staleMs: number, prefersPositive: boolean): CacheItem | undefined {
     const usable = (item: CacheItem | undefined): CacheItem | undefined => {
@@ -96,8 +98,8 @@ export class CacheStore {
     const cacheType = cacheTypeOf(item.replyClass)
     const queue = this.queues[cacheType]
     this.remove(cacheType, key)
-    // The new item may change which item `get` returns. The server may be resending the other cache's item as stored
-    // bytes, without calling `get`, and `supersede` stops that.
+    // The other cache may have an item for this key, which `get` might no longer choose. The server can keep a reply's
+    // encoded bytes and resend them without calling `get`, so `supersede` tells it to discard those bytes.
     const itemInOtherCache = this.peek(key)
     if (itemInOtherCache !== undefined) supersede(itemInOtherCache)
     if (cacheType === 'success' && replacesDenial) this.remove('denial', key)
@@ -154,13 +156,13 @@ export class CacheStore {
   private dropChanged(changed: ChangedNames): number {
     const hasClusterEntries = this.cacheKeysByEvictionKey.size > 0
     if (hasClusterEntries && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
-    // Drop all entries that depend on the cluster, and mark all replies in flight as outdated. This is also done if
-    // there are no such entries, as during the initial lists, because it saves computing the keys of each change.
+    // Either everything changed, or no item depends on the cluster yet, as at startup. In both cases, skip computing
+    // the change's eviction keys: mark all replies in flight as outdated, and drop all cluster-dependent items.
     this.changes.addAll()
     return this.drop([...this.cacheKeysByEvictionKey.keys()])
   }
 
-  /** Removes the entries that have any of these eviction keys, and returns their number. */
+  /** Records these eviction keys as changed, and removes their items. Returns the number of cache keys removed. */
   drop(changedKeys: Iterable<string>): number {
     let dropped = 0
     for (const evictionKey of changedKeys) {

@@ -1,7 +1,8 @@
 // Wraps one upstream of the `forward` plugin with health checks and memory accounting (CoreDNS plugin/pkg/proxy).
 //
-// The queries that wait for upstreams share one memory budget, `ports.pendingQueries`, in which each upstream has an
-// account. When the budget is full, a new query may evict the reservation of another, which is then abandoned.
+// The queries that wait for upstreams share one memory budget, in which each upstream has an account (`FairHolder`).
+// When the budget is full, a new query may evict the reservation of another query, which then stops waiting for its
+// reply. The queries of an account that is marked `isFailing` are evicted first. `Ports` is the plugins' I/O interface.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { ExchangeOptions, ExchangeResult, Ports, Upstream } from '../../chain/ports.ts'
@@ -10,7 +11,7 @@ import { type Query, queryOf } from '../../message/query.ts'
 import { rcodeName, rrType } from '../../message/record-types.ts'
 import type { ForwardConfig } from './forward-config.ts'
 
-/** An upstream and its health. After a failed exchange, it is probed until it answers again. */
+/** An upstream and its health. The caller starts the health checks, or probes, with `startProbing`. */
 export interface UpstreamHealth {
   /** The upstream as `ADDRESS:PORT`, for metrics and logs. */
   readonly label: string
@@ -23,13 +24,14 @@ export interface UpstreamHealth {
   exchange(query: Query, useTcp: boolean, acceptsEncoded: boolean, bytes: number): Promise<ExchangeResult | undefined>
   /** Records how long a reply took. */
   observe(rcode: number, durationMs: number): void
+  /** Reports whether more than `max_fails` health checks in a row have failed. Always false with `max_fails 0`. */
   isDown(): boolean
   /** Starts health checks that run until the upstream answers. Does nothing if they are already running. */
   startProbing(): void
   close(): void
 }
 
-/** Consecutive failed health checks that are logged as an outage. Fewer may be lost packets. */
+/** An outage is logged after this many health checks fail in a row. Fewer failures may just be packet loss. */
 const outageThreshold = 3
 
 export function createUpstreamHealth(
@@ -89,8 +91,7 @@ export function createUpstreamHealth(
       const replyCountBefore = replyCount
       const onResult = (result: ExchangeResult): void => {
         reservation.release()
-        // `isFailing` makes this upstream's queries the first to be evicted when memory is short. A reply clears it. A
-        // timeout sets it, unless the upstream answered other queries in the meantime.
+        // A timeout marks the account as failing only if the upstream answered no other query while this one waited.
         if (result.kind === 'reply') {
           replyCount++
           account.isFailing = false

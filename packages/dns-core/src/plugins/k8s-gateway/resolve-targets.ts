@@ -1,7 +1,9 @@
-// Resolves the *targets* of a name for the k8s_gateway plugin: the addresses and hostnames of its load balancers. For a
-// hostname, it tries this server first, including the plugin's own zones, and then the system's resolver.
-// `context.lookup` queries the whole server, and `context.next` only the later plugins. `whenReady` is `then` for a
-// value that may not be a promise (`Eventually`).
+// The k8s_gateway plugin answers for the hostnames of objects such as Ingresses. The *targets* of such a name are the
+// IP addresses and hostnames of the object's load balancer. This file resolves the targets to IP addresses. For a
+// hostname, it tries this DNS server first, including the plugin's own zones, and then the system's resolver.
+//
+// `context.lookup` queries the whole server, and `context.next` only the plugins after this one. `Eventually<T>` is a T
+// or a promise of one, and `whenReady` is its `then`.
 
 import type { PluginContext, PluginPorts } from '../../extension/define-plugin.ts'
 import { absoluteName, foldName, isUnder, isValidName, type Name } from '../../message/name.ts'
@@ -30,8 +32,9 @@ export interface ResolvedTargets {
   readonly alias?: Name
 }
 
-/** A hostname may lead back to this plugin, so both the depth and the number of lookups are limited. */
+/** Looking up a hostname may lead back to this plugin and to further hostnames. This limits the depth. */
 const maxAliasSteps = 2
+/** The number of hostnames that are looked up for one name. Any others are ignored. */
 const maxHostnames = 4
 
 /** Resolves targets to addresses. The result is a promise only if a lookup has to wait. */
@@ -41,7 +44,8 @@ export function resolveTargets(
 ): Eventually<ResolvedTargets> {
   const literalAddresses = targets.filter(({ kind }) => kind === 'address').map(({ value }) => value)
   const hostnameTargets = targets.filter(({ kind, value }) => kind === 'hostname' && isValidName(value))
-  // The distinct hostnames, each with the IP address of its status entry as a fallback.
+  // The distinct hostnames, in lower case. A load balancer's status may give an `ip` with a hostname. That address
+  // is used if the hostname does not resolve.
   const fallbackIps = new Map(hostnameTargets.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))
   const hostnames = [...fallbackIps].slice(0, maxHostnames)
   const lookups = hostnames.map(([name, ip]) =>
@@ -62,8 +66,8 @@ export function allReady<T>(values: readonly Eventually<T>[]): Eventually<readon
 }
 
 /**
- * Resolves one hostname. Returns `undefined` if it is unknown, and an empty list if it has no address of the query's
- * type.
+ * Resolves one hostname. Returns `undefined` if that fails or the depth limit is reached. Returns an empty list if this
+ * server knows the name, but has no address of the query's type.
  */
 function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventually<readonly string[] | undefined> {
   const { resolveHost } = targetContext
@@ -79,14 +83,17 @@ function resolveHostname(targetContext: DnsTargetContext, name: Name): Eventuall
   })
 }
 
-/** Looks up a hostname in this server. In two cases, it asks only the later plugins, such as `forward`. */
+/**
+ * Looks up a hostname in this server. If this plugin serves the name's zone but cannot resolve the name, the later
+ * plugins, such as `forward`, are queried instead.
+ */
 function queryThisServer(targetContext: DnsTargetContext, name: Name): Eventually<Reply | undefined> {
   const { context, ownTargets } = targetContext
   const query = followingAlias(targetContext.query, name)
   const queryLaterPlugins = (): Eventually<Reply | undefined> =>
     whenReady(context.next(query), (outcome) => (outcome.kind === 'reply' ? outcome.reply : undefined))
   const targetsInZone = ownTargets(name)
-  // This plugin would resolve the hostname to itself, which is a loop.
+  // If the hostname is among its own targets, querying this plugin for it would loop.
   const isOwnTarget = targetsInZone?.some(({ value }) => foldName(absoluteName(value)) === name)
   if (isOwnTarget) return queryLaterPlugins()
   return whenReady(context.lookup(query), (reply) => {

@@ -1,5 +1,6 @@
-// Detects changes to a file that a plugin polls (a zone, hosts or weight file), and to the files that it includes. A
-// load that could not read all of these files is repeated at the next poll. `Ports` is the plugins' interface for I/O.
+// Detects changes to a file that a DNS plugin polls, such as a zone file or a hosts file, and to the files that it
+// includes. At each poll, the plugin calls `beginLoad`. If that returns true, it loads the files: it calls `read` for
+// each one, and may call `fail` if their content is invalid. `Ports` is the plugins' interface for I/O.
 
 import type { Ports } from '../../chain/ports.ts'
 
@@ -7,13 +8,16 @@ import type { Ports } from '../../chain/ports.ts'
 export class FollowedFile {
   /** Why the last load could not read a file. */
   error: string | undefined
-  /** Whether the last load failed. A missing file is not a failure if no file was ever read. */
+  /** Whether the last load failed. Until some file has been read, a missing file sets only `error`, not this flag. */
   isFailing = false
   #hasExisted = false
   /** The stamp (size and modification time) of each file, by path. */
   readonly #stamps = new Map<string, string | undefined>()
 
-  /** Starts a new load and returns true, unless the last load read every file and none has changed since. */
+  /**
+   * Reports whether the files must be loaded: at the first poll, after a read error, or if one has changed. If so, it
+   * also resets the state of the last load.
+   */
   beginLoad(ports: Ports): boolean {
     const hasReadAllFiles = this.#stamps.size > 0 && this.error === undefined
     const isUnchanged = [...this.#stamps].every(
@@ -26,7 +30,10 @@ export class FollowedFile {
     return true
   }
 
-  /** Reads a file as part of the current load. On failure, it sets `error` and returns `undefined`. */
+  /**
+   * Reads a file as part of the current load. On failure, it sets `error` and returns `undefined`. `decode` is for
+   * files that need not be UTF-8, and is used only if `ports` can read raw bytes.
+   */
   read(ports: Ports, path: string, decode?: (bytes: Uint8Array) => string): string | undefined {
     this.#stamps.set(path, ports.fileStamp(path))
     const bytes = decode && ports.readBytes?.(path)
