@@ -1,8 +1,9 @@
-// Runs DNS test cases in this process, without sockets, for `kubewire test` and `dnsOf`. The case's objects are fed
-// directly to the plugins, and a forwarded query goes to the listener of the same server that has the upstream's port.
+// Runs DNS test cases in this process, without sockets or an API server. A case (`DnsCase`) has Kubernetes objects, a
+// Corefile, queries with their expected replies, and steps that change the objects. A "bench" is the factory with which
+// the test runner starts a DNS server for each case.
 //
-// A case (`DnsCase`) has Kubernetes objects, a Corefile, queries with their expected replies, and steps that change the
-// objects. A "bench" is the factory with which `runDnsCase` starts a server for a case.
+// The case's objects are fed directly to the plugins. There are no real upstreams: `forward . 192.0.2.1:5353` sends its
+// queries to this same server's block on port 5353, whatever the address.
 
 import { type KubeObject, keyOf, objectKey, snapshotOf } from '@kubewire/kube-model'
 import type { ObjectSink, Ports } from '../chain/ports.ts'
@@ -43,6 +44,7 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
   // through an `ObjectSink`, which `sinks` maps to the resource that it watches.
   const watches: IndexWatch[] = []
   const sinks = new Map<ObjectSink, WatchedResource>()
+  // The simulated clock starts at an arbitrary time, and advances only when a step changes the objects.
   const clock = { nowMs: 1_700_000_000_000 }
   const corefile = fillCorefile(dnsCase.corefile, { ...listenerPorts, kubeconfig: '/kubeconfig', dir: '/case' })
   const plans = serverPlans(corefile, {
@@ -52,7 +54,7 @@ function startLibrary(dnsCase: DnsCase): CaseServer {
     surroundings: { environment: (name) => dnsCase.env[name], files: { read: () => [] } },
   })
   if (plans.problems.length > 0) throw new Error(plans.problems.map(printCorefileProblem).join('\n'))
-  // The daemon's fast path: a store of pre-encoded responses.
+  // The fast path: stored response bytes, with which the real server answers repeated queries without running plugins.
   const preEncoded = new HotAnswers()
   // The server needs its I/O, and the I/O needs the server's listeners to forward queries, so it is assigned below.
   let server: DnsServer | undefined
@@ -99,6 +101,7 @@ function fillIndex(request: WatchRequest, index: ZoneIndex, objects: Iterable<Ku
   index.markSynced()
 }
 
+/** A created or updated object or, without `object`, a deletion. */
 interface ObjectChange {
   readonly kind: string
   readonly namespace: string
@@ -106,7 +109,7 @@ interface ObjectChange {
   readonly object?: KubeObject
 }
 
-/** Applies a step to `objects`, and yields each change. A change without `object` is a deletion. */
+/** Applies a step to `objects`, and yields each change. */
 function* changesOf(step: DnsCaseStep, objects: Map<string, KubeObject>): Iterable<ObjectChange> {
   for (const { kind, namespace = '', name } of step.delete ?? []) {
     objects.delete(`${kind} ${objectKey(namespace, name)}`)
@@ -137,8 +140,9 @@ function updateIndexes(watches: readonly IndexWatch[], change: ObjectChange, now
   }
 }
 
+/** Returns the kinds under which the kubernetes plugin may index an object of this Kubernetes kind. */
 function watchedKindsOf(kind: string): readonly WatchedKind[] {
-  // A slice can belong to a local Service or to a ServiceImport. `isWatched` later decides by its labels.
+  // An `ImportedSlice` is an EndpointSlice of a multicluster ServiceImport. `isWatched` tells the two apart by labels.
   if (kind === 'EndpointSlice') return ['EndpointSlice', 'ImportedSlice']
   const indexedKinds: readonly string[] = ['Service', 'Namespace', 'Pod', 'ServiceImport']
   return indexedKinds.includes(kind) ? [kind as WatchedKind] : []
@@ -161,6 +165,7 @@ async function queryListener(
   const transport = query.transport ?? 'udp'
   const decoded = decodeQuery(bytes, { transport, client, local })
   if (decoded.kind === 'ignore' || listener === undefined) return undefined
+  // An invalid query gets a ready-made error response, such as FORMERR.
   if (decoded.kind === 'refuse') return readReply([decoded.bytes])
   const answer = await listener.answer(decoded.query)
   preEncoded.learn(decoded.query, answer)
@@ -179,6 +184,7 @@ function encodeAnswer(query: Query, answer: Answer): Uint8Array[] {
   return replies.map((reply) => encodeReply(query, reply))
 }
 
+/** Simulates a query to an upstream. A missing listener refuses the connection, and a missing reply is a timeout. */
 async function exchangeInProcess(listener: Listener | undefined, query: Query): ReturnType<Ports['exchange']> {
   if (listener === undefined) return { kind: 'error', error: 'connection refused', isTimeout: false, wasCached: false }
   const [bytes] = encodeAnswer(query, await listener.answer(query))

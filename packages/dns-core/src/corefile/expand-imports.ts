@@ -1,5 +1,6 @@
-// Expands the `import` directives of a Corefile for parse.ts. Snippet definitions are removed from the token stream,
-// and each `import` is replaced by the tokens of the snippet or files that it names.
+// Expands the `import` directives of a Corefile before it is parsed. Each `import` is replaced by the tokens of the
+// files or the snippet that it names. A snippet is a reusable block: `(common) { errors }` defines one, and
+// `import common` inserts `errors`. The definitions themselves are removed. Error messages follow those of CoreDNS.
 
 import type { Problem } from '@kubewire/kube-model'
 import { corefileProblem } from './corefile-problem.ts'
@@ -11,7 +12,7 @@ export interface ImportFiles {
   read(pattern: string, importingFile: string): readonly { readonly file: string; readonly text: string }[]
 }
 
-/** The limits that CoreDNS 1.15 (coremain) sets to stop import cycles. */
+/** The maximum total numbers of snippet and file imports. CoreDNS 1.15 (coremain) sets them to stop import cycles. */
 const maxSnippets = 10_000
 const maxFiles = 100_000
 /** Bounds the total number of tokens. Within the limits above, repeating a large snippet could still exhaust memory. */
@@ -40,7 +41,10 @@ interface TokenSource {
   depth: number
 }
 
-/** Expands all imports in a file's tokens. An invalid import is skipped and added to `problems`. */
+/**
+ * Expands all imports in a file's tokens. An invalid import is skipped and added to `problems`. If the imports exceed
+ * `maxTokens`, that is added to `problems` too, and no tokens are returned.
+ */
 export function expandImports(tokens: readonly Token[], files: ImportFiles, problems: Problem[]): Token[] {
   const expansion: Expansion = {
     files,
@@ -80,8 +84,8 @@ function sourceOf(name: string, tokens: readonly Token[]): TokenSource {
 }
 
 /**
- * Copies tokens to `out` up to the next `import`, and returns its argument. Returns `undefined` at the end of the
- * source.
+ * Copies tokens to `out` up to the next `import`, and returns its argument. Snippet definitions are recorded instead of
+ * copied. Returns `undefined` at the end of the source.
  */
 function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion): Token | undefined {
   const { tokens } = source
@@ -98,6 +102,7 @@ function copyUntilImport(source: TokenSource, out: Token[], expansion: Expansion
     }
     if (startsDirective && token.text === 'import') {
       const target = tokens[i + 1]
+      // The next call for this source resumes after `import` and its argument.
       source.position = i + 2
       if (target !== undefined && !target.startsLine) return target
       expansion.problems.push(corefileProblem(`Wrong argument count or unexpected line ending after 'import'`, token))
@@ -136,6 +141,7 @@ function importOne(target: Token, expansion: Expansion): readonly TokenSource[] 
   const { inProgress, tokensByFile } = expansion
   const snippet = expansion.snippets.get(target.text)
   if (snippet !== undefined) {
+    // A cycle is reported at once, with the message of the limit that it would eventually exceed.
     if (inProgress.has(target.text) || ++expansion.snippetCount > maxSnippets) {
       expansion.problems.push(corefileProblem(`maximum snippet import depth (${maxSnippets}) exceeded`, target))
       return []
@@ -150,6 +156,7 @@ function importOne(target: Token, expansion: Expansion): readonly TokenSource[] 
     return []
   }
   const matchedFiles = expansion.files.read(target.text, target.file)
+  // A glob may match nothing, but a plain path must exist.
   if (matchedFiles.length === 0 && wildcardCount === 0) {
     expansion.problems.push(corefileProblem(`File to import not found: ${target.text}`, target))
   }

@@ -1,5 +1,6 @@
-// The helpers for writing a custom plugin. `createPlugins` passes them to an extension file as an argument, because a
-// file in a ConfigMap cannot import packages.
+// The helpers for writing a custom DNS plugin. Users put such plugins in an extension file: a JavaScript module that
+// the server loads, and whose default export is a function. That function receives these helpers as its argument,
+// because a file mounted from a ConfigMap cannot import packages.
 
 import { parseGoIp } from '../kube/go-ip.ts'
 import { absoluteName, foldName, isUnder, type Name } from '../message/name.ts'
@@ -9,15 +10,16 @@ import { rcode, rrType } from '../message/record-types.ts'
 import { definePlugin } from './define-plugin.ts'
 import { buildReply, type ReplyParts } from './reply-parts.ts'
 
-/** `definePlugin`, and the helpers with which a plugin builds records and outcomes. */
+/** The helpers that define a plugin and build its records and outcomes. An `Outcome` says what to do with a query. */
 export interface PluginKit {
   readonly definePlugin: typeof definePlugin
   /**
-   * Answers the query with records of dns-packet: `reply({ answers: [{ name, type: 'A', ttl: 30, data: '192.0.2.7' }] })`.
+   * Answers the query with records from the helpers below, or in the format of the npm package dns-packet:
+   * `reply({ answers: [{ name, type: 'A', ttl: 30, data: '192.0.2.7' }] })`.
    * The default is an authoritative NOERROR without records. Throws when a record is invalid.
    */
   reply(parts?: ReplyParts): Outcome
-  /** Answers with an error code and no records. The `errors` plugin logs the message. */
+  /** Fails with a response code such as `rcode.SERVFAIL`. The `errors` plugin logs the message. */
   fail(code: number, message?: string): Outcome
   /** Passes the query to the next plugin. */
   readonly next: Outcome
@@ -51,6 +53,7 @@ export const pluginKit: PluginKit = {
   },
   nameRecord: (name, type, ttlSeconds, target) =>
     nameRecord(absoluteName(name), type, ttlSeconds, absoluteName(target)),
+  // `[strings].flat()` also accepts a single string, which a plugin in plain JavaScript may pass.
   textRecord: (name, ttlSeconds, strings) =>
     textRecord(absoluteName(name), ttlSeconds, [strings].flat().flatMap(wireStrings)),
   isInZone: (name, zone) => isUnder(foldName(absoluteName(zone)), foldName(absoluteName(name))),

@@ -1,5 +1,6 @@
-// The intermediate result of a cluster lookup: the hosts and ports of a name, regardless of the query type.
-// service-records.ts and pod-records.ts produce it, and lookup.ts converts it to records.
+// The "entries" of a cluster DNS name: the hosts and ports that it resolves to, regardless of the query type. The
+// kubernetes plugin first finds the entries of a Service or Pod name, and then builds records of the queried type from
+// them. For example, a Service with one cluster IP and two ports has two entries.
 
 import type { Name } from '../message/name.ts'
 import type { RecordFamily } from './go-ip.ts'
@@ -8,9 +9,11 @@ import type { RecordFamily } from './go-ip.ts'
 export interface EndpointHostEntry {
   /** An IP address, or a host name such as a Service's `externalName`. */
   readonly host: string
+  /** `A` or `AAAA` if `host` is an address, or `name` if it is a host name. */
   readonly family: RecordFamily
+  /** The port of the SRV record, or -1 if the host has no port. */
   readonly port: number
-  /** The target of the SRV record. Its zone has the letter case of the query. */
+  /** The target of the SRV record. Its zone suffix, such as `cluster.local.`, keeps the letter case of the query. */
   readonly target: Name
 }
 
@@ -25,7 +28,7 @@ export const missing: EntryLookup = { kind: 'missing' }
 /** The name exists but has no records. */
 export const noEntries: EntryLookup = { kind: 'entries', entries: [] }
 
-/** Wraps the entries, or returns `missing` if there are none. */
+/** Wraps the entries of a name that exists only if it has some: an empty list gives NXDOMAIN, not NODATA. */
 export function foundOrMissing(entries: readonly EndpointHostEntry[]): EntryLookup {
   return entries.length === 0 ? missing : { kind: 'entries', entries }
 }

@@ -22,6 +22,7 @@ export function labelsOf(name: Name): string[] {
   const labels: string[] = []
   let start = 0
   for (let i = 0; i < name.length; i++) {
+    // Skip the character after a backslash, so that `\.` does not end a label.
     if (name[i] === '\\') i++
     else if (name[i] === '.') {
       labels.push(name.slice(start, i))
@@ -73,6 +74,7 @@ export function joinName(left: string, zone: Name): Name {
  */
 function wireLength(name: Name): number | undefined {
   if (name === '.') return 1
+  // Each label has a length byte, and a zero byte ends the name. RFC 1035 §2.3.4 sets the limits.
   let total = 1
   for (const label of labelsOf(name)) {
     const bytes = unescapedLength(label)
@@ -85,6 +87,7 @@ function wireLength(name: Name): number | undefined {
 /** Returns the uncompressed length of a name in wire format, without validating it. */
 export function nameBytes(name: Name): number {
   if (name === '.') return 1
+  // Each dot accounts for the length byte of one label, and a zero byte ends the name.
   return unescapedLength(name) + 1
 }
 
@@ -98,7 +101,10 @@ export function isValidName(text: string): boolean {
   return wireLength(absoluteName(text)) !== undefined
 }
 
-/** Compares names label by label from the right (the canonical order of RFC 4034 §6.1). */
+/**
+ * Compares lower-case names label by label from the right, for the canonical order of RFC 4034 §6.1. Escapes are
+ * compared as written, without being decoded.
+ */
 export function compareNames(a: Name, b: Name): number {
   const left = labelsOf(a).reverse()
   const right = labelsOf(b).reverse()
@@ -109,6 +115,7 @@ export function compareNames(a: Name, b: Name): number {
   return left.length - right.length
 }
 
+/** Reports whether the character at `index` is escaped, that is, follows an odd number of backslashes. */
 function isEscapedAt(text: string, index: number): boolean {
   let backslashes = 0
   while (text[index - 1 - backslashes] === '\\') backslashes++

@@ -1,6 +1,6 @@
-// Turns a Corefile into one *plan* for each server block: its normalized keys, and its plugins in chain order with
-// their parsed configuration. `createDnsServer` starts the plans. The CLI also uses them to validate a Corefile.
-// A key is one of the addresses before a block's opening brace, such as `example.org:53` or `tls://.`.
+// Validates a Corefile and turns each server block into a *plan*, from which `createDnsServer` starts it. A plan has
+// the block's keys, which are the addresses before its opening brace, such as `example.org:53` or `tls://.`. It also
+// has the block's configured plugins in chain order: the fixed order in which they run, whatever the Corefile's order.
 
 import { nearestWord, type Problem } from '@kubewire/kube-model'
 import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
@@ -43,7 +43,7 @@ export interface PlanOptions {
   readonly root: string
   /** The port of block keys that specify none (`-dns.port`), normally 53. */
   readonly defaultPort: number
-  /** Environment variables and imported files; `noSurroundings` has none. */
+  /** Provides the environment variables and imported files that the Corefile uses. Pass `noSurroundings` for none. */
   readonly surroundings: CorefileSurroundings
   /** Your own plugins, made with `definePlugin`. */
   readonly plugins?: readonly AnyPluginDefinition[] | undefined
@@ -54,13 +54,14 @@ export interface PlanOptions {
  * `DNS_COREFILE_SYNTAX`, `DNS_UNKNOWN_DIRECTIVE`, `DNS_BLOCK_KEY` and `DNS_PLUGIN_CONFIG`. A syntax error yields no
  * plans. After other problems, the remaining blocks are still planned.
  *
- * @throws Error if one of `options.plugins` has a name that is already used, or runs before an unknown plugin
+ * @throws Error if one of `options.plugins` has a name that is already used, or names an unknown plugin in `before`
  * @see CoreDNS core/dnsserver/register.go for keys, each plugin's setup.go for messages
  */
 export function serverPlans(text: string, options: PlanOptions): ServerPlans {
   const corefile: Corefile = parseCorefile(text, options.fileName, options.surroundings)
   const problems: Problem[] = [...corefile.problems]
   if (problems.length > 0) return { value: [], problems }
+  // All available plugins, built-in and custom, in chain order.
   const registry = orderPlugins(options.plugins ?? [])
   const value = corefile.blocks.map((block) => planBlock(block, options, registry, problems))
   problems.push(...overlapProblems(value))
@@ -119,13 +120,15 @@ function configure(
   return definition.configure({
     directives,
     block,
-    // A "plain" problem has no file position. Some of CoreDNS's plugins report all their errors that way.
+    // `fail` reports an error at a file position, and `failPlain` without one. Some CoreDNS plugins never print a
+    // position, so `fail` omits it too for a plugin with `hasPlainProblems`.
     fail: (text, at) =>
       void problems.push(pluginProblem(definition.name, text, definition.hasPlainProblems === true ? undefined : at)),
     failPlain: (text) => void problems.push(pluginProblem(definition.name, text)),
   })
 }
 
+/** Returns a problem if the directive names no available plugin, or else an empty list. */
 function unknownDirective({ name }: Directive, registry: readonly AnyPluginDefinition[]): Problem[] {
   const pluginNames = registry.map((definition) => definition.name)
   if (pluginNames.includes(name.text)) return []
@@ -157,7 +160,10 @@ function bindsOverlap(a: readonly string[], b: readonly string[]): boolean {
   return a.some((address) => b.includes(address))
 }
 
-/** Reports each zone that is defined twice with the same port and transport on overlapping addresses. */
+/**
+ * Reports each zone that is defined twice with the same port and transport on overlapping addresses. A block with a
+ * `view` serves only the queries that match it, so it may share its zone with any other block.
+ */
 function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
   const bindsByKey = new Map<string, readonly string[][]>()
   const problems: Problem[] = []
@@ -175,7 +181,7 @@ function overlapProblems(plans: readonly ServerPlan[]): Problem[] {
         problems.push({ code: 'DNS_BLOCK_KEY', severity: 'error', object, path: '', message, fallback })
       }
       blockKeys.add(key)
-      // Blocks with a view may share a zone with each other, and with one block without a view.
+      // A block with a view is not recorded, so that it does not conflict with later blocks.
       if (!hasView) bindsByKey.set(key, [...earlierBinds, [...plan.bind]])
     }
   }

@@ -1,8 +1,10 @@
 // The `nsid` plugin: adds the server's identifier to the reply if the query has the EDNS NSID option (RFC 5001).
+// The identifier is the directive's arguments joined by spaces or, if there are none, the host name.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { editReply } from '../message/outcome.ts'
 
+/** The EDNS option code of NSID. */
 const nsidOption = 3
 
 export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
@@ -18,6 +20,7 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
   },
   create(config, ports) {
     const text = config.data ?? ports.hostName()
+    // Each character becomes one byte, the low 8 bits of its code. This equals UTF-8 only for ASCII text.
     const data = new Uint8Array([...text].map((c) => c.charCodeAt(0) & 255))
     return {
       handle(query, context) {
@@ -29,7 +32,8 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
             ...(reply.ednsOptions ?? []).filter(({ code }) => code !== nsidOption),
             { code: nsidOption, data },
           ],
-          // COMPAT: an OPT record that this plugin creates has the DO (DNSSEC OK) bit. An existing one keeps its bit.
+          // COMPAT: if the reply has no OPT record yet (`ednsOptions` is undefined), the new one has the DO (DNSSEC OK)
+          // bit set, as in CoreDNS. An existing OPT record keeps its DO bit.
           saysDnssecOk: reply.ednsOptions === undefined || reply.saysDnssecOk === true,
         }))
       },

@@ -1,11 +1,12 @@
-// An in-memory file system over the `files` option of `createResolver` and `queryDns`. It supports reading files,
-// listing directories and the globs of `import`.
+// An in-memory file system, so that a Corefile can be run without a disk. Users of the library pass the zone files,
+// hosts files and imported files that it needs as the `files` option of `createResolver` or `queryDns`.
 
 import type { Ports } from '../chain/ports.ts'
 import type { ImportFiles } from '../corefile/expand-imports.ts'
 
 /** The file access that plugins and the Corefile parser need. */
 export interface GivenFiles extends Pick<Ports, 'readFile' | 'fileStamp' | 'listDirectory'> {
+  /** Finds the files of the Corefile's `import` directives. A relative pattern is relative to the importing file. */
   readonly imports: ImportFiles
   /** The paths, globs and directories that were requested but matched no file. */
   readonly missing: ReadonlySet<string>
@@ -28,16 +29,19 @@ export function givenFiles(files: { readonly [path: string]: string }): GivenFil
   return {
     missing,
     readFile,
-    // The files never change, so all have the same stamp.
+    // Plugins compare a file's stamp (normally its size and modification time) to detect changes. These files never
+    // change, so the stamp is constant.
     fileStamp: (path) => (readFile(path) === undefined ? undefined : ''),
     listDirectory(directory) {
-      // End a non-empty path with a slash.
+      // The listing includes subdirectories. The prefix ends with a slash, so that `zones` does not match `zones2/a`.
+      // For the directory `.` it is empty, and all relative paths match.
       const prefix = cleanPath(directory).replace(/[^/]$/, '$&/')
       const isBelow = (path: string): boolean => (prefix === '' ? !path.startsWith('/') : path.startsWith(prefix))
       return matching(directory, isBelow).map((path) => path.slice(prefix.length))
     },
     imports: {
       read(pattern, importingFile) {
+        // A relative pattern is prefixed with the importing file's directory: its path up to the last slash.
         const directory = pattern.startsWith('/') ? '' : importingFile.replace(/[^/]*$/, '')
         const glob = globPattern(cleanPath(directory + pattern))
         return matching(pattern, (path) => glob.test(path)).map((file) => ({ file, text: texts.get(file) ?? '' }))
@@ -56,6 +60,7 @@ function cleanPath(path: string): string {
   return (path.startsWith('/') ? '/' : '') + parts.join('/')
 }
 
+/** Converts a glob to a regular expression. Only `*` and `?` are wildcards, and neither matches a slash. */
 function globPattern(glob: string): RegExp {
   const literal = glob.replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
   return new RegExp(`^${literal.replaceAll('*', '[^/]*').replaceAll('?', '[^/]')}$`)

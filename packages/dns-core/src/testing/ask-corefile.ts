@@ -1,5 +1,5 @@
-// Helpers for this package's unit tests, which start a Corefile over a few objects and query it with plain text. They
-// are not published.
+// Helpers for this package's unit tests. They start an in-memory DNS server from a Corefile and Kubernetes objects, and
+// query it with plain text. They are not published.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import type { AnyPluginDefinition } from '../chain/plugin-definition.ts'
@@ -14,7 +14,7 @@ import { createDnsServer, type DnsServer } from '../server/dns-server.ts'
 import { type PlainWorld, plainPorts } from '../server/plain-ports.ts'
 import { printRecord } from '../zone/print-record.ts'
 
-/** The objects, files and plugins of a test server. */
+/** The Kubernetes objects and custom plugins of a test server. `PlainWorld` adds its files and other simulated I/O. */
 export interface TestFixture extends Omit<PlainWorld, 'snapshot'> {
   readonly objects?: readonly KubeObject[]
   readonly plugins?: readonly AnyPluginDefinition[]
@@ -36,8 +36,11 @@ export function testServer(corefile: string, fixture: TestFixture = {}): DnsServ
 }
 
 /**
- * Sends the query `NAME TYPE [CLASS]` to the first listener, and returns the reply's code, flags and records as one
- * line.
+ * Sends the query `NAME [TYPE [CLASS]]` to the first listener. A missing or unknown type is A, and such a class is IN;
+ * both have the number 1. `extra` overrides fields of the query.
+ *
+ * Returns the reply's code, flags and records as one line, or `no reply`. The messages of a zone transfer are separated
+ * by ` // `.
  */
 export async function queryServer(server: DnsServer, queryText: string, extra: Partial<Query> = {}): Promise<string> {
   const [name = '', type = 'A', classText = 'IN'] = queryText.split(' ')
@@ -58,6 +61,7 @@ function planOf(corefile: string, plugins?: TestFixture['plugins']): ReturnType<
   })
 }
 
+/** Prints the response code and flags, and then each record without its class, separated by ` | `. */
 function printReply(reply: Reply): string {
   const flags = [
     rcodeName(reply.rcode),

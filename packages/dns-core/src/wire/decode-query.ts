@@ -1,5 +1,5 @@
 // Decodes a client's message into a `Query`, or decides how to reject it. The checks and response codes are those of
-// CoreDNS (miekg/dns DefaultMsgAcceptFunc and core/dnsserver). No input causes an exception.
+// CoreDNS (core/dnsserver) and its DNS library, miekg/dns (DefaultMsgAcceptFunc). No input causes an exception.
 
 import { type PeerAddress, type Query, questionBytes, type Transport } from '../message/query.ts'
 import { opcode, rcode, rrType } from '../message/record-types.ts'
@@ -23,7 +23,7 @@ import { readName, readUint16 } from './reader.ts'
 import { writeRecord, writeUint16 } from './write-record.ts'
 import { encodeHeaderOnly } from './writer.ts'
 
-/** A received message: a query, an error response to send at once, or something to ignore. */
+/** What to do with a message: answer its `query`, `refuse` it with the error response in `bytes`, or `ignore` it. */
 export type DecodedQuery =
   | { readonly kind: 'query'; readonly query: Query }
   | { readonly kind: 'refuse'; readonly rcode: number; readonly bytes: Uint8Array }
@@ -59,6 +59,7 @@ export function decodeQuery(bytes: Uint8Array, arrival: Arrival): DecodedQuery {
   if (!qname) return reject(bytes, rcode.FORMERR)
   // COMPAT: a question may end after its name or its type, and the missing fields are 0 (miekg/dns unpackQuestion).
   const bytesAfterName = bytes.length - qname.end
+  // The type and the class have two bytes each, so 1 or 3 remaining bytes cut one of them in half.
   const endsInsideField = bytesAfterName === 1 || bytesAfterName === 3
   if (endsInsideField) return reject(bytes, rcode.FORMERR)
   const type = bytesAfterName === 0 ? 0 : readUint16(bytes, qname.end)
@@ -73,9 +74,11 @@ function decodeQueryWithRecords(bytes: Uint8Array, flags: number, arrival: Arriv
   const question = message?.questions[0]
   if (!message || !question) return rejectWithQuestion(bytes)
   const { edns } = message
+  // The uncompressed size, for logs and metrics. `questionBytes` counts the header, the question and any OPT record.
   const sizeBytes = questionBytes(edns === undefined ? question : { name: question.name, edns }) + recordBytes(message)
   const query: { -readonly [K in keyof Query]: Query[K] } = queryFrom(bytes, flags, arrival, question, sizeBytes)
   if (edns !== undefined) query.edns = edns
+  // An IXFR query has the client's current SOA record in its authority section (RFC 1995 §3).
   const soa = message.authority[0]?.data
   if (question.type === rrType.IXFR && soa?.kind === 'soa') query.ixfrSerial = soa.serial
   return { kind: 'query', query }
@@ -111,6 +114,7 @@ function queryFrom(
 function recordBytes({ answer, authority, additional }: Message): number {
   const records = [...answer, ...authority, ...additional]
   if (records.length === 0) return 0
+  // Measure each record by writing it to a scratch buffer at offset 0. Without `offsets`, names are not compressed.
   const target = { bytes: new Uint8Array(65_535), limit: 65_535, offsets: undefined }
   return records.reduce((sum, record) => sum + writeRecord(target, 0, record), 0)
 }
@@ -120,6 +124,7 @@ function recordBytes({ answer, authority, additional }: Message): number {
  */
 function rejectWithQuestion(bytes: Uint8Array): DecodedQuery {
   const header = encodeHeaderOnly(bytes, rcode.FORMERR)
+  // The end of the question. If its name is unreadable, `end` lies beyond the message, and only the header is sent.
   const end = (readName(bytes, headerBytes)?.end ?? bytes.length) + typeAndClassBytes
   if (end > bytes.length) return { kind: 'refuse', rcode: rcode.FORMERR, bytes: header }
   const reply = Uint8Array.from([...header, ...bytes.subarray(headerBytes, end)])

@@ -1,5 +1,6 @@
-// Writes one resource record in wire format, for writer.ts. Names in record data are compressed only for the types of
-// RFC 1035, as in RFC 3597 §4 and miekg/dns. The last argument of `writeName` says whether a name may be compressed.
+// Writes one DNS resource record in wire format. Names in record data are compressed only for the types of RFC 1035,
+// as RFC 3597 §4 requires, and so not for DNAME, SRV or NAPTR. The last argument of `writeName` says whether a name may
+// be compressed.
 //
 // The functions that take a `WriteTarget` return the offset after what they wrote, or -1 if it does not fit.
 
@@ -13,6 +14,7 @@ import { recordFieldsBytes } from './layout.ts'
 export interface WriteTarget {
   readonly bytes: Uint8Array
   readonly limit: number
+  /** The offsets of the names written so far, to which later names may point. `undefined` disables compression. */
   readonly offsets: NameOffsets | undefined
 }
 
@@ -20,6 +22,7 @@ export interface WriteTarget {
 export function writeRecord(target: WriteTarget, start: number, record: DnsRecord): number {
   const { bytes, limit, offsets } = target
   const at = writeName(bytes, start, limit, record.name, offsets, true)
+  // The owner name is followed by TYPE (2 bytes), CLASS (2), TTL (4) and RDLENGTH (2), and then by the data.
   if (at < 0 || at + recordFieldsBytes > limit) return -1
   writeUint16(bytes, at, record.type)
   writeUint16(bytes, at + 2, record.class)
@@ -27,6 +30,7 @@ export function writeRecord(target: WriteTarget, start: number, record: DnsRecor
   const dataStart = at + recordFieldsBytes
   const end = writeData(target, dataStart, record.type, record.data)
   if (end < 0) return -1
+  // RDLENGTH is written last, because the length of the data depends on compression.
   writeUint16(bytes, at + 8, end - dataStart)
   return end
 }
@@ -100,7 +104,10 @@ function writeSoa({ bytes, limit, offsets }: WriteTarget, start: number, soa: So
   return at
 }
 
-/** Writes a length-prefixed string. An `at` of -1, from an earlier write that did not fit, is passed on. */
+/**
+ * Writes a length-prefixed string. `text` must have at most 255 characters, each of which represents one byte. An `at`
+ * of -1, from an earlier write that did not fit, is returned unchanged.
+ */
 function writeString(target: WriteTarget, at: number, text: string): number {
   if (at < 0 || at + 1 > target.limit) return -1
   target.bytes[at] = text.length

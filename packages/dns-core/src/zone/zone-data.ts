@@ -1,4 +1,5 @@
-// Parses a zone file into the indexed form that zone-lookup.ts answers from, for the `file` and `auto` plugins.
+// Parses a zone file and indexes its records, and provides the lookups with which the `file` and `auto` plugins answer
+// queries from that index. To "fold" a name is to convert it to lower case.
 
 import { compareNames, foldName, isUnder, type Name, parentName } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -23,7 +24,7 @@ export interface ZoneData {
 /** A zone, or the reason why the file is invalid. */
 export type ParsedZone = { readonly zone: ZoneData } | { readonly error: string }
 
-/** Parses and validates a zone file. `readFile` returns the text of an included file. */
+/** Parses and validates a zone file. `zoneName` must be in lower case. `readFile` reads the files of `$INCLUDE`. */
 export function parseZoneFile(
   text: string,
   fileName: string,
@@ -42,6 +43,7 @@ export function parseZoneFile(
       return { error: `NSEC3 zone is not supported, dropping RR: ${foldName(name)} for zone: ${zoneName}` }
     }
   }
+  // If there are several SOA records, the last one is used.
   const soa = parsed.records.filter((record) => record.type === rrType.SOA).pop()
   if (soa === undefined) return { error: `file "${fileName}" has no SOA record for origin ${zoneName}` }
   // Records outside the zone are accepted but ignored.
@@ -59,8 +61,8 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
   for (const record of list) {
     const name = foldName(record.name)
     const covered = coveredType(record)
-    // COMPAT: the apex's SOA and NS are stored separately, so an apex without other records counts as an empty name
-    // (CoreDNS plugin/file).
+    // COMPAT: as in CoreDNS plugin/file, the apex's SOA and NS records stay out of `records`, so an apex without other
+    // records has no entry there. The SOA record is already in `soa`.
     if (record.type === rrType.SOA) continue
     if (covered === rrType.SOA) soaSignatures.push(record)
     else if (name === origin && record.type === rrType.NS) apexNs.push(record)
@@ -78,8 +80,8 @@ function zoneOf(origin: Name, soa: DnsRecord, list: readonly DnsRecord[]): ZoneD
 }
 
 /**
- * COMPAT: converts owner names, and the names in SOA, NS, CNAME and MX data, to lower case. SRV records keep their case
- * (CoreDNS file/zone.go).
+ * Converts the owner name, and the names in SOA, NS, CNAME and MX data, to lower case.
+ * COMPAT: an SRV record is left unchanged, including its owner name (CoreDNS file/zone.go).
  */
 function foldRecord(record: DnsRecord): DnsRecord {
   const { type, data } = record
@@ -95,16 +97,17 @@ function foldRecord(record: DnsRecord): DnsRecord {
 /** Returns the type that an RRSIG covers, or `undefined` for other records. */
 function coveredType({ type, data }: DnsRecord): number | undefined {
   if (type !== rrType.RRSIG || data.kind !== 'opaque') return undefined
+  // RRSIG data is kept as raw bytes. The first two are the Type Covered field (RFC 4034 §3.1).
   const [high = 0, low = 0] = data.bytes
   return high * 256 + low
 }
 
-/** Returns the records with this owner and type. */
+/** Returns the records with this lower-case owner and type, except the apex's SOA and NS records. */
 export function recordsOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
   return (zone.records.get(name) ?? []).filter((record) => record.type === type)
 }
 
-/** Returns the RRSIGs that cover the records with this owner and type. */
+/** Returns the RRSIGs that cover the records that `recordsOf` returns. */
 export function signaturesOf(zone: ZoneData, name: Name, type: number): readonly DnsRecord[] {
   return (zone.records.get(name) ?? []).filter((record) => coveredType(record) === type)
 }
@@ -120,6 +123,7 @@ export function ownerBefore({ sortedOwners }: ZoneData, name: Name): Name | unde
   return sortedOwners[low - 1]
 }
 
+/** Returns the zone's SOA serial. */
 export function zoneSerial({ soa }: ZoneData): number {
   return soa.data.kind === 'soa' ? soa.data.serial : 0
 }

@@ -1,6 +1,6 @@
-// Compiles Go templates (text/template) into functions, for the `template` plugin. It supports actions, pipelines,
-// variables, `if`, `range`, `with`, comments and trim markers. Unknown functions and syntax errors are rejected when
-// the Corefile is loaded, not when a query is answered.
+// Compiles a subset of Go's text/template into functions, because Corefiles use that language in the `template` plugin.
+// The subset has actions, pipelines, variables, `if`, `range`, `with`, comments and trim markers. Unknown functions and
+// syntax errors are rejected when the Corefile is loaded, not when a query is answered.
 //
 // The text is first split into segments: literal text and `{{ }}` actions. Each action is then split into tokens. The
 // `read…` functions consume segments or tokens, and return closures that are run for each query.
@@ -17,7 +17,10 @@ interface Scope {
   readonly variables: Map<string, Variable>
 }
 
-/** A nested scope shares these with the enclosing one, so that an assignment inside `if` or `range` outlasts its `end`. */
+/**
+ * A mutable box for a variable's value. A nested scope copies the map of variables but shares the boxes, so that
+ * `$x = 1` inside `if` or `range` still has effect after the `end`.
+ */
 interface Variable {
   value: TemplateValue
 }
@@ -32,6 +35,7 @@ export function compileTemplate(text: string): Template | { readonly error: stri
   try {
     const reader: SegmentReader = { segments: splitActions(text), at: 0, variables: new Set(['$']) }
     const renderers = readRenderers(reader)
+    // Any segment that remains is an `end` or `else` outside a control structure.
     const rest = reader.segments[reader.at]
     if (rest !== undefined) return { error: `unexpected {{${rest.text}}}` }
     return (data) => render(renderers, { dot: data, variables: new Map([['$', { value: data }]]) })
@@ -200,6 +204,7 @@ function renderRange(
     .join('')
 }
 
+/** Returns the keys and elements for `range`. As in Go, a number n yields 0 to n-1, and a map is sorted by key. */
 function entriesOf(value: TemplateValue): [TemplateValue, TemplateValue][] {
   if (Array.isArray(value)) return value.map((item: TemplateValue, i) => [i, item])
   if (typeof value === 'number') return Array.from({ length: Math.max(0, value) }, (_, i) => [i, i])
@@ -251,8 +256,9 @@ function readCall(reader: TokenReader): Expression {
   }
   const [first, ...args] = readOperands(reader)
   if (first === undefined) throw new Error('missing value for command')
-  // Without arguments, the command is just its first operand. With arguments, that operand must be a field that is a
-  // function, as in `.Meta "kubernetes/client-namespace"`, and is looked up by its text.
+  // Without arguments, the command's value is its first operand. With arguments, it is a method call such as
+  // `.Meta "kubernetes/client-namespace"`. Evaluating `first` would call the method without them, so `callField` looks
+  // the method up by `head`, the operand's source text.
   return (currentScope, piped) => {
     const argValues = evaluateArguments(args, currentScope, piped)
     return argValues.length === 0 ? first(currentScope) : callField(head, currentScope, argValues)
@@ -269,7 +275,7 @@ function isAtEndOfCall({ tokens, at }: TokenReader): boolean {
   return at >= tokens.length || tokens[at] === '|' || tokens[at] === ')'
 }
 
-/** A piped value becomes the last argument. */
+/** Evaluates a command's arguments. A piped value becomes the last one: `x | f a` calls `f a x`. */
 function evaluateArguments(args: readonly Expression[], currentScope: Scope, piped: TemplateValue): TemplateValue[] {
   const values = args.map((arg) => arg(currentScope))
   if (piped !== undefined) values.push(piped)
@@ -324,6 +330,7 @@ function fieldOf(value: TemplateValue, name: string): TemplateValue {
   return typeof found === 'function' ? found() : found
 }
 
+/** Returns a field of a map or struct. A field that is a function is returned without being called. */
 function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw new Error(`can't evaluate field ${name}`)

@@ -1,5 +1,6 @@
 // The `auto` plugin: serves each file in a directory whose name matches a pattern as a zone, and rescans the directory
-// periodically (CoreDNS plugin/auto).
+// periodically (CoreDNS plugin/auto). By default, the file `db.example.org` becomes the zone `example.org`.
+// `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -21,6 +22,7 @@ import {
 } from './served-zones.ts'
 
 interface AutoConfig {
+  /** Only zones at or below these names are served. */
   readonly zones: readonly Name[]
   readonly directory: string
   readonly pattern: GoRegexp
@@ -51,6 +53,7 @@ function configureAuto(input: ConfigureInput): AutoConfig {
   const lines = input.directives.flatMap(({ block = [] }) => block)
   const line = lines.filter(({ name }) => name.text === 'directory').pop()
   const [directory, expression, template] = line?.args ?? []
+  // In `directory DIR [REGEXP ORIGIN_TEMPLATE]`, the last two arguments must be given together.
   if (line?.args.length === 2)
     input.fail(`Wrong argument count or unexpected line ending after '${expression?.text}'`, line.end)
   return {
@@ -62,6 +65,7 @@ function configureAuto(input: ConfigureInput): AutoConfig {
   }
 }
 
+/** Compiles REGEXP, which has Go's syntax as in CoreDNS. If it does not compile, reports that and uses the default. */
 function patternOf(input: ConfigureInput, token: DirectiveToken): GoRegexp {
   const pattern = compileGoRegexp(token.text)
   if ('error' in pattern) {
@@ -96,10 +100,12 @@ function createAuto(config: AutoConfig, ports: Ports): Plugin {
   const load = (name: Name, path: string): void => {
     const current = zones.get(name)
     const isSameFile = current?.source.path === path
+    // With `reloadsByMtime: false`, a modified file takes effect only if its SOA serial has changed.
     const zone = isSameFile ? current : servedZone({ path, reloadMs, reloadsByMtime: false })
     const error = loadZone(name, zone, ports)
     if (error !== undefined) ports.log('warning', `plugin/auto: Parse zone \`${name}': ${error}`)
-    // A new file that does not parse is not served. A zone that was loaded before keeps its last valid data.
+    // `loadZone` updates `zone.data` only on success, so a zone that is already served keeps its last valid data, and a
+    // new file that fails to load has none and is not added.
     if (isSameFile || zone.data === undefined) return
     zones.set(name, zone)
     ports.log('info', `plugin/auto: Inserting zone \`${name}' from: ${path}`)
@@ -123,8 +129,9 @@ function listZoneFiles(config: AutoConfig, ports: Ports): Map<Name, string> {
 
 /** Reports whether a file is really gone. A file is also missing from the listing while its directory is unreadable. */
 function isAbsent(path: string, ports: Ports): boolean {
-  // `fileError` says why the last read of a path failed, so the file is read first. Without it, trust the listing.
+  // If the I/O implementation cannot say why a read failed, trust the listing.
   if (ports.fileError === undefined) return true
+  // `fileError` describes the last read of a path, so the file is read first.
   return ports.readFile(path) === undefined && ports.fileError(path)?.isAbsent === true
 }
 

@@ -1,5 +1,5 @@
 // The `hosts` plugin: answers A, AAAA and PTR queries from a hosts file and from inline lines in the Corefile. The file
-// is polled for changes.
+// is polled for changes. `Ports` is the interface through which plugins do I/O, such as reading files and logging.
 
 import type { Plugin } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -29,9 +29,12 @@ interface HostsConfig {
   /** The lines of the directive's block that are hosts entries, as the text of a hosts file. */
   readonly inline: string
   readonly ttlSeconds: number
+  /** Whether entries also get PTR records. `no_reverse` turns this off. */
   readonly hasReverse: boolean
   readonly reloadMs: number
+  /** The zones in which a query for an unknown name goes to the next plugin. */
   readonly fallthrough: readonly Name[]
+  /** Whether, in those zones, a query for a known name does so too if its type is not A, AAAA or PTR. */
   readonly fallsThroughUnsupported: boolean
 }
 
@@ -95,9 +98,9 @@ function configureHosts(input: ConfigureInput): HostsConfig {
   return { ...config, inline: inline.join('\n') }
 }
 
-// The parsers in these two functions return an error message for invalid text, which `Number` turns into NaN.
 function ttlOf(input: ConfigureInput, line: Directive): number {
   const [token] = line.args
+  // The parser accepts what Go's strconv.Atoi does. Otherwise it returns a message, which `Number` turns into NaN.
   const ttl = token === undefined ? Number.NaN : Number(parseIntegerOrError(token.text, 'Atoi'))
   if (token === undefined) input.fail('ttl needs a time in second', line.end)
   else if (Number.isNaN(ttl)) input.fail('ttl needs a number of second', line.end)
@@ -107,6 +110,7 @@ function ttlOf(input: ConfigureInput, line: Directive): number {
 
 function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
   const [token, ...others] = line.args
+  // For an invalid duration, the parser returns a message, which `Number` turns into NaN.
   const ms = token === undefined ? Number.NaN : Number(parseDurationOrError(token.text))
   if (token === undefined || others.length > 0)
     input.fail('reload needs a duration (zero seconds to disable)', line.end)
@@ -116,8 +120,8 @@ function reloadIntervalOf(input: ConfigureInput, line: Directive): number {
 }
 
 function createHosts(config: HostsConfig, ports: Ports): Plugin {
-  // `beginLoad` reports whether the file needs to be read again. After a failed read, `error` is set. `isFailing` is
-  // set too, unless the file has simply never existed.
+  // `file` tracks changes to the hosts file, and its `beginLoad` returns true if the file must be read again. After a
+  // failed read, `file.error` is set. So is `file.isFailing`, unless the file is missing and has never been read.
   const file = new FollowedFile()
   // Returns the file's text, or `undefined` if it has not changed since the last read or cannot be read.
   const readChanged = (): string | undefined => {
@@ -138,17 +142,17 @@ function createHosts(config: HostsConfig, ports: Ports): Plugin {
   }
   return {
     handle: (query) => answerFrom(tables, config, query),
-    // The server may store the bytes of a later plugin's response ("pre-encode" it), and resend them without running
-    // this plugin, for the queries that this plugin passes on.
+    // The next three members serve the server's fast path, which resends stored responses without running any plugin.
+    // A later plugin's stored response may be resent only for a query that this plugin would pass on.
     ignores: (query) => answerFrom(tables, config, query).kind === 'next',
-    // One pre-encoded NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
+    // One stored NXDOMAIN may cover all names below `suffix` if this plugin passes them all on.
     treatsAlike(suffix) {
       if (hasZoneUnder(suffix, config.zones)) return false
       const isOutsideZones = longestZone(config.zones, suffix) === undefined
       if (isOutsideZones) return true
       return fallsThrough(config.fallthrough, suffix) && !tables.some((table) => mayHaveNamesUnder(table, suffix))
     },
-    // The server subscribes in order to drop its pre-encoded responses when the file changes.
+    // The server subscribes in order to drop its stored responses when the file changes.
     onChange: (listener) => void listeners.push(listener),
     close: pollEvery(ports, config.reloadMs, poll),
   }

@@ -43,9 +43,11 @@ export function isKubernetes(plugin: Plugin): plugin is KubernetesPlugin {
 
 function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlugin {
   const { options } = config
-  // If the host program offers a shared index, use it. Otherwise the plugin fills one of its own.
+  // Use the index of cluster objects that the server process maintains, if it offers one. Otherwise fill a new index.
+  // `hasZonalNames` enables names that select endpoints by topology zone, so the index must then store those zones.
   const watch = ports.sharedIndex?.(config.watch, options.hasZonalNames) ?? createUnsharedIndex(config, ports)
   const { index } = watch
+  // The server's own addresses, for the records of the zone's name server.
   const localAddresses = ports.localAddresses()
   const hostSearchDomains = searchDomainsOf(ports.readFile('/etc/resolv.conf') ?? '')
   return {
@@ -57,17 +59,20 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
       // The zone in the letter case of the query, which the names in the reply keep.
       const queryZone = zone === '.' ? '.' : query.name.slice(query.name.length - zone.length)
       const { lookup, answeredBy } = context
-      // Record CNAME targets, so that the cache evicts the reply when one of them changes.
+      // `lookup` resolves CNAME targets through the whole server. `answeredBy` tells other plugins how the reply was
+      // produced. Record the targets there, so that the cache evicts the reply when one of them changes.
       const onAlias = (target: Name): void => {
         answeredBy.aliases = [...(answeredBy.aliases ?? []), target]
       }
       const zoneLookup: ZoneLookup = { index, options, localAddresses, zone, queryZone, lookup, onAlias }
+      // The result may be a promise. `whenReady` waits only if it is one.
       return whenReady(lookupZone(zoneLookup, query), (result) => outcomeOf(result, zoneLookup, config, query))
     },
     isReady: () => index.hasSynced(),
     // For `autopath @kubernetes`: the search path of the client's Pod. The final `''` stands for the bare name.
     searchPath(query) {
       const zone = longestZone(options.zones, foldName(query.name))
+      // Only `pods verified` watches Pods, which is needed to find the client's namespace.
       if (zone === undefined || options.podMode !== 'verified') return []
       // If several Pods have the client's address, the first is used.
       for (const pod of index.podsByAddress(query.client.address)) {
@@ -82,10 +87,10 @@ function createKubernetes(config: KubernetesConfig, ports: Ports): KubernetesPlu
     },
     metadata: (query, labels) => kubernetesMetadata(index, options, query, labels),
     close: () => watch.close(),
-    // `isTransparent` lets the server resend stored ("pre-encoded") responses without calling this plugin.
-    // `treatsAlike` reports whether one stored NXDOMAIN may answer all names below `suffix`. It may if no zone begins
-    // below the suffix, and none of those names falls through.
+    // The server may resend stored responses to repeated queries without calling this plugin.
     isTransparent: true,
+    // Whether one stored NXDOMAIN may answer all names at or below `suffix`. It may if none of the plugin's zones
+    // begins at or below the suffix, and none of those names falls through.
     treatsAlike: (suffix) =>
       !hasZoneUnder(suffix, options.zones) &&
       !hasZoneUnder(suffix, config.fallthrough) &&

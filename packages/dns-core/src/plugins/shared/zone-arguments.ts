@@ -1,8 +1,11 @@
-// Argument parsers that many plugins share: zones, `fallthrough`, paths, integers and durations. Their error messages
-// match those of CoreDNS.
+// Helpers that many plugins share for their Corefile arguments: zones, `fallthrough`, paths, integers and durations.
+// CoreDNS prints the errors of Go's parsers for invalid integers and durations, so those messages are reproduced here.
 //
-// The parsers that take an `input` report an invalid argument through it, and return `undefined`, as they do for a
-// missing argument. The `…OrError` functions report nothing, so that a plugin can word the error itself.
+// Integers and durations each have three parsers, which differ in how they report an invalid argument:
+// - `…Argument` reports it through `input`, with its position in the Corefile.
+// - `plain…` reports it through `input`, without a position.
+// - `parse…OrError` returns the message, so that a plugin can word the error itself.
+// The first two return `undefined` for an invalid or missing argument.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput } from '../../chain/plugin-definition.ts'
@@ -21,8 +24,8 @@ export function zoneList(args: readonly DirectiveToken[]): readonly Name[] {
 }
 
 /**
- * Resolves a relative path against the `root` directory. If `root` is empty, the path stays relative to the working
- * directory.
+ * Resolves a relative path against `root`, the server block's base directory. If `root` is empty, the path stays
+ * relative to the working directory.
  */
 export function pathAtRoot(root: string, path: string): string {
   return path.startsWith('/') || root === '' ? path : `${root}/${path}`
@@ -90,8 +93,8 @@ export function plainInteger(
 }
 
 /**
- * Parses an integer of at most `bits` bits, like the function `parser` of Go's strconv. Only `ParseUint` is unsigned.
- * Returns the number, or that function's error message.
+ * Parses a decimal integer like the function `parser` of Go's strconv, and returns the number or Go's error message.
+ * The magnitude must be below 2^bits for `ParseUint`, and below 2^(bits-1) for the two signed parsers.
  */
 export function parseIntegerOrError(
   text: string,
@@ -105,11 +108,11 @@ export function parseIntegerOrError(
   return Number(text)
 }
 
-/** Parses a Go duration. Returns milliseconds, or Go's error message. */
+/** Parses a Go duration such as `1m30s`. Returns milliseconds, or Go's error message. */
 export function parseDurationOrError(text: string): number | string {
   const ms = parseGoDuration(text)
   if (ms !== undefined) return ms
-  // Go reports a number that overflows 63 bits as invalid, before it checks for a unit.
+  // A bare number such as `30` lacks a unit. If it overflows 63 bits, however, Go reports it as invalid instead.
   return /^[+-]?[0-9.]+$/.test(text) && Math.abs(Number(text)) < 2 ** 63
     ? `time: missing unit in duration ${JSON.stringify(text)}`
     : `time: invalid duration ${JSON.stringify(text)}`
