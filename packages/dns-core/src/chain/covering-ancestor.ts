@@ -1,6 +1,8 @@
-// Detects cluster names below an ancestor that does not exist, such as those that a Pod's search list produces. The
-// server's fast path (hot/) stores one pre-encoded NXDOMAIN response for the ancestor, which covers all names below it.
-// The cache plugin therefore does not store a response for each name.
+// Finds the "covering ancestor" of a cluster name: a parent domain that does not exist, so that one NXDOMAIN response
+// covers all names below it. A Pod's DNS search list produces many such names.
+//
+// The server can store the bytes of a response ("pre-encode" it), and resend them without running any plugin. It
+// stores one response for the ancestor, so the cache plugin need not store one for each name.
 
 import { labelsInZone } from '../kube/eviction-keys.ts'
 import { isExposed, isMulticlusterZone } from '../kube/zone-options.ts'
@@ -8,7 +10,10 @@ import { longestZone, type Name } from '../message/name.ts'
 import { rrType } from '../message/record-types.ts'
 import type { ServerFacts } from './plugin.ts'
 
-/** The cluster index and settings of a kubernetes plugin whose responses may be pre-encoded. */
+/**
+ * Describes a kubernetes plugin whose responses may be pre-encoded: its `index` of Namespaces and Services, its
+ * `options`, the `zones` that may be pre-encoded, and the other plugins that such a response bypasses (`skipped`).
+ */
 export type ClusterSource = NonNullable<ServerFacts['hot']>
 
 /**
@@ -22,7 +27,7 @@ export function coveringAncestorOf(name: Name, type: number, source: ClusterSour
   if (!isAddressQuery || !source.index.hasSynced()) return undefined
   const ancestor = absentAncestorOf(name, source)
   if (ancestor === undefined || ancestor === name) return undefined
-  // The fast path skips the other plugins, so none of them may treat some names below the ancestor specially, as a
+  // One response can cover all names below the ancestor only if no bypassed plugin treats some of them specially, as a
   // `rewrite` rule might.
   const isHandledUniformly = source.skipped?.treatsAlike(ancestor)
   return isHandledUniformly ? ancestor : undefined
@@ -39,6 +44,7 @@ export function preEncodedZoneOf(name: Name, { options, zones: preEncodedZones }
 function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   const { options, index } = source
   const zone = preEncodedZoneOf(name, source)
+  // The checks below assume names of the form `SERVICE.NAMESPACE.svc.ZONE`, which reverse names do not have.
   if (zone === undefined || zone === '.' || name.endsWith('.arpa.')) return undefined
   // The labels are listed from right to left: `web.prod.svc.ZONE` gives `svc`, `prod`, `web`.
   const [kindLabel, namespace, service] = labelsInZone(name, zone)
@@ -46,6 +52,7 @@ function absentAncestorOf(name: Name, source: ClusterSource): Name | undefined {
   if (kindLabel === undefined || kindLabel === 'dns' || kindLabel === 'pod') return undefined
   if (kindLabel !== 'svc') return `${kindLabel}.${zone}`
   if (namespace === undefined) return undefined
+  // A namespace is exposed if it exists and the plugin's `namespaces` setting allows it.
   if (!isExposed(index, options, namespace)) return `${namespace}.svc.${zone}`
   if (service === undefined || index.service(namespace, service) !== undefined) return undefined
   return `${service}.${namespace}.svc.${zone}`

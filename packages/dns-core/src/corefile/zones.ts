@@ -1,5 +1,5 @@
 // Parses the zones in a Corefile: the keys of server blocks and the zone arguments of plugins. A CIDR expands to its
-// reverse zones.
+// reverse zones: `10.0.0.0/8` gives `10.in-addr.arpa.`. Also builds the reverse name of a single address.
 
 import { type Cidr, contains, ipOf, parseCidr } from '@kubewire/kube-model'
 import { absoluteName, foldName, isValidName, type Name } from '../message/name.ts'
@@ -21,7 +21,10 @@ export function parseZones(text: string): readonly Name[] | undefined {
   return zonesOfHost(host)
 }
 
-/** Parses a server block key such as `tls://example.org:853`. A CIDR can yield several keys. */
+/**
+ * Parses a server block key such as `tls://example.org:853`. A CIDR can yield several keys. `defaultPort` applies only
+ * to plain DNS; the other schemes default to `schemePorts`.
+ */
 export function parseBlockKey(text: string, defaultPort: number): readonly BlockKey[] | { readonly error: string } {
   const { scheme, rest } = stripScheme(text)
   const { host, port } = splitPort(rest)
@@ -34,6 +37,7 @@ export function parseBlockKey(text: string, defaultPort: number): readonly Block
 
 /** Returns the reverse-lookup name of an address: `10.96.0.1` gives `1.0.96.10.in-addr.arpa.`. */
 export function reverseNameOf(address: string): Name | undefined {
+  // The common case needs no CIDR arithmetic.
   if (plainIpv4.test(address)) return `${address.split('.').reverse().join('.')}.in-addr.arpa.`
   const cidr = parseCidr(`${address}/${address.includes(':') ? 128 : 32}`)
   return cidr && reverseZone(cidr, cidr.bits)
@@ -56,11 +60,13 @@ function splitPort(text: string): { readonly host: string; readonly port?: numbe
   return { host: match[1] ?? '', port: Number(match[2]) }
 }
 
+/** Returns the zones for a domain name or CIDR without scheme and port, or `undefined` if it is invalid. */
 function zonesOfHost(host: string): readonly Name[] | undefined {
   if (host.includes('/')) {
     // As in CoreDNS, reject an IPv6 CIDR that starts with `:` or `0`, such as `::/0`.
     if (host.startsWith(':') || (host.startsWith('0') && host.includes(':'))) return undefined
     const cidr = parseCidr(host)
+    // Other text with a slash can still be a domain name, such as `0/25.2.0.192.in-addr.arpa` (RFC 2317).
     if (cidr !== undefined) return reverseZones(cidr)
   }
   if (host === '') return ['.']
@@ -75,14 +81,15 @@ function zonesOfHost(host: string): readonly Name[] | undefined {
 function reverseZones(cidr: Cidr): readonly Name[] {
   const bitsPerLabel = cidr.family === 4 ? 8 : 4
   const bits = Math.ceil(cidr.bits / bitsPerLabel) * bitsPerLabel
-  const size = 1n << BigInt((cidr.family === 4 ? 32 : 128) - bits)
+  const addressesPerZone = 1n << BigInt((cidr.family === 4 ? 32 : 128) - bits)
   const zones: Name[] = []
-  for (let value = cidr.first; value <= cidr.last && contains(cidr, ipOf(cidr.family, value)); value += size) {
+  for (let value = cidr.first; value <= cidr.last && contains(cidr, ipOf(cidr.family, value)); value += addressesPerZone) {
     zones.push(reverseZone({ ...cidr, first: value }, bits))
   }
   return zones
 }
 
+/** Returns the reverse name of the leading `bits` of the address `cidr.first`. They must make up whole labels. */
 function reverseZone(cidr: Pick<Cidr, 'family' | 'first'>, bits: number): Name {
   if (cidr.family === 4) {
     const octets = [24n, 16n, 8n, 0n].map((shift) => String((cidr.first >> shift) & 255n)).slice(0, bits / 8)

@@ -1,4 +1,5 @@
-// Lists the records of a k8s_external zone for zone transfers (CoreDNS plugin/k8s_external/transfer.go).
+// Lists the records for a zone transfer of the k8s_external plugin, which publishes the external addresses of Services
+// (CoreDNS plugin/k8s_external/transfer.go). COMPAT marks behaviour that exists only to match CoreDNS.
 //
 // Records are built from "entries", one for each host and port of a Service. An entry's `host` is an IP address or a
 // load balancer's host name, and its `target` is the DNS name of its Service or endpoint, such as `web.shop.ZONE`.
@@ -22,14 +23,17 @@ export function listExternal(source: ExternalSource, zone: Name): readonly DnsRe
   const services = [...source.index.services()]
   const seenOwners = new Set<Name>()
   return services.flatMap((service) => {
-    // `hasHeadless` is the `headless` option of k8s_external.
+    // With the plugin's `headless` option, a headless Service without external addresses resolves to its endpoints.
     const usesEndpoints = source.hasHeadless && service.externalAddresses.length === 0 && service.kind === 'headless'
     return usesEndpoints ? endpointListing(source, service, zone) : addressListing(source, service, zone, seenOwners)
   })
 }
 
 /**
- * Lists the records of a Service's external addresses. COMPAT: only the first SRV record of each owner name is listed.
+ * Lists the records of a Service's external addresses. Each entry has an SRV record under the Service's name, and one
+ * under `_PORT._PROTOCOL.SERVICE_NAME`.
+ *
+ * COMPAT: only the first SRV record of each owner name is listed. `seenOwners` collects the names that have one.
  */
 function addressListing(
   source: ExternalSource,
@@ -54,7 +58,9 @@ function addressListing(
 }
 
 /**
- * COMPAT: in the SRV record of a named port, a host name loses its first two labels (CoreDNS msg.Service, TargetStrip).
+ * Shortens a host name of three or more labels: `a.b.example.com` gives `example.com.`. IP addresses are unchanged.
+ *
+ * COMPAT: CoreDNS does this to the target of a port's SRV record (msg.Service, TargetStrip).
  */
 function withoutFirstTwoLabels(host: string): string {
   const labels = recordFamily(host) === 'name' ? labelsOf(absoluteName(host)) : []
@@ -73,7 +79,7 @@ function endpointListing(source: ExternalSource, service: ClusterService, zone: 
   for (const { servicePort, target, port } of entries) {
     if (servicePort.name === '') continue
     const owner = portOwnerOf(servicePort, serviceName)
-    // With the endpoint's name as its host, the SRV record points to that name.
+    // An SRV record points to `host` if that is a name. Here it must point to the endpoint's name, `target`.
     entriesByPortOwner.set(owner, [...(entriesByPortOwner.get(owner) ?? []), { host: target, port, target }])
   }
   return [

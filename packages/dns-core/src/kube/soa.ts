@@ -7,11 +7,14 @@ import type { ZoneIndex } from './zone-index.ts'
 import { isMulticlusterZone, type ZoneOptions } from './zone-options.ts'
 
 /**
- * Returns the zone's SOA with the current serial. `queryZone` is the zone in the letter case of the query. The record's
- * TTL is capped at 300 s (CoreDNS plugin.SOA).
+ * Returns the zone's SOA with the current serial. The TTL cap of 300 s and the fixed timers are those of CoreDNS
+ * (plugin.SOA).
+ *
+ * @param index - the cluster's objects, which advance the serials when they change
+ * @param queryZone - `zone` in the letter case of the query, which the record's names preserve
  */
 export function soaRecord(index: ZoneIndex, options: ZoneOptions, zone: Name, queryZone: Name): DnsRecord {
-  // `internal` is the serial of the ordinary cluster zones, such as `cluster.local`.
+  // Ordinary zones such as `cluster.local` share one serial, and multi-cluster zones (for ServiceImports) another.
   const { internal, multicluster } = index.serials
   return {
     name: queryZone,

@@ -2,6 +2,7 @@
 // and names.
 
 // biome-ignore format: a table reads better packed
+/** All record types whose names are parsed and printed. `rrType` below is the subset that code refers to by name. */
 const typeNumbers: { readonly [name: string]: number } = {
   A: 1, NS: 2, MD: 3, MF: 4, CNAME: 5, SOA: 6, MB: 7, MG: 8, MR: 9, NULL: 10, PTR: 12, HINFO: 13, MINFO: 14, MX: 15,
   TXT: 16, RP: 17, AFSDB: 18, X25: 19, ISDN: 20, RT: 21, 'NSAP-PTR': 23, SIG: 24, KEY: 25, PX: 26, GPOS: 27, AAAA: 28, LOC: 29,
@@ -45,6 +46,7 @@ export const opcode = { QUERY: 0, IQUERY: 1, STATUS: 2, NOTIFY: 4, UPDATE: 5 } a
 const rcodeNames: ReadonlyMap<number, string> = new Map(Object.entries(rcode).map(([name, n]) => [n, name]))
 const classNames: ReadonlyMap<number, string> = new Map([
   ...Object.entries(rrClass).map(([name, n]): [number, string] => [n, name]),
+  // The obsolete CSNET class is printed by name, but `classNumber` does not parse that name.
   [2, 'CS'],
 ])
 

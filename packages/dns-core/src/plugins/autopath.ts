@@ -5,8 +5,7 @@
 //
 // The server may also store the bytes of a cached response ("pre-encode" it), and resend them without running any
 // plugin. An `autopath` response is correct only for clients with the same search path, so it is stored with a
-// `SameSearchPath` condition, which the server checks for each client. `ServerFacts` describes the listener and zone of
-// a query. Its `searched` gives access to the kubernetes plugin's index of Namespaces and Services.
+// `SameSearchPath` condition, which the server checks for each client.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { Context, Plugin, ResendCondition, ServerFacts } from '../chain/plugin.ts'
@@ -53,6 +52,7 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
   const resolvConfSearchPath = parseSearchPath(resolvConf ?? '')
   // With `@PLUGIN`, `join` replaces this function once all plugins of the server block exist.
   let searchPathOf = (_query: Query): readonly Name[] => resolvConfSearchPath
+  // A `ServerFacts` object identifies the listener and zone that handle a query.
   const searchStates = new Map<ServerFacts, SearchState>()
   const searchStateOf = (server: ServerFacts): SearchState => {
     const state = searchStates.get(server) ?? createSearchState(server, searchPathOf, ports)
@@ -81,7 +81,8 @@ function createAutopath(config: AutopathConfig, ports: Ports): Plugin {
         // The `plugin` label of CoreDNS's metrics is the plugin that writes the response.
         answeredBy.plugin = 'autopath'
         if (isHit) ports.metrics.add('coredns_autopath_success_total', [server.server])
-        // The cache sets `repeat` if it allows its response to be pre-encoded.
+        // The response may be pre-encoded only if it came from a single lookup (`skippedCount` is set), and the cache
+        // plugin allows resending the result of that lookup (`repeat` is set).
         if (skippedCount !== undefined && answeredBy.repeat !== undefined)
           answeredBy.condition = new SameSearchPath(searchStateOf(server), query, firstDomain, skippedCount)
         return outcome
@@ -95,13 +96,16 @@ interface WalkResult {
   /** Whether one of the candidate names exists. */
   readonly isHit: boolean
   /**
-   * The number of leading candidates that were skipped because they are known not to exist. Set only if the very next
-   * candidate exists, so that one lookup was enough.
+   * Set only if the first lookup found an existing name. It is the number of candidates before that name, all of which
+   * were skipped because they are known not to exist.
    */
   readonly skippedCount?: number | undefined
 }
 
-/** Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN. */
+/**
+ * Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN or a plugin fails with an error
+ * message. `context.next` performs a lookup by calling the later plugins.
+ */
 function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<WalkResult> {
   let lookups = 0
   // Tries the candidates from `index` on. `originalOutcome` is the outcome for the first candidate, which is the name
@@ -112,7 +116,7 @@ function walk(query: Query, context: Context, base: string, path: readonly Name[
     if (domain === undefined)
       return whenReady(originalOutcome ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
     const candidate = candidateOf(base, domain)
-    // A traced query (`dns explain`) takes no shortcut, so that every lookup is shown.
+    // `isObserved` means that the query is traced for debugging. No lookup is skipped then, so that all are shown.
     if (!context.isObserved && isKnownAbsent(candidate, query.type, context.server))
       return step(index + 1, originalOutcome)
     lookups++
@@ -129,7 +133,7 @@ function walk(query: Query, context: Context, base: string, path: readonly Name[
 
 /**
  * Reports whether the later plugins are certain to answer NXDOMAIN, because the cluster has no such namespace or
- * Service.
+ * Service. `searched` gives access to the kubernetes plugin's index of Namespaces and Services.
  */
 function isKnownAbsent(name: Name, type: number, { searched: cluster }: ServerFacts): boolean {
   return cluster !== undefined && coveringAncestorOf(foldName(name), type, cluster) !== undefined
@@ -164,7 +168,7 @@ function createSearchState(
   const search: SearchState = { server, successes, changeCount: 0, searchPathOf }
   const cluster = server.searched
   cluster?.index.onChange(() => search.changeCount++)
-  // `skipped` stands for the plugins that a pre-encoded response bypasses. They can affect which names exist too.
+  // `cluster.skipped` represents the other plugins, which a pre-encoded response bypasses. They too can add names.
   cluster?.skipped?.onChange?.(() => search.changeCount++)
   return search
 }

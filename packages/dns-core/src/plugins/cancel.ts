@@ -1,4 +1,5 @@
-// The `cancel` plugin: answers SERVFAIL if the later plugins do not finish within a timeout.
+// The `cancel` plugin: answers SERVFAIL if the later plugins do not finish within a timeout. It does not stop
+// those plugins, and their late result is discarded.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
@@ -17,6 +18,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
   configure(input) {
     const token = input.directives[0]?.args[0]
     if (token === undefined) return { timeoutMs: defaultTimeoutMs }
+    // `failPlain` rejects the Corefile but does not throw, so a value is still returned. Zero is invalid too.
     const timeoutMs = parseGoDuration(token.text)
     if (timeoutMs === undefined) input.failPlain(`invalid duration: ${JSON.stringify(token.text)}`)
     else if (timeoutMs <= 0) input.failPlain(`invalid negative duration: ${JSON.stringify(token.text)}`)
@@ -29,6 +31,7 @@ export const cancel: PluginDefinition<{ readonly timeoutMs: number }> = definePl
     treatsAlike: () => true,
     handle(query, context) {
       const outcome = context.next(query)
+      // The later plugins answered synchronously, so no timer is needed.
       if (!(outcome instanceof Promise)) return outcome
       return new Promise<Outcome>((resolve, reject) => {
         const cancelTimer = ports.schedule(timeoutMs, () =>

@@ -7,6 +7,7 @@ import { addressRecord, type DnsRecord, nameRecord } from '../message/record.ts'
 import { rcode, rrClass, rrType, typeName } from '../message/record-types.ts'
 import { emptyReply, type Reply } from '../message/reply.ts'
 
+/** One week. */
 const ttlSeconds = 604_800
 const localZones = ['localhost.', '0.in-addr.arpa.', '127.in-addr.arpa.', '255.in-addr.arpa.']
 
@@ -36,6 +37,8 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       const name = foldName(query.name)
       const isBelowLocalhost = name !== 'localhost.' && isUnder('localhost.', name)
       const isPrefixed = usesPrefix && name !== 'localhost.' && name.startsWith('localhost.')
+      // Names such as `app.localhost.` and `localhost.example.org.` resolve to the loopback address. `localhost.`
+      // itself is a zone apex with SOA and NS records, so `zoneReply` answers it.
       if (isBelowLocalhost || isPrefixed) {
         ports.metrics.add('coredns_local_localhost_requests_total', [])
         const { address } = query.client
@@ -50,12 +53,13 @@ export const local: PluginDefinition<{ readonly usesPrefix: boolean }> = defineP
       const queryZone = query.name.slice(query.name.length - zone.length)
       return replied(zoneReply(query.name, name, zone, queryZone, query.type))
     },
-    // This plugin does not change the answers for other names, so the server may bypass it and send pre-encoded
-    // responses for them.
+    // This plugin does not change the answers of later plugins, so the server may resend stored copies of those answers
+    // without calling it.
     isTransparent: true,
   }),
 })
 
+/** Answers A and AAAA with the loopback address, and any other type with NODATA: no answer, and an SOA as authority. */
 function localhostReply(owner: Name, type: number): Reply {
   if (type === rrType.A) return { ...emptyReply, answer: [addressRecord(owner, ttlSeconds, '127.0.0.1')] }
   if (type === rrType.AAAA) return { ...emptyReply, answer: [addressRecord(owner, ttlSeconds, '::1')] }
@@ -63,7 +67,10 @@ function localhostReply(owner: Name, type: number): Reply {
 }
 
 /**
- * Answers a name in one of the zones. `owner` and `queryZone` are `name` and `zone` in the letter case of the query.
+ * Answers a name in one of `localZones`. Only the zone apexes and the reverse name of 127.0.0.1 exist.
+ *
+ * `name` and `zone` are in lower case, for comparisons. `owner` and `queryZone` are the same two names in the letter
+ * case of the query, for the records.
  */
 function zoneReply(owner: Name, name: Name, zone: Name, queryZone: Name, type: number): Reply {
   if (name === zone) {

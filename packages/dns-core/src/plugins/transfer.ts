@@ -1,5 +1,6 @@
 // The `transfer` plugin: serves AXFR and IXFR for the zones of the other plugins in its server block (RFC 5936; CoreDNS
-// plugin/transfer).
+// plugin/transfer). An IXFR client never gets a list of changes: it gets only the SOA if it is up to date, and
+// otherwise the full zone. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import type { Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
@@ -30,6 +31,7 @@ const unlimited = Number.POSITIVE_INFINITY
 
 export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin({
   name: 'transfer',
+  // The error message for an unknown property, whose name replaces the `%`.
   unknownProperty: 'unknown property "%"',
   summary: 'Serves zone transfers (AXFR and IXFR) to permitted clients.',
   syntax: '[ZONES...]',
@@ -79,6 +81,7 @@ function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
       if (!rule.to.includes('*') && !rule.to.includes(query.client.address)) {
         return replied({ ...emptyReply, rcode: rcode.REFUSED })
       }
+      // An IXFR query must carry the serial of the client's copy of the zone (RFC 1995 §3).
       if (query.type === rrType.IXFR && query.ixfrSerial === undefined) return failed(rcode.SERVFAIL)
       for (const plugin of zonePlugins) {
         const records = plugin.transfer?.(name)
@@ -89,6 +92,7 @@ function createTransfer(rules: readonly TransferRule[], ports: Ports): Plugin {
   }
 }
 
+/** Returns the rule with the longest zone that contains `name`. */
 function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | undefined {
   const zone = longestZone(
     rules.flatMap((rule) => rule.zones),
@@ -107,14 +111,15 @@ function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, p
   const isUpToDate = plugin.takesLaterSerials === true ? clientSerial >= serial : clientSerial === serial
   // An up-to-date IXFR client gets only the SOA. COMPAT: a client with serial 0 always gets the full zone, even if the
   // zone's serial is 0.
-  const isIncremental = query.type === rrType.IXFR && clientSerial !== 0
-  if (isIncremental && isUpToDate) {
+  const mayOmitZone = query.type === rrType.IXFR && clientSerial !== 0
+  if (mayOmitZone && isUpToDate) {
     ports.log(
       'info',
       `Outgoing noop, incremental transfer for up to date zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
     )
     return replied({ ...emptyReply, answer: [soa] })
   }
+  // A transfer ends by repeating the SOA (RFC 5936 §2.2).
   const all = [...records, soa]
   ports.log(
     'info',
@@ -131,6 +136,7 @@ function batches(records: readonly DnsRecord[]): DnsRecord[][] {
   let batch: DnsRecord[] = []
   let bytes = 0
   for (const record of records) {
+    // `offsets: undefined` disables name compression, so this is the most space that the record can need.
     const length = writeRecord({ bytes: scratch, limit: scratch.length, offsets: undefined }, 0, record)
     if (batch.length > 0 && bytes + length > maxMessageBytes) {
       out.push(batch)

@@ -1,5 +1,6 @@
-// Starts a Corefile without sockets, for `queryDns` and `createResolver`. Only one plain DNS listener is used. Missing
-// files and variables, and features that need a network, are reported as problems.
+// Runs a Corefile in memory, without sockets, so that the library functions `queryDns` and `createResolver` can answer
+// queries from it. All queries go to one plain DNS listener: the one on port 53, or else the first. Missing files and
+// variables, and features that need a network, are reported as warnings (`Problem`s).
 
 import type { Problem } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -17,12 +18,11 @@ import { givenFiles } from './given-files.ts'
 export interface OfflineOptions {
   /**
    * The contents of the files that the Corefile names or imports, such as zone and hosts files, by path. A missing file
-   * other than /etc/hosts and /etc/resolv.conf is reported in `problems`.
+   * other than /etc/hosts and /etc/resolv.conf causes a warning.
    */
   readonly files?: { readonly [path: string]: string }
   /**
-   * The environment variables for `{$NAME}` in the Corefile. A missing variable is empty, and is reported in
-   * `problems`.
+   * The environment variables for `{$NAME}` in the Corefile. A missing variable is empty, and causes a warning.
    */
   readonly env?: { readonly [name: string]: string | undefined }
   /**
@@ -75,6 +75,7 @@ export function startOfflineServer(corefile: string, ports: Ports, options: Offl
   }
   // What the Corefile's `{$NAME}` and `import` can read.
   const surroundings = { environment, files: imports }
+  // `plans.value` holds the parsed server blocks, with the configuration of each plugin.
   const plans = serverPlans(corefile, { fileName: 'Corefile', root: '', defaultPort: 53, surroundings, plugins })
   const errors = plans.problems.filter(({ severity }) => severity === 'error')
   if (errors.length > 0) throw new Error(errors.map(printCorefileProblem).join('\n'))
@@ -127,7 +128,10 @@ function missingInputWarnings(missingPaths: ReadonlySet<string>, unsetVariables:
   return [...fileWarnings, ...variableWarnings]
 }
 
-/** Reports whether a `file` directive with reloading disabled lacks its zone file, which is a start error. */
+/**
+ * Reports whether the caller did not pass the zone file of a `file` directive with `reload 0`. Such a directive never
+ * reads the file again, so the plugin reports a start error.
+ */
 function lacksZoneFile(plans: readonly ServerPlan[], missingPaths: ReadonlySet<string>): boolean {
   return plans
     .flatMap(({ plugins }) => plugins.filter(({ definition }) => definition.name === 'file'))

@@ -24,20 +24,24 @@ export function encodeQuery(query: Omit<Query, 'client' | 'local' | 'sizeBytes' 
   return writeQuery(query).slice()
 }
 
+/** The buffer that every call reuses. It has the maximum size of a DNS message. */
 const scratch = new Uint8Array(65_535)
 /** The size of the SOA record that `writeIxfrSoa` writes. */
 const ixfrSoaBytes = 34
 
-/** Like `encodeQuery`, without a copy: the result is valid until the next call. */
+/** Like `encodeQuery`, but returns a view of a shared buffer, which the next call of either function overwrites. */
 export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array {
+  // `questionBytes` counts the header and the OPT record as well as the question.
   const length = questionBytes(query) + (query.ixfrSerial === undefined ? 0 : ixfrSoaBytes)
   if (length > scratch.length) throw new Error(`expected a query that fits on the wire, got ${length} bytes`)
+  // Clear what the previous query left, so that fields which are not written below are 0.
   const bytes = scratch.fill(0, 0, length + 1)
   writeUint16(bytes, 0, query.id)
   const queryFlags =
     (query.recursionDesired ? rdFlag : 0) | (query.authenticData ? adFlag : 0) | (query.checkingDisabled ? cdFlag : 0)
   writeUint16(bytes, flagsOffset, (query.opcode << opcodeShift) | queryFlags)
   writeUint16(bytes, questionCountOffset, 1)
+  // The last two arguments disable name compression.
   let at = writeName(bytes, headerBytes, bytes.length, query.name, undefined, false)
   if (at < 0) throw new Error(`expected a name that fits on the wire, got ${query.name}`)
   writeUint16(bytes, at, query.type)
@@ -48,7 +52,7 @@ export function writeQuery(query: Parameters<typeof encodeQuery>[0]): Uint8Array
     const { udpSize, version, dnssecOk, options } = query.edns
     const start = at
     at = writeOpt(bytes, at, { udpSize, extendedRcode: 0, dnssecOk, options })
-    // `writeOpt` always writes version 0, so patch in the query's.
+    // Byte 6 of the OPT record is the EDNS version, which `writeOpt` always sets to 0.
     bytes[start + 6] = version
     writeUint16(bytes, additionalCountOffset, 1)
   }
@@ -65,6 +69,6 @@ function writeIxfrSoa(bytes: Uint8Array, start: number, serial: number): number 
   writeUint16(bytes, start + 10, 22) // the data length: two root names and five 32-bit numbers
   bytes[start + 12] = 0 // MNAME
   bytes[start + 13] = 0 // RNAME
-  writeUint32(bytes, start + 14, serial)
+  writeUint32(bytes, start + 14, serial) // the four numbers after the serial stay 0
   return start + ixfrSoaBytes
 }

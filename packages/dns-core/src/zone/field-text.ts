@@ -10,8 +10,11 @@ import { readName } from '../wire/reader.ts'
 import { escapeText, unescapeText } from './split-zone-text.ts'
 
 /**
- * The kind of a field. `u8` and `u16` are unsigned numbers, and `salt` is hex with a length byte. `base64` and `text`
- * extend to the end of the binary data. In a zone file, `base64` may span several tokens, and `text` is one.
+ * The kind of a field:
+ * - `u8` and `u16` are unsigned numbers, and `name` is a domain name.
+ * - `base64` and `text` fill the rest of the binary data. In a zone file, `base64` may span several tokens, whereas
+ *   `text` is one token.
+ * - `salt` is a length byte followed by that many bytes. In a zone file it is hex, or `-` if it is empty.
  */
 type Field = 'u8' | 'u16' | 'name' | 'base64' | 'text' | 'salt'
 
@@ -40,7 +43,9 @@ const layoutsByType: ReadonlyMap<number, readonly Field[]> = new Map(
 
 /**
  * Converts the tokens after the record type to record data. Returns `undefined` if they are invalid or the type is not
- * in the table.
+ * in `layouts`.
+ *
+ * @param toAbsolute - resolves a possibly relative domain name against the zone's origin
  */
 export function parseFieldText(
   type: number,
@@ -78,6 +83,7 @@ function encodeField(
       const name = toAbsolute(token)
       if (name === undefined) return undefined
       const bytes = new Uint8Array(256)
+      // `writeName` returns the end offset. Its last two arguments disable name compression.
       return bytes.subarray(0, writeName(bytes, 0, bytes.length, name, undefined, false))
     }
     case 'base64':
@@ -86,6 +92,7 @@ function encodeField(
       return Buffer.from(unescapeText(token), 'latin1')
     case 'salt': {
       const bytes = token === '-' ? Buffer.alloc(0) : Buffer.from(token, 'hex')
+      // `Buffer.from` stops at invalid hex instead of throwing, so a short result means that the token is invalid.
       return bytes.length * 2 === token.length || token === '-' ? [bytes.length, ...bytes] : undefined
     }
   }

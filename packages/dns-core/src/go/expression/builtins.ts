@@ -1,5 +1,6 @@
 // The built-in functions of expr-lang, the expression language of the `view` and `template` plugins. Only those for
-// strings, numbers, lists and maps are implemented. evaluate.ts calls them.
+// strings, numbers, lists and maps are implemented. evaluate.ts calls them. CoreDNS uses the Go library of that name,
+// so the functions are modelled on Go's.
 
 /** A runtime value of an expression. */
 export type ExpressionValue =
@@ -15,11 +16,12 @@ export function isMap(value: ExpressionValue): value is { readonly [key: string]
 }
 
 /**
- * The built-in functions by name. Each throws if an argument has the wrong type. A default of `null` treats a missing
- * argument as `nil`.
+ * The built-in functions by name. They throw if an argument has the wrong type. `null` represents the language's
+ * `nil`, so a parameter that defaults to `null` treats a missing argument as `nil`.
  */
 export const builtins: { readonly [name: string]: (...args: readonly ExpressionValue[]) => ExpressionValue } = {
   len(value = null) {
+    // Spreading counts Unicode code points rather than UTF-16 units.
     if (typeof value === 'string') return [...value].length
     return isMap(value) ? Object.keys(value).length : asList(value).length
   },
@@ -66,7 +68,10 @@ export const builtins: { readonly [name: string]: (...args: readonly ExpressionV
 
 type Closure = (items: readonly ExpressionValue[], body: (item: ExpressionValue) => ExpressionValue) => ExpressionValue
 
-/** The built-in functions that evaluate a closure for each element of a list, as in `any(list, # > 1)`. */
+/**
+ * The built-in functions that evaluate an expression (`body`) for the elements of a list. In `any(list, # > 1)`, the
+ * body is `# > 1`, and `#` is the current element.
+ */
 export const closures: ReadonlyMap<string, Closure> = new Map<string, Closure>([
   ['all', (items, body) => items.every((item) => body(item) === true)],
   ['any', (items, body) => items.some((item) => body(item) === true)],

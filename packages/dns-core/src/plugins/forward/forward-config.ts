@@ -1,6 +1,7 @@
 // Parses the `forward` directive and its upstream addresses, for forward.ts (CoreDNS plugin/forward/setup.go).
 // The syntax is `forward FROM TO... { PROPERTIES }`. `input.fail` rejects the Corefile, and `input.failPlain` does so
-// without a file position. Neither throws, so parsing continues with a default.
+// without a file position. Neither throws, so parsing continues with a default. COMPAT marks behaviour that exists only
+// to match CoreDNS.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
@@ -31,6 +32,7 @@ export interface ForwardConfig {
   readonly expireMs: number
   /** The maximum age at which a connection is reused. 0 means no limit. */
   readonly maxAgeMs: number
+  /** An upstream is unhealthy after more than this many failed health checks. 0 means that it never is. */
   readonly maxFails: number
   readonly maxConnectAttempts?: number
   /** The maximum number of idle connections. 0 means no limit. */
@@ -52,6 +54,7 @@ export interface ForwardConfig {
   /** The name servers that resolve the host names in `to`. If empty, the system's are used. */
   readonly resolvers: readonly string[]
   readonly sourceAddress?: string
+  /** The HTTP method for DNS over HTTPS. */
   readonly method: 'GET' | 'POST'
 }
 
@@ -218,8 +221,8 @@ export function configureForward(inputWithPosition: ConfigureInput, directive: D
  * such as a file or a host name.
  */
 export function parseUpstream(text: string): Upstream | undefined {
-  // A TLS server name is written before the port, and inside the brackets of an IPv6 address: `[::1%dns.example]:853`.
-  // Move it to the end.
+  // A TLS server name follows a `%`, before the port and any closing bracket. Move it to the end, so that the address
+  // and port can be parsed together: `[::1%dns.example]:853` becomes `[::1]:853%dns.example`.
   const reordered = text.replace(/%([^%:\]]+)(\]?(?::[0-9]+)?)$/, '$2%$1')
   // `[SCHEME://]HOST[:PORT][%SERVER_NAME]`
   const [, scheme = 'dns', hostAndPort = '', serverName] =
@@ -235,7 +238,7 @@ export function parseUpstream(text: string): Upstream | undefined {
   return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
 }
 
-/** Returns the host name in a TO argument, or `undefined` if the argument is an IP address or not a valid name. */
+/** Returns the host name in a TO argument, or `undefined` for an IP address or other text, such as an absolute path. */
 export function upstreamHost(to: string): string | undefined {
   const host = /^(?:[a-z0-9]+:\/\/)?([A-Za-z0-9_.-]+)(?::[0-9]+)?(?:%[^%]+)?$/.exec(to)?.[1]
   return host === undefined || parseUpstream(to) !== undefined ? undefined : host
@@ -243,7 +246,7 @@ export function upstreamHost(to: string): string | undefined {
 
 /**
  * Returns the upstream for a TO argument whose `host` resolved to `address`. For TLS and HTTPS, `serverName` is the
- * default name to verify in the certificate.
+ * name to verify in the certificate, unless the argument has its own `%SERVER_NAME`.
  */
 export function upstreamAt(to: string, host: string, address: string, serverName: string): Upstream | undefined {
   const literal = address.includes(':') ? `[${address}]` : address
@@ -351,6 +354,7 @@ function nonNegativeInteger(
   return value
 }
 
+/** Parses a 32-bit unsigned integer. Unlike `nonNegativeInteger`, it fails with the message of Go's ParseUint. */
 function unsignedInteger(input: ConfigureInput, token: DirectiveToken | undefined): number | undefined {
   if (token === undefined) return undefined
   const parsed = parseIntegerOrError(token.text, 'ParseUint', 32)

@@ -1,6 +1,8 @@
-// Parses the `k8s_gateway` directive for k8s-gateway.ts. It accepts the properties of
-// github.com/k8s-gateway/k8s_gateway 1.8, and two more: `loadBalancerAddressPreference`, which that project added after
-// 1.8, and Kubewire's own `controllerService`.
+// Parses the Corefile directive of the `k8s_gateway` plugin, which resolves the hostnames of Ingresses, Services and
+// Gateway API routes. `input.fail` and `input.failPlain` reject the Corefile without throwing, so parsing continues.
+//
+// The directive accepts the properties of github.com/k8s-gateway/k8s_gateway 1.8, and two more:
+// `loadBalancerAddressPreference`, which that project added after 1.8, and Kubewire's own `controllerService`.
 
 import { deepEqual, parseSelector, type Selector } from '@kubewire/kube-model'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
@@ -22,6 +24,7 @@ export interface GatewayConfig {
   readonly ttlSeconds: number
   /** The names of the primary and the optional secondary name server, relative to each zone. */
   readonly nameServers: readonly [string, ...string[]]
+  /** The zones in which a name without an address is passed to the next plugin. */
   readonly fallthrough: readonly Name[]
   readonly kubeconfig: { readonly file: string; readonly context?: string } | undefined
   /**
@@ -51,7 +54,7 @@ export const gatewayProperties: { readonly [name: string]: PropertySpec } = {
   controllerService: { min: 1, max: unlimited, syntax: 'NAMESPACE/NAME [KIND...]', summary: 'Answers the hostnames of these kinds, by default `Ingress`, with the ClusterIPs of this Service.' },
 }
 
-/** The settings of all `k8s_gateway` directives in a server block. */
+/** The settings of all `k8s_gateway` directives in a server block, with all their zones and their common kubeconfig. */
 export interface GatewayBlock extends Pick<GatewayConfig, 'zones' | 'kubeconfig'> {
   readonly directives: readonly GatewayConfig[]
 }
@@ -60,6 +63,7 @@ export interface GatewayBlock extends Pick<GatewayConfig, 'zones' | 'kubeconfig'
  * Parses a block's directives. Each has its own zones and properties, and directives with the same zones are merged.
  */
 export function configureGateway(input: ConfigureInput): GatewayBlock {
+  // A directive without arguments takes the zones of its server block (`zonesOrBlock`).
   const byZones = new Map<string, readonly Directive[]>()
   for (const directive of input.directives) {
     const zones = zonesOrBlock(input, directive.args).join(' ')
@@ -136,6 +140,7 @@ function nameServerOf(input: ConfigureInput, property: 'apex' | 'secondary'): st
 /** Parses `controllerService NAMESPACE/NAME [KIND...]`. */
 function controllerOf(input: ConfigureInput): GatewayConfig['controller'] {
   const [key, ...kinds] = argumentsOf(input, 'controllerService')
+  // If the property is absent, this test fails too, but `reject` then has no line to report and does nothing.
   if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''))
     reject(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
   const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))

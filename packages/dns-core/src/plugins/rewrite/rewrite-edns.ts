@@ -1,5 +1,9 @@
 // Implements `rewrite edns0 local|nsid|subnet set|append|replace|unset ...` for rewrite-config.ts. These rules change
 // the EDNS options of a query before later plugins see it (CoreDNS plugin/rewrite/edns0.go).
+//
+// The option is `local` (any code and data), `nsid` (name server identifier) or `subnet` (the client's subnet).
+// `append` adds it, `replace` overwrites an existing one, `set` does whichever applies, and `unset` removes it.
+// Error messages, and behaviour marked COMPAT, match CoreDNS.
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { EdnsOption, Query } from '../../message/query.ts'
@@ -25,13 +29,17 @@ interface RuleOption {
   readonly isLocal: boolean
 }
 
-/** Parses the arguments after `edns0`. Throws a `RuleError` if they are invalid. */
+/**
+ * Parses the arguments after `edns0`. Throws a `RuleError` if they are invalid. `mode` says whether later rules still
+ * run after this one has matched. The rule's `apply` returns `undefined` for a query to which it does not apply.
+ */
 export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): RewriteRule {
   if (args.length < 2) throw new RuleError('too few arguments for an EDNS0 rule')
   const [type = '', action = ''] = args.map((text) => text.toLowerCase())
   if (!['set', 'append', 'replace', 'unset'].includes(action))
     throw new RuleError(`invalid action: ${JSON.stringify(action)}`)
   const reverts = args[args.length - 1] === 'revert'
+  // `unset` does not support `revert`, so there the keyword is left in and treated like any other argument.
   const optionArgs = reverts && action !== 'unset' ? args.slice(2, -1) : args.slice(2)
   const { code, data, allowsDuplicates, isLocal } =
     action === 'unset' ? optionToUnset(type, optionArgs) : optionToSet(type, optionArgs)
@@ -45,7 +53,7 @@ export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): Re
       if (action === 'unset') return { query: withOptions(query, others), replyRules: [] }
       const optionData = data(query, metadata)
       if (optionData === undefined) return undefined
-      // COMPAT: `replace` adds an OPT record to the query even if there is no option to replace.
+      // COMPAT: even if there is no option to replace, a query without EDNS gets an OPT record (`withOptions` adds it).
       if (action === 'replace' && existing === undefined) {
         // The rule does not count as a match, so later rules still run.
         return { query: withOptions(query, options), replyRules: [], isNonMatch: true }
@@ -63,7 +71,7 @@ export function ednsRule(mode: RewriteRule['mode'], args: readonly string[]): Re
   }
 }
 
-/** Reports whether a text has the form of a metadata label, `PLUGIN/NAME`. */
+/** Reports whether a text has the form `PLUGIN/NAME` of a metadata label, a per-query value that a plugin provides. */
 export function isLabel(text: string): boolean {
   const slash = text.indexOf('/')
   return slash > 0 && slash < text.length - 1
