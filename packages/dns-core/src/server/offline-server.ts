@@ -129,8 +129,8 @@ function missingInputWarnings(missingPaths: ReadonlySet<string>, unsetVariables:
 }
 
 /**
- * Reports whether the caller did not pass the zone file of a `file` directive with `reload 0`. Such a directive never
- * reads the file again, so the plugin reports a start error.
+ * Reports whether the caller did not pass the zone file of a `file` directive with `reload 0`. With reloading disabled,
+ * a missing zone file is a start error.
  */
 function lacksZoneFile(plans: readonly ServerPlan[], missingPaths: ReadonlySet<string>): boolean {
   return plans
