@@ -14,7 +14,7 @@ export interface FlowResult {
   readonly trace: string
 }
 
-/** A conntrack entry, normalized from either of the formats that scenario files use. */
+/** A conntrack entry. `source` and `destination` are those of the original direction, before any DNAT. */
 export interface CaseTracked {
   readonly id: string
   readonly protocol: string
@@ -31,9 +31,9 @@ export interface CaseTracked {
  * driver lacks it.
  */
 export interface CaseDriver {
-  /** Identifies the implementation: `ours` is kube-proxy-ts, and `original` is upstream kube-proxy. */
+  /** `library` is this package, `ours` is kube-proxy-ts (the daemon built on it), and `original` is upstream. */
   readonly name: 'library' | 'ours' | 'original'
-  /** Starts a scenario with its initial objects, and waits for the first sync. */
+  /** Starts a scenario with its initial objects, and waits until the proxy has first written its rules (a "sync"). */
   begin(config: CaseConfig, cluster: readonly Manifest[]): Promise<void>
   /** Changes the cluster and waits for the sync that follows. */
   step(step: CaseStep): Promise<void>
@@ -47,7 +47,7 @@ export interface CaseDriver {
   flow(flow: CaseFlow): Promise<FlowResult>
   /** Returns the number of rules in each table (`sync_proxy_rules_iptables_total`). */
   rulesTotal(family: 4 | 6): Promise<Readonly<Record<string, number>>>
-  /** Returns the counts of Service ports that have a Local traffic policy and no local endpoint. */
+  /** Counts the Service ports whose internal or external traffic policy is Local, but that have no local endpoint. */
   noLocalEndpoints(family: 4 | 6): Promise<{ readonly internal: number; readonly external: number }>
   /** Reports whether the proxy is in large-cluster mode, in which per-endpoint rules have no comments. */
   isLargeCluster?(): Promise<boolean>
@@ -63,7 +63,10 @@ export interface CaseDriver {
   seed(flows: readonly CaseTracked[]): Promise<void>
   /** Returns the IDs of the seeded conntrack entries that still exist. */
   remaining(): Promise<readonly string[]>
-  /** Describes what the last sync wrote. Only upstream kube-proxy is checked at this level of detail. */
+  /**
+   * Describes what the last sync wrote, without starting a new one. `restoreText` is its input to iptables-restore.
+   * Only the driver for upstream kube-proxy has this method, because kube-proxy-ts plans its writes differently.
+   */
   sync?(family: 4 | 6): Promise<CaseSync & { readonly restoreText: string }>
   /** Ends the current scenario. The driver can then begin another one. */
   end(): Promise<void>

@@ -1,5 +1,6 @@
-// The file format of proxy scenarios ("cases"). A scenario has a configuration, Kubernetes objects, expected rules and
-// connection results, and optional steps that change the objects. `runProxyCase` runs it.
+// The file format of test scenarios ("cases") for kube-proxy and its reimplementation. A scenario (`ProxyCase`) has a
+// configuration, Kubernetes objects, expected rules and connection results, and optional steps that change the objects.
+// `runProxyCase` runs it, and checks the expectations after each "sync", in which the proxy updates its rules.
 
 import { anyOf, type CaseKeys } from '@kubewire/kube-model/cases'
 
@@ -42,13 +43,14 @@ export type SavedState = Readonly<
 >
 
 /**
- * A change to the cluster after the first sync (`apply` and `delete`), and the state expected after it. A field that
- * `ProxyCase` also has means the same as there.
+ * A change to the cluster after the first sync (`apply` and `delete`), and the state expected after it. Fields that
+ * also exist at the top level of a scenario, such as `saved` and `healthCounts`, are described in `ProxyCase` below.
  */
 export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'> {
   readonly note?: string
   readonly apply?: readonly Manifest[]
   readonly delete?: readonly { readonly kind: string; readonly namespace?: string; readonly name: string }[]
+  /** Makes the sync also process the Services that have not changed. */
   readonly forceFullSync?: boolean
   /** The expectations for the IPv4 sync. `sync6` has those for IPv6. */
   readonly sync?: CaseSync
@@ -57,17 +59,22 @@ export interface CaseStep extends Pick<ProxyCase, 'chains' | 'rules' | 'absent'>
   /** Text that upstream kube-proxy's IPv4 input to iptables-restore must contain. `restoreLacks` is the opposite. */
   readonly restoreContains?: readonly string[]
   readonly restoreLacks?: readonly string[]
+  /** Whether the proxy must be in large-cluster mode, in which per-endpoint rules have no comments. */
   readonly largeClusterMode?: boolean
   readonly requests?: readonly CaseRequest[]
   readonly openPorts?: readonly number[]
   /** Conntrack entries to create before the step, each with an ID. */
   readonly conntrackTable?: readonly CaseTrackedFlow[]
-  /** Whether the step must keep (`op: keep`) or delete each of the listed conntrack entries. */
+  /**
+   * Conntrack entries that the step must keep (`op: keep`) or delete (any other `op`). Each is identified by its `id`
+   * in `conntrackTable`, or by repeating its fields in `seed`.
+   */
   readonly conntrack?: readonly Readonly<Record<string, unknown>>[]
   /** The IDs of all `conntrackTable` entries that must remain after the step. No other entry may remain. */
   readonly remaining?: readonly number[]
   /**
-   * Like `conntrackTable`, but the entries have no IDs and some fields have other names, such as `src` for `origSrc`.
+   * Conntrack entries to create before the step, in a second format. Unlike in `conntrackTable`, they have no IDs, and
+   * some fields have other names, such as `src` for `origSrc`.
    */
   readonly seed?: readonly Readonly<Record<string, unknown>>[]
   readonly saved?: SavedState
@@ -89,9 +96,11 @@ export type NftTables = Readonly<Record<string, Readonly<Record<string, Readonly
  */
 export interface CaseSync {
   readonly mode?: string
+  /** The chains in the sync's input to iptables-restore. `chainsWrittenCount` checks only their number. */
   readonly chainsWritten?: readonly string[]
   readonly chainsWrittenCount?: number
   readonly chainsDeleted?: readonly string[]
+  /** The number of rules that the sync wrote, by table. `rulesTotal` counts all of the proxy's rules. */
   readonly rulesLastSync?: Readonly<Record<string, number>>
   readonly rulesTotal?: Readonly<Record<string, number>>
 }
@@ -138,14 +147,14 @@ export interface ProxyCase {
     readonly rules: readonly string[]
     readonly saved?: readonly string[]
   }[]
-  /** Single rules that must be installed. */
+  /** Single rules that must be installed, in iptables-restore form (`rule`) or iptables-save form (`saved`). */
   readonly rules?: readonly {
     readonly table: string
     readonly family?: string
     readonly rule: string
     readonly saved?: string
   }[]
-  /** Chains that must not exist, and text that no rule of the table may contain. */
+  /** A `chain` that must not exist, or text (`contains`, or else `rule`) that no rule of the table may contain. */
   readonly absent?: readonly {
     readonly table: string
     readonly family?: string
@@ -172,11 +181,14 @@ export interface ProxyCase {
   readonly steps?: readonly CaseStep[]
 }
 
+// The constants below list the keys that a scenario file may have, so that a misspelled key can be reported.
+// `anyOf('a b')` allows the keys `a` and `b`, with any value.
+
 /** The keys allowed in a flow's `expect`. */
 export const expectKeys: Readonly<Record<string, CaseKeys>> = anyOf('verdict dnat masquerade')
 
-// `anyOf` lists keys that may have any value. The runner ignores `note` and `beyondOriginal`, which marks an
-// expectation that differs from the behaviour of upstream kube-proxy.
+// The runner ignores `note` and `beyondOriginal`. The latter marks an expectation that differs from the behaviour of
+// upstream kube-proxy.
 const flowKeys: CaseKeys = {
   ...anyOf('note beyondOriginal'),
   from: anyOf('kind ip iface'),

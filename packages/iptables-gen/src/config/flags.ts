@@ -9,7 +9,7 @@ import type { GivenValues } from './parse.ts'
 
 /** The interpreted command line, which is the input of `loadConfiguration`. */
 export interface ProxyFlags {
-  /** The path in `--config`. Like the other required strings here, it is empty if the flag is not set. */
+  /** The path in `--config`. Like `writeConfigTo`, `master` and `modeOverride`, it is empty if the flag is not set. */
   readonly config: string
   readonly writeConfigTo: string
   readonly cleanup: boolean
@@ -23,7 +23,7 @@ export interface ProxyFlags {
   readonly help: boolean
   readonly hostnameOverride: string | undefined
   readonly verbosity: number | undefined
-  /** The configuration fields that were set by flags. */
+  /** The configuration fields that were set by flags, by their paths in the configuration file. */
   readonly values: GivenValues
   /** The deprecated `--healthz-port`, used if the bind address has no port. 0 disables the server. */
   readonly healthzPort: number
@@ -33,7 +33,7 @@ export interface ProxyFlags {
   readonly problems: readonly Problem[]
 }
 
-/** Flag definitions in the form that daemon-kit's `parseFlags` takes. */
+/** Flag definitions by name, for the daemon's command-line parser (`parseFlags`). Durations are in milliseconds. */
 export type FlagTable = {
   readonly [name: string]: { readonly help: string; readonly shorthand?: string; readonly isHidden?: boolean } & (
     | { readonly kind: 'bool'; readonly default: boolean }
@@ -46,7 +46,7 @@ export type FlagTable = {
   )
 }
 
-/** The result of daemon-kit's `parseFlags`. */
+/** The result of `parseFlags`. `args` are the positional arguments. */
 export interface ParsedCommandLine {
   readonly values: { readonly [name: string]: unknown }
   /** The names of the flags that appeared on the command line. */
@@ -123,6 +123,7 @@ export const flagTable: FlagTable = {
   ...nonFieldFlags,
 }
 
+/** Defines the flag for a configuration field. The flag has the field's default, unless `flagDefault` overrides it. */
 function flagOf(field: ConfigField): FlagTable[string] {
   const { help = '', flagDefault: defaultValue = field.default } = field
   switch (field.kind) {
@@ -201,6 +202,7 @@ function valueProblems(given: (name: string) => unknown): readonly Problem[] {
   const gates = (given('feature-gates') ?? {}) as Readonly<Record<string, string>>
   for (const [name, value] of Object.entries(gates)) {
     if (parseGoBool(value) !== undefined) continue
+    // Upstream kube-proxy is written in Go, so its message for this mistake includes Go's error text.
     const goError = `err: strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`
     reject('feature-gates', `${name}=${value}`, `invalid value of ${name}: ${value}, ${goError}`)
   }
@@ -249,6 +251,7 @@ function loggingOf(given: (name: string) => unknown): GivenValues {
   return values
 }
 
+/** Converts the values of `--feature-gates` to booleans. An invalid one becomes false; `valueProblems` reports it. */
 function gatesOf(map: Readonly<Record<string, string>>): { readonly [name: string]: boolean } {
   return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, parseGoBool(value) === true]))
 }

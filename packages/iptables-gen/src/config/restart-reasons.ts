@@ -1,5 +1,6 @@
-// Detects changes to the Node or the configuration that the running daemon cannot apply without a restart. Source:
-// kube-proxy 1.37 pkg/proxy/node.go.
+// Helps the kube-proxy daemon decide whether to restart. It detects the changes to its Node that require a restart, and
+// the changes to its configuration that make a restart risky.
+// Source: kube-proxy 1.37 pkg/proxy/node.go.
 
 import { deepEqual, type Node } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'

@@ -15,13 +15,16 @@ export const comment: MatchDefinition<CommentMatch> = defineMatch<CommentMatch>(
   kind: 'comment',
   syntax: 'module',
   modules: ['comment'],
+  // The option takes one value.
   options: { '--comment': 1 },
   print: ({ text }, { form }) => {
-    // iptables-save quotes a comment with `/` or a space, and all of kube-proxy's comments contain one.
-    // In iptables-restore input, kube-proxy omits the quotes around a single word, such as `shop/tea:http`.
+    // The `save` form imitates iptables-save, which quotes a comment that contains `/` or a space. All of kube-proxy's
+    // comments do, so this form always quotes. The `restore` form imitates kube-proxy's input to iptables-restore,
+    // which has no quotes around a single word, such as `shop/tea:http`.
     const needsQuotes = form === 'save' || !bareText.test(text)
     return `--comment ${needsQuotes ? forceQuotes(text) : text}`
   },
+  // A missing or negated option (`! --comment`) is not supported.
   parse: ([option]) => (option?.negated === false ? { kind: 'comment', text: option.values[0] ?? '' } : undefined),
   evaluate: () => true,
   describe: (match) => `"${match.text}"`,

@@ -1,5 +1,5 @@
 // The fallback for iptables matches that have no definition of their own. The parser keeps their arguments, so that
-// they can be printed unchanged and shown in traces. foreign.ts evaluates the common ones.
+// they can be printed unchanged and shown in the traces of the packet simulator.
 
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition } from './define.ts'
@@ -22,7 +22,9 @@ export const opaque: MatchDefinition<OpaqueMatch> = defineMatch<OpaqueMatch>({
   modules: [],
   options: {},
   print: (match) => match.words.map(quoteArgument).join(' '),
+  // The rule parser (text/parse-rule.ts) builds an `OpaqueMatch` itself, so there is nothing to parse here.
   parse: () => undefined,
+  // The simulator models some common matches that other programs install. For the rest, the result is `unknown`.
   evaluate: (match, packet) => evaluateForeignMatch(match.module, match.words, packet),
   describe: (match) => `unknown match ${match.module === '' ? '' : `${match.module} `}${match.words.join(' ')}`.trim(),
 })

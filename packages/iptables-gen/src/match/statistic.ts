@@ -11,20 +11,26 @@ export interface StatisticMatch {
 
 const kernelSteps = 2 ** 31
 
-// Precomputed text of 1/n, the probability of picking one of n endpoints, because `toFixed` is slow.
+// The text of 1/n, the probability of picking one of n endpoints, at index n. It is precomputed for up to 32 endpoints,
+// because `toFixed` is slow. Index 0 is only a placeholder.
 const reciprocalTexts: readonly string[] = Array.from({ length: 33 }, (_, n) => (1 / n).toFixed(10))
 
+/** Prints a probability as kube-proxy passes it to iptables-restore, with 10 decimals. */
 function printRestoreProbability(probability: number): string {
   const n = Math.round(1 / probability)
   const precomputed = 1 / n === probability ? reciprocalTexts[n] : undefined
   return precomputed ?? probability.toFixed(10)
 }
 
+/** Prints a probability as iptables-save does: rounded to the value that the kernel stores, with 11 decimals. */
 function printSaveProbability(probability: number): string {
   return (Math.round(probability * kernelSteps) / kernelSteps).toFixed(11)
 }
 
-/** The simulator draws no random number. It follows both branches, each with its probability. */
+/**
+ * The definition of the match. `evaluate` returns the probability instead of drawing a random number, so that the
+ * packet simulator can follow both outcomes: that the rule matches, and that it does not.
+ */
 export const statistic: MatchDefinition<StatisticMatch> = defineMatch<StatisticMatch>({
   kind: 'statistic',
   syntax: 'module',

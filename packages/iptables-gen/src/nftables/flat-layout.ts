@@ -1,6 +1,6 @@
-// The flat nftables layout (`--nftables-layout flat`), used by build-table.ts. A Service port consists only of elements
-// in shared sets and maps, so the cost of a change does not depend on the cluster's size. flat-static-chains.ts has the
-// static chains, and flat-ladder.ts explains how an endpoint is picked.
+// Generates the nftables elements of each Service port for `--nftables-layout flat`. Upstream kube-proxy's layout has
+// chains for each port. In the flat layout, a port consists only of elements in shared sets and maps, so the cost of a
+// change does not depend on the cluster's size. The static rules that read them are in flat-static-chains.ts.
 //
 // The exception is a port with session affinity. It keeps kube-proxy's per-port chains, in which deleting an endpoint's
 // affinity set releases all its clients atomically.
@@ -11,7 +11,8 @@
 //   10.96.0.1 . 80 . 0 : 10.244.1.5 . 8080
 //   10.96.0.1 . 80 . 1 : 10.244.2.7 . 8080
 //
-// An external destination is also added to a set that selects its traffic policy (`traitSet`).
+// An external destination (external IP, load balancer IP or NodePort) is also added to a set that tells the static
+// rules its traffic policy. `traitSet` returns the name of such a set.
 //
 // `port.facts` are a port's settings from its Service, and `vips` its load balancer IPs. A `ContainerEntry` is the name
 // of a set or map, and one element for it.
@@ -39,8 +40,8 @@ import { allowedSources, dispatchElements, natParts, noEndpointEntries } from '.
 
 /**
  * The flat layout. `containers` are the shared sets and maps, and `ownParts` are the chains and sets of a single port.
- * `elementGroups` returns a port's elements, in one group for each address and port. The groups have the same IDs as in
- * kube-proxy's layout, so if two Services use one address and port, the same Service wins in both layouts.
+ * `elementGroups` returns a port's elements, in groups with an ID for each destination. If two Services produce the
+ * same ID, only one group is installed. The IDs are those of kube-proxy's layout, so both layouts pick the same one.
  */
 export const flatLayout: TableLayout = {
   chains: flatChains,
@@ -131,9 +132,11 @@ function endpointElements(port: PortView): readonly ElementGroup[] {
 
 /**
  * Returns the elements for one pool of a destination's endpoints: the main pool (`endpoints`) or those on this node
- * (`local`). Each endpoint gets a numbered slot in a shared map. With more than four endpoints, the destination also
- * has a size class, a number that says roughly how many slots are filled. There is one set for each bit of that number,
- * and the destination is added to the sets whose bit is 1.
+ * (`local`). Each endpoint gets a numbered slot in a shared map.
+ *
+ * The static rules must know roughly how many slots to pick from. So a destination with more than four endpoints has a
+ * "size class": 0 for up to 16 endpoints, 1 for up to 32, and so on. The class is stored in binary, with one set for
+ * each bit. For example, a destination of class 5 is in the sets for the bits 4 and 1.
  */
 function slotsOf(destination: Destination, pool: Pool, endpoints: readonly EndpointInfo[]): readonly ContainerEntry[] {
   const map = endpointMap(pool, destination.addressing, destination.protocol)
@@ -145,6 +148,7 @@ function slotsOf(destination: Destination, pool: Pool, endpoints: readonly Endpo
   )
   const sizeClass = sizeClassOf(endpoints.length)
   if (sizeClass === undefined) return entries
+  // Without a bit, `sizeSet` names the set of all destinations that have a size class.
   entries.push([sizeSet(pool, destination.addressing), destination.key])
   for (const bit of sizeBits)
     if (sizeClass & bit) entries.push([sizeSet(pool, destination.addressing, bit), destination.key])
@@ -153,8 +157,8 @@ function slotsOf(destination: Destination, pool: Pool, endpoints: readonly Endpo
 
 /**
  * Returns the elements for traffic without a usable endpoint. Traffic to drop gets an element in kube-proxy's verdict
- * map. Traffic to reject gets one in a set such as `flat/rejected-ips` instead, because adding a `goto` to a map makes
- * the kernel validate the whole table.
+ * map. To reject traffic, that map would need a `goto` to a chain, and adding one makes the kernel validate the whole
+ * table. So traffic to reject gets an element in a set, such as `flat/rejected-ips`, instead.
  */
 function noEndpointElements(port: PortView): readonly ElementGroup[] {
   return noEndpointEntries(port).map((mapEntry) => {

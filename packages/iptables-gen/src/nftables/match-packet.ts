@@ -6,7 +6,7 @@ import { isLocalAddress, type PacketState } from '../packet.ts'
 import type { PacketField } from './table.ts'
 import type { NftAddressRange, TraceableCondition, TraceableTable } from './traceable.ts'
 
-/** Reports whether the packet meets one condition. An unknown input interface matches only the pattern `*`. */
+/** Reports whether the packet meets one condition. `table` supplies the sets that a condition may refer to. */
 export function matchesCondition(table: TraceableTable, condition: TraceableCondition, packet: PacketState): boolean {
   const address = (field: 'saddr' | 'daddr'): Ip => (field === 'saddr' ? packet.source : packet.destination)
   switch (condition.kind) {
@@ -23,6 +23,7 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
     case 'local-address':
       return isLocalAddress(packet.machine, address(condition.field))
     case 'in-interface': {
+      // An unknown input interface gets an empty name, which the pattern `*` matches but `eth*` does not.
       const name = packet.inInterface ?? ''
       const pattern = condition.name
       const matches = pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern
@@ -37,7 +38,8 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
     case 'in-ranges':
       return condition.ranges.some((range) => covers(range, address(condition.field)))
     case 'source-not-in': {
-      // The set's elements are `address . port . source range`. Find one for this destination that covers the source.
+      // The set lists the allowed sources of each destination, as `address . port . source range`. The condition holds
+      // if the packet has the given protocol, and no element allows its source.
       const keyPrefix = `${keyOf(['daddr', 'dport'], packet)} . `
       const allows = (element: string): boolean =>
         element.startsWith(keyPrefix) && covers(parseRange(element.slice(keyPrefix.length)), packet.source)
@@ -50,6 +52,7 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
   }
 }
 
+/** Converts a set's elements to a `Set` for fast lookups. The result is cached for each array. */
 const membersOf = oncePer((elements: readonly string[]) => new Set(elements))
 
 /** Builds the packet's lookup key for a set or map, such as `10.96.0.1 . tcp . 80`. */
@@ -63,7 +66,7 @@ export function keyOf(fields: readonly PacketField[], packet: PacketState): stri
   return fields.map((field) => values[field]).join(' . ')
 }
 
-/** Parses an address, a CIDR or `FIRST-LAST`. */
+/** Parses an address, a CIDR or `FIRST-LAST` into an inclusive range. Returns `undefined` for an invalid address. */
 export function parseRange(text: string): NftAddressRange | undefined {
   if (text.includes('/')) return parseCidr(text)
   const ends = text.split('-').map((end) => parseIp(end))

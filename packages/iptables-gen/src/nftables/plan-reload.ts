@@ -1,6 +1,6 @@
-// Plans one transaction that updates the table in the output of `nft list ruleset` to the desired table.
-// `generateRules` uses it for the option `installed`. The elements of affinity sets are left alone, so session affinity
-// survives.
+// Plans one nftables transaction that turns kube-proxy's installed table, as printed by `nft list ruleset`, into the
+// desired table. Where possible it edits the table in place, which preserves session affinity: the sets that record
+// each endpoint's clients keep their elements.
 
 import { diffNftListing } from './diff-listing.ts'
 import { parseNftListing } from './parse-listing.ts'
@@ -9,17 +9,20 @@ import { type NftTable, nftTableName } from './table.ts'
 
 /**
  * Returns the input for `nft -f`, or an empty string if nothing differs. If the table is missing or cannot be edited in
- * place, `printLoad` is used to replace it.
+ * place, it returns `printLoad(wanted)`, which must replace the whole table. Session affinity is then lost.
  */
 export function planNftReload(listing: string, wanted: NftTable, printLoad: (wanted: NftTable) => string): string {
   const { family } = wanted
+  // Matches kube-proxy's table in the listing, from its `table` line to the first unindented `}`.
   const ownTable = new RegExp(`^table ${family === 4 ? 'ip' : 'ip6'} ${nftTableName} \\{\\n[^]*?^\\}`, 'm')
   const text = ownTable.exec(listing)?.[0] ?? ''
   const listed = parseNftListing(withNumericPriorities(text))
   // A dormant table is disabled, and editing its contents would not enable it.
   const isEditable = Object.keys(listed.chains).length > 0 && !/^\tflags .*dormant/m.test(text)
+  // `diffNftListing` returns `undefined` if a base chain, set or map exists with a different type.
   const changes = isEditable ? diffNftListing(listed, wanted) : undefined
   if (changes === undefined) return printLoad(wanted)
+  // Do not print rules inside `add chain`, because older versions of nft reject that syntax.
   return planNft(changes, { family, takesRulesInChains: false })
     .map((step) => step.text())
     .join('')

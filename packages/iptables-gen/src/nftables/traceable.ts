@@ -3,14 +3,17 @@
 
 import type { NftChain, NftCondition, NftRule, NftStatement, NftTable } from './table.ts'
 
-/** A rule condition, including those that kube-proxy wrote before 1.37. */
+/**
+ * A rule condition. The kinds added here, which include those that kube-proxy wrote before 1.37, negate a condition,
+ * match a destination port, or match the source (`saddr`) or destination (`daddr`) address against ranges.
+ */
 export type TraceableCondition =
   | NftCondition
   | { readonly kind: 'not'; readonly condition: TraceableCondition }
   | { readonly kind: 'port'; readonly protocol: string; readonly port: number }
   | { readonly kind: 'in-ranges'; readonly field: 'saddr' | 'daddr'; readonly ranges: readonly NftAddressRange[] }
 
-/** An inclusive range of IP addresses. */
+/** An inclusive range of IP addresses, each given as an integer. */
 export interface NftAddressRange {
   readonly first: bigint
   readonly last: bigint

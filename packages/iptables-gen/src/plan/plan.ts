@@ -1,5 +1,5 @@
-// Plans the iptables-restore transactions that turn the installed ruleset into the desired one. Called by the daemon in
-// each sync, and by `generateRules`.
+// Plans the iptables-restore transactions that turn the installed ruleset into the desired one. The kube-proxy daemon
+// runs them each time it updates the node's rules.
 //
 // No intermediate state interrupts a Service. New chains are created first, while nothing jumps to them. One
 // transaction then switches everything that traffic uses, and unused chains are removed last. A small change is a
@@ -52,8 +52,9 @@ export interface PlanOptions {
  * Plans the transactions that turn `installed` into `wanted`. Most programs should call `generateRules` with the option
  * `installed`.
  *
- * The plan touches only the chains of `wanted` and kube-proxy's hash-named chains, and adds missing jumps to built-in
- * chains. If both rulesets come from the same builder, the time is proportional to the difference.
+ * The plan touches only the chains of `wanted` and kube-proxy's chains with a hash in their name, such as KUBE-SVC-….
+ * It also adds missing jumps to built-in chains. If one ruleset builder produced both rulesets, they share the data of
+ * unchanged Services, and planning takes time proportional to the difference.
  *
  * @returns the steps in the order in which to run them, or an empty list if nothing differs
  * @example
@@ -62,16 +63,17 @@ export interface PlanOptions {
 export function planRestore(installed: Ruleset, wanted: Ruleset, options: PlanOptions): readonly RestoreStep[] {
   const { family } = wanted
   // `tableNames` is in the order in which a packet traverses the tables. Reversing it puts filter before nat, as in
-  // kube-proxy's input to iptables-restore.
+  // kube-proxy's input to iptables-restore. `diffTable` returns `undefined` for a table that needs no change.
   const diffs = tableNames
     .toReversed()
     .flatMap((table) => diffTable(table, installed.tables[table], wanted.tables[table], { family }) ?? [])
   if (diffs.length === 0) return []
   const { batchRules = 2000 } = options
   const groups = diffs.flatMap(({ table, creates }) => creates.map((chains) => ({ table, chains })))
+  // New and unused chains get transactions of their own only with iptables-nft, and only if there are many of them.
   const createsInSwitch = options.backend === 'legacy' || ruleCountOf(groups) <= batchRules
   const removedCount = diffs.reduce((sum, diff) => sum + diff.removes.length, 0)
-  // Each removal takes two lines, one to flush the chain and one to delete it.
+  // A removal counts as two rules, because it takes one line to flush the chain and one to delete it.
   const removesInSwitch = options.backend === 'legacy' || removedCount <= batchRules / 2
   return [
     ...(createsInSwitch ? [] : inBatches(groups, batchRules).map((batch) => createStep(batch, family))),

@@ -1,4 +1,4 @@
-// Computes the hash in kube-proxy's chain names, such as KUBE-SVC-<hash>, for both proxy modes.
+// Computes the hash in kube-proxy's chain names, such as KUBE-SVC-<hash>, in iptables and nftables mode.
 
 import { sha256 } from '@noble/hashes/sha2.js'
 
@@ -6,8 +6,8 @@ const alphabet = [...'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'].map((letter) => letter.
 const encoder = new TextEncoder()
 
 /**
- * A function that returns the SHA-256 of a text's UTF-8 encoding, with one character per byte. Node's `hash('sha256',
- * text, 'binary')` does that, and is faster than the portable default.
+ * A function that returns the SHA-256 of a text's UTF-8 encoding, as a string of 32 characters, one for each byte.
+ * In Node.js, `crypto.hash('sha256', text, 'binary')` does that, and is faster than the default, `portableDigest`.
  */
 export type TextDigest = (text: string) => string
 
@@ -17,8 +17,8 @@ export function hashName(text: string, length: number, digestOf: TextDigest = po
   return length === 16 ? name : name.slice(0, length)
 }
 
-// Encodes the first ten bytes as sixteen base32 characters. The loop is unrolled because most names are computed at
-// startup, before the JIT compiler has optimized this code.
+// Encodes the first ten bytes as sixteen base32 characters. It avoids a loop for speed, because most names are computed
+// at startup, before the JIT compiler has optimized this code.
 function base32(bytes: string): string {
   const byte = (i: number): number => bytes.charCodeAt(i)
   // Split the 80 bits into four groups of 20, because bitwise operators are limited to 32 bits. Each group gives four
@@ -47,6 +47,7 @@ function base32(bytes: string): string {
   )
 }
 
+/** Returns the character code of the base32 letter for the lowest five bits. */
 function letter(bits: number): number {
   return alphabet[bits & 31] as number
 }

@@ -1,6 +1,6 @@
-// The options of the rule generator for one IP family. The daemon derives them from its configuration and its Node, and
-// callers of `generateRules` pass them directly. The defaults are those of an empty KubeProxyConfiguration
-// (kubeproxy.config.k8s.io/v1alpha1).
+// The options for generating kube-proxy's iptables or nftables rules in one IP family. The kube-proxy daemon derives
+// them from its configuration and its Node, and library users pass them directly. The defaults are those of an empty
+// KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1).
 
 import type { Ip, IpFamily } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -18,7 +18,7 @@ export interface ProxyOptions {
   readonly zone?: string
   /**
    * The node's IP in this family. If a Service's `loadBalancerSourceRanges` include it, the Service's load balancer IPs
-   * are also allowed as sources.
+   * are also allowed as sources, because with some load balancers the node's own requests come back with that source.
    */
   readonly nodeIp?: Ip
   /** The bit of the packet mark (0 to 31) that flags a packet for masquerading. The default is 14. */

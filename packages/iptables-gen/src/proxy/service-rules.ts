@@ -1,7 +1,9 @@
-// Resolves one Service and its EndpointSlices into ports with endpoints, and generates their iptables rules. The
-// ruleset builder stores only the resolved ports. The functions in sections/ generate the rest on demand: the Service's
-// own chains, such as KUBE-SVC-…, and its rules in the chains that all Services share, such as KUBE-SERVICES. A
-// "section" is a function that generates one kind of rule for a port.
+// Generates the iptables rules of one Service, in two stages. `readService` resolves the Service and its EndpointSlices
+// into ports with endpoints, and only that result is stored. `serviceRuleGenerators` generates the rules from it on
+// demand: the Service's own chains, such as KUBE-SVC-…, and its rules in shared chains, such as KUBE-SERVICES.
+//
+// A "section" is a function that generates one kind of rule for a port. A `PortView` is a resolved port: its settings
+// from the Service (`facts`), all its endpoints (`all`), and those that this node uses (`endpoints`).
 
 import { compareText, type EndpointSlice, type Problem, type Service } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -27,8 +29,8 @@ export interface ServiceRules extends TablePart {
   readonly endpointCount: number
   readonly problems: readonly Problem[]
   /**
-   * True if the cluster was above the large-cluster threshold when the Service last changed. Its per-endpoint rules
-   * then have no comments.
+   * True if the cluster had more endpoints than the option `largeClusterEndpoints` when the Service's ports or slices
+   * last changed. Its per-endpoint rules then have no comments.
    */
   readonly isLargeCluster: boolean
 }
@@ -63,6 +65,7 @@ export function readService(
 
 const noEndpoints: readonly EndpointInfo[] = []
 
+/** Counts the distinct ready addresses on this node over all ports, which the health check node port reports. */
 function countLocalReady(endpoints: EndpointsByPort): number {
   const addresses = new Set<string>()
   for (const list of endpoints.values())
@@ -102,17 +105,18 @@ function ownChains({ ports }: ServiceRules, context: SectionContext): readonly C
   const chains: Chain[] = []
   for (const view of ports) {
     const port = withChainNames(view, context)
-    const first = chains.length
-    for (const section of ownSections) for (const chain of section(port, context)) addChain(chains, chain, first)
+    const portStart = chains.length
+    // Several of `ownSections` may add to the same chain, so their results are merged. Endpoint chains are separate.
+    for (const section of ownSections) for (const chain of section(port, context)) addChain(chains, chain, portStart)
     for (const section of endpointSections) for (const chain of section(port, context)) chains.push(chain)
   }
   return chains
 }
 
 // Adds a chain, or appends its rules to an existing chain of that name. The search covers only the current port's few
-// chains, which start at `first`.
-function addChain(chains: Chain[], chain: Chain, first: number): void {
-  for (let i = first; i < chains.length; i++) {
+// chains, which start at the index `portStart`.
+function addChain(chains: Chain[], chain: Chain, portStart: number): void {
+  for (let i = portStart; i < chains.length; i++) {
     const existing = chains[i] as Chain
     if (existing.name !== chain.name) continue
     chains[i] = { name: chain.name, rules: [...existing.rules, ...chain.rules] }
@@ -146,7 +150,7 @@ function withChainNames(
 }
 
 // Returns a function that gives the chain name of each endpoint in a list. It caches the result for the last list,
-// because hashing is slow, and the dispatch rules and the endpoint chains usually need the same list.
+// because hashing is slow, and the rules that pick an endpoint usually need the same list as the endpoint chains.
 function chainsNamer({ id, protocol }: ServicePortInfo, { digest }: ProxyOptions): PortWithChainNames['chainsOf'] {
   const nameOf = endpointNamer(id, protocol, digest)
   let cachedEndpoints: readonly EndpointInfo[] | undefined

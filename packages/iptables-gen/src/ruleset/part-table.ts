@@ -3,8 +3,8 @@
 // Service. A part has chains of its own, such as KUBE-SVC-…, and adds rules to the static chains.
 //
 // A part's rules are generated on demand and normally not stored, so 160,000 rules take no more memory than the Service
-// data behind them. The planner compares two tables part by part. The class implements `ReadonlyMap`, so other code can
-// treat it as an ordinary table.
+// data behind them. Two tables can be compared part by part, without generating the rules of unchanged Services. The
+// class implements `ReadonlyMap`, so other code can treat it as an ordinary table.
 
 import { compareText } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
@@ -33,7 +33,7 @@ export interface PartGenerator<P extends TablePart> {
 /** A static chain. The rules that parts add to it go between `first` and `last`. */
 export interface StaticChain {
   readonly name: string
-  /** Present only on built-in chains. */
+  /** Present only on iptables' built-in chains, such as PREROUTING, so the code uses it to recognize them. */
   readonly policy?: Policy
   readonly first: readonly Rule[]
   readonly last: readonly Rule[]
@@ -49,8 +49,9 @@ export interface PartChange<P extends TablePart> {
 }
 
 /**
- * Returns a token that identifies a list of parts without retaining it. A WeakRef would keep the list alive until the
- * current job ends, and a caller may create thousands of tables in one job.
+ * Returns a symbol that is always the same for one array of parts. A table stores it to recognize its predecessor's
+ * array without keeping that array in memory. A WeakRef would not do: it keeps its target alive until the running
+ * synchronous code has finished, and that code may create thousands of tables.
  */
 const identityTokenOf = oncePer((_: readonly TablePart[]) => Symbol())
 
@@ -76,8 +77,8 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
   }
 
   /**
-   * Returns the table after a change, in time proportional to `changes`. They must be the complete difference between
-   * the two lists of parts.
+   * Returns a new table with the given static chains and parts, in time proportional to `changes`. The caller must pass
+   * as `changes` the complete difference between this table's parts and the new ones.
    */
   with(staticChains: StaticChains, parts: readonly P[], changes: readonly PartChange<P>[]): PartTable<P> {
     const next = new PartTable(this.generator, staticChains, parts)
@@ -168,7 +169,10 @@ export class PartTable<P extends TablePart = TablePart> implements ReadonlyMap<s
     }
   }
 
-  /** Returns a static chain to which no part adds rules, without visiting the parts. */
+  /**
+   * Returns a static chain without visiting the parts. The caller must know that no part adds rules to it, because its
+   * length is recorded as its rule count. Throws if there is no static chain of that name.
+   */
   staticChainWithoutParts(name: string): Chain {
     const chain = this.staticChains.get(name)
     if (chain === undefined) throw new Error(`${name} is no chain of the frame`)

@@ -1,5 +1,6 @@
-// Evaluates one iptables chain, and the chains that it jumps to, against a packet. At a random match, or one that
-// cannot be evaluated, the path forks and both branches are followed. Called by run.ts for each built-in chain.
+// Simulates a packet's way through one iptables chain and the chains that it jumps to. At a random match, or one that
+// the simulator cannot evaluate (such as an unsupported module), the path forks and both branches are followed. Each
+// path records the rules that it matched as "steps". Called by run.ts for each built-in chain.
 
 import { LimitError } from '@kubewire/kube-model/internal'
 import { type Match, matchDefinition } from '../match/registry.ts'
@@ -44,7 +45,7 @@ export interface ChainResult {
 export interface WalkLimits {
   /** How many more times a path may fork at a match that cannot be evaluated. */
   forksLeft: number
-  /** Set once `forksLeft` is used up and a path has been omitted. */
+  /** Set once a fork has been refused because `forksLeft` was used up. The results may then lack some paths. */
   isCut: boolean
   /** The number of rule matches so far, over all paths. */
   matchCount: number
@@ -53,7 +54,10 @@ export interface WalkLimits {
 const maxDepth = 64
 const maxMatches = 500_000
 
-/** Runs a packet through a chain, and returns the result of every path. */
+/**
+ * Runs a packet through a chain, and returns the result of every path. `stage` names the current table and netfilter
+ * hook. Throws a `LimitError` if `maxDepth` or `maxMatches` is exceeded.
+ */
 export function walkChain(
   table: Table,
   chain: Chain,
@@ -114,7 +118,7 @@ interface Walk {
   readonly depth: number
 }
 
-// Returns the paths through a rule that may match. The path on which it does not match comes first.
+// Returns the paths through a rule that may match. A path on which it does not match, if there is one, comes first.
 function runRule(matched: MatchedRule, branch: PacketBranch, walk: Walk): readonly ChainResult[] {
   const { rule, chain, position, match } = matched
   const { stage } = walk
@@ -128,6 +132,8 @@ function runRule(matched: MatchedRule, branch: PacketBranch, walk: Walk): readon
     ...applyTarget(rule, enterRule({ ...branch, assumed }, matched, stage), walk),
   ]
   if (match.unknown.length === 0) return pathsIfMatched(branch.assumed)
+  // For a match that cannot be evaluated, a path assumes an outcome and keeps to it in later rules. Some matches can
+  // give a different result in each rule, so `ruleId` limits the assumption about them to this rule.
   const ruleId = `${stage.table} ${stage.hook} ${chain.name} ${position}`
   const assumptions = match.unknown.map((condition) => assumptionOf(condition, branch.packet, ruleId))
   // The path's assumptions if the rule matches, and if it does not. `undefined` means that an earlier assumption rules
@@ -167,7 +173,7 @@ function takeFork(limits: WalkLimits): boolean {
   return false
 }
 
-/** Returns the branch after the rule has matched, with the rule recorded as a step. The target is not applied yet. */
+/** Records a matched rule as a step of the branch, and applies any `-m recent --set`. The target is not applied yet. */
 function enterRule(
   branch: PacketBranch,
   { rule, chain, position, match }: MatchedRule,
@@ -252,7 +258,10 @@ function withRecentLists(packet: PacketState, rule: Rule): PacketState {
   return { ...packet, machine: { ...machine, recentLists: new Set([...(machine.recentLists ?? []), ...names]) } }
 }
 
-/** Replaces the branch's packet, and records the change in the last step. The first DNAT also saves `original`. */
+/**
+ * Replaces the branch's packet, and records the change in the last step. At the first DNAT, it also saves the
+ * untranslated destination in the packet's `original`.
+ */
 function withPacket(branch: PacketBranch, after: PacketState): PacketBranch {
   const { destination, destinationPort, isDnat } = branch.packet
   const packet = after.isDnat && !isDnat ? { ...after, original: { destination, destinationPort } } : after

@@ -10,6 +10,7 @@ export interface RejectTarget {
   readonly with?: string
 }
 
+/** The default response type, by IP family. */
 const portUnreachable: { readonly [family: number]: string } = {
   4: 'icmp-port-unreachable',
   6: 'icmp6-port-unreachable',
@@ -18,8 +19,10 @@ const portUnreachable: { readonly [family: number]: string } = {
 export const reject: TargetDefinition<RejectTarget> = defineTarget<RejectTarget>({
   kind: 'reject',
   names: ['REJECT'],
+  // The option takes one value.
   options: { '--reject-with': 1 },
   print: (target, { form, family }) => {
+    // iptables-save (the `save` form) prints the default type, whereas kube-proxy's input to iptables-restore omits it.
     const rejectType = target.with ?? (form === 'save' ? portUnreachable[family] : undefined)
     return rejectType === undefined ? 'REJECT' : `REJECT --reject-with ${quoteArgument(rejectType)}`
   },

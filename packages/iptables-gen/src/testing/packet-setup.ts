@@ -1,4 +1,5 @@
-// Describes the node on which a packet test (`toDeliver` or a packet table) runs, with defaults for a small cluster.
+// Describes the cluster and node of a "packet test", with defaults for a small cluster. Such a test, for example with
+// the matcher `toDeliver`, generates a node's kube-proxy rules and checks where they send a simulated packet.
 
 import {
   type AnyObject,
@@ -26,8 +27,8 @@ export interface PacketSetup {
    */
   readonly podCidr?: string
   /**
-   * Set to `false` if Services may have Pods that are not among the objects. A test that fails because a Service has no
-   * Pods then throws, even under `.not`.
+   * Set to `false` if `objects` may lack some of the cluster's Pods. If a packet is then not delivered and its Service
+   * has no Pods, the result proves nothing. The matcher throws, so that `.not.toDeliver` cannot pass by accident.
    */
   readonly isComplete?: boolean
   /** kube-proxy's settings. They override those that are derived from the objects. */
@@ -36,7 +37,7 @@ export interface PacketSetup {
 
 export const defaultNodeAddress = '192.0.2.11'
 
-/** Parses `podCidr` into one CIDR for each IP family. */
+/** Parses the comma-separated CIDRs of `podCidr`. Throws if one is invalid. */
 export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: PacketSetup): readonly Cidr[] {
   return (podCidr === '' ? [] : podCidr.split(',')).map((text) => {
     const network = parseCidr(text.trim())
@@ -45,7 +46,7 @@ export function podNetworks({ podCidr = '10.244.0.0/16,2001:db8:244::/48' }: Pac
   })
 }
 
-/** Returns the rule generator's options for the node under test. */
+/** Returns the rule generator's options for the node under test. Sources in the Pod network count as Pods. */
 export function optionsOf(setup: PacketSetup, family: 4 | 6): ProxyOptions {
   const podNetwork = podNetworks(setup).find((network) => network.family === family)
   const node = setup.objects.find((object) => object.kind === 'Node' && object.metadata?.name === setup.node) as

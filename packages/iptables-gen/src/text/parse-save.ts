@@ -1,5 +1,6 @@
-// Parses `iptables-save` output or iptables-restore input into a ruleset, for the planner, the audit and the simulator.
-// Unsupported matches and targets are kept as opaque arguments. Lines that cannot be parsed are reported as problems.
+// Parses `iptables-save` output or iptables-restore input into a ruleset, so that a node's rules can be compared,
+// checked or simulated. Unsupported matches and targets keep their arguments, uninterpreted. An invalid line in a known
+// table is skipped and reported as a problem.
 
 import { type IpFamily, type Problem, quoteFound, type WithProblems, withProblems } from '@kubewire/kube-model'
 import type { Policy } from '../ruleset/chain.ts'
@@ -64,7 +65,8 @@ export function parseSave(text: string, options: ParseSaveOptions = {}): WithPro
   return withProblems({ family, tables: finishTables(tables) }, problems)
 }
 
-// Collects the chain names of all tables first, because a rule may jump to a chain that is declared later in the text.
+// Collects the chain names of all tables, which tell whether `-j NAME` is a jump to a chain or another target. This is
+// a separate pass, because a rule may jump to a chain that is declared later in the text.
 function declaredChains(lines: readonly string[]): ReadonlySet<string> {
   const names = lines.flatMap((line) => /^(?::|-N )(\S+)/.exec(line)?.[1] ?? [])
   return new Set(names)
@@ -72,6 +74,7 @@ function declaredChains(lines: readonly string[]): ReadonlySet<string> {
 
 /** Applies one line to the table's chains. Returns false if the line is invalid. */
 function readLine(line: string, chains: Map<string, ChainDraft>, declared: ReadonlySet<string>): boolean {
+  // `:NAME POLICY [PACKETS:BYTES]` declares a chain. The policy is `-` unless the chain is built in.
   if (line.startsWith(':')) {
     const [name = '', policy = ''] = line.slice(1).split(' ')
     if (!isName(name)) return false
@@ -87,6 +90,7 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
   if (!isName(name) || !hasValidNames(args)) return false
   const chain = chains.get(name) ?? { policy: undefined, rules: [] }
   if (!chains.has(name)) chains.set(name, chain)
+  // `-I CHAIN [POSITION] …` inserts at a 1-based position, or at the head of the chain if none is given.
   const hasPosition = command === '-I' && /^[1-9]\d*$/.test(args[2] ?? '')
   const rule = parseRuleArguments(args.slice(hasPosition ? 3 : 2), (target) => declared.has(target))
   if (command === '-A') chain.rules.push(rule)
@@ -94,7 +98,8 @@ function readLine(line: string, chains: Map<string, ChainDraft>, declared: Reado
   return true
 }
 
-// iptables never quotes the name of a chain, module or target, so a valid name needs no quoting.
+// iptables never quotes the name of a chain, module or target. So a name is valid only if it has no whitespace, quotes,
+// backslashes or control characters.
 function isName(arg: string): boolean {
   return /^[^\s"'\\\p{Cc}]+$/u.test(arg)
 }

@@ -1,5 +1,6 @@
 // Generates the rules in nat KUBE-NODEPORTS that match NodePorts, and the jumps to that chain from KUBE-SERVICES.
-// registry.ts lists them with the other rule generators.
+// A "section" is a function that generates one kind of rule: a `PortSection` runs for each Service port, and a
+// `StaticSection` does not depend on any Service. `localnet` is 127.0.0.0/8.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import type { Match } from '../../match/registry.ts'
@@ -22,7 +23,10 @@ export const localhostCounter = 'localhost_nps_accepted_pkts'
 
 const loopback6 = parseCidr('::1/128') as Cidr
 
-/** Sends traffic for the NodePort to the port's KUBE-EXT chain. */
+/**
+ * Sends traffic for the NodePort to the port's chain KUBE-EXT-<hash>, which applies the external traffic policy. A port
+ * without endpoints gets no rule here.
+ */
 export const nodePortSection: PortSection = (port, { options }) => {
   const { facts: portInfo, endpoints, hash } = port
   if (!endpoints.hasEndpoints || portInfo.nodePort === undefined) return []
@@ -58,6 +62,7 @@ export const nodePortJumpSection: StaticSection = ({ options }) => {
   const { nodePortAddresses, family, localhostNodePorts } = options
   if (nodePortAddresses.kind === 'all') {
     // Exclude loopback addresses, unless `localhostNodePorts` is on, which is possible only in IPv4.
+    // `asPrefix` prints `::1/128` instead of `::1`, as upstream kube-proxy does.
     if (family === 6)
       return jumpTo({ kind: 'destination', negated: true, cidr: loopback6, asPrefix: true }, toLocalAddress)
     return jumpTo(
@@ -65,6 +70,7 @@ export const nodePortJumpSection: StaticSection = ({ options }) => {
       toLocalAddress,
     )
   }
+  // NodePorts are limited to certain addresses, so generate one jump for each. The same loopback rule applies.
   return nodePortAddresses.addresses
     .filter((ip) => !isLoopback(ip) || (family === 4 && localhostNodePorts))
     .flatMap((ip) => jumpTo({ kind: 'destination', cidr: hostPrefix(ip) }))
