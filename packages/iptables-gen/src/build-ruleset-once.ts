@@ -1,5 +1,6 @@
-// `buildRuleset`, the non-incremental form of the ruleset builder. Unlike the daemon's input, its objects may not have
-// passed through an API server, so it also reports Services without a cluster IP and skipped objects.
+// Builds kube-proxy's iptables rules in a single call, keeping no state between calls. The objects may come from
+// manifest files that no API server has validated or assigned addresses to. So the result also reports Services without
+// a cluster IP, and objects that `snapshotOf` skipped because they had no kind or were too large.
 
 import { compareObjects, type Problem, refOf, type Service } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
@@ -7,9 +8,9 @@ import { type BuiltRuleset, createRulesetBuilder, type ProxySnapshot } from './p
 import type { ProxyOptions } from './proxy/options.ts'
 
 /**
- * Builds kube-proxy's iptables rules for Services and EndpointSlices as data, in one IP family, for comparing or
- * tracing. To get loadable text, use `generateRules`. An invalid object does not throw: `problems` lists what got no
- * rules, such as a Service without a cluster IP.
+ * Builds kube-proxy's iptables rules for the Services and EndpointSlices in `snapshot`, in one IP family. The rules are
+ * returned as data, for comparing rulesets or tracing packets. To get input for iptables-restore, use `generateRules`.
+ * An invalid object does not cause an exception. It is reported in the result's `problems`.
  *
  * @example
  * ```ts
@@ -26,7 +27,7 @@ export function buildRuleset(snapshot: ProxySnapshot, options: ProxyOptions): Bu
   return problems.length === 0 ? built : { ...built, problems: [...built.problems, ...problems] }
 }
 
-/** Returns a warning for each Service without a cluster IP, except ExternalName Services. */
+/** Returns a warning for each Service whose `spec.clusterIP` is unset. ExternalName Services need no address. */
 export function unaddressedServices({ services }: ProxySnapshot): readonly Problem[] {
   const unaddressed = [...services].filter(lacksAddress).sort(compareObjects)
   return unaddressed.map(

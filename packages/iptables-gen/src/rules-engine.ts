@@ -1,7 +1,6 @@
-// Combines the ruleset builder and planners of kube-proxy-ts for `generateRules`, and adds caches. kube-proxy-ts prints
-// only differences and so does not keep generated rules. `generateRules` may have to print everything in each call, so
-// here a Service's rules and their text are cached until the Service changes. `oncePer` is the cache: it memoizes a
-// function by the identity of its argument.
+// Builds kube-proxy's iptables or nftables rules and prints them, for the library function `generateRules`. That
+// function may have to print all rules in each call, so a Service's rules and their text are cached here until the
+// Service changes. `oncePer` is the cache: it memoizes a function by the identity of its argument.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'
@@ -21,9 +20,14 @@ import { unprintedTables } from './text/unprinted-tables.ts'
 
 /** Builds and prints rules for one set of options. Earlier calls affect only its speed, never its results. */
 export interface RulesEngine {
+  /** The options for both proxy modes. `NftOptions` adds nftables settings to those of iptables mode. */
   readonly options: NftOptions
   build(snapshot: ProxySnapshot): BuiltRuleset
-  /** Prints the input for iptables-restore. `installed` is the output of iptables-save, or empty. */
+  /**
+   * Prints the input for iptables-restore. `installed` is the output of iptables-save, or empty.
+   *
+   * @throws Error if `installed` says that iptables-save could not print the nat or filter table
+   */
   printIptables(built: BuiltRuleset, installed: string): WithProblems<string>
   /** Prints the input for `nft -f`. `installed` is the output of `nft list ruleset`, or empty. */
   printNftables(built: BuiltRuleset, installed: string): string
@@ -39,7 +43,8 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
   const printChain = oncePer(({ name, rules }: Chain) =>
     [...rules.map((rule) => `-A ${name}${printRestoreArguments(rule, family)}`), ''].join('\n'),
   )
-  // A generated table (`PartTable`) stores no rules. Its generator creates them for one Service at a time.
+  // A `PartTable` is an iptables table that stores one "part" for each Service instead of rules. On each read, its
+  // generator creates the Service's own chains and its rules in shared chains. `withCache` memoizes both.
   const withCache = oncePer((generator: PartGenerator<TablePart>) => ({
     ...generator,
     ownChains: oncePer(generator.ownChains),
@@ -56,11 +61,11 @@ export function createRulesEngine(options: NftOptions): RulesEngine {
     const maxRulesPerChunk = Number.POSITIVE_INFINITY
     let text = ''
     for (const chunk of printEdit(edit, family, maxRulesPerChunk, printChain)) text += chunk.text
-    // The planner only estimates how many rules a new chain has, so it may plan an edit that prints nothing.
+    // Omit an edit that has no commands. `planRestore` can return one, because it only estimates the number of rules.
     return text === `*${edit.table}\nCOMMIT\n` ? '' : text
   }
-  // Whether the previous build, if any, had more than `largeClusterEndpoints` endpoints. Per-endpoint rules then have
-  // no comments.
+  // Whether the previous build, if any, had more than `options.largeClusterEndpoints` endpoints. Above that threshold,
+  // kube-proxy omits the `-m comment` of per-endpoint rules.
   let wasLarge: boolean | undefined
   return {
     options,

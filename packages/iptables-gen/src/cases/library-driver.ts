@@ -1,6 +1,7 @@
-// Runs proxy test scenarios ("cases") in process, without a kernel. This driver generates rules from a scenario's
-// objects and traces packets with the simulator. `runProxyCase` calls `begin`, and then `step` for each change. In
-// between, it calls the other methods to compare the state with the scenario's expectations.
+// Runs kube-proxy test scenarios ("cases") in memory, without a kernel. A scenario has initial Kubernetes objects,
+// changes to them, and expected results. This driver generates the rules for the objects and simulates packets through
+// them. The test runner, `runProxyCase`, calls `begin`, and then `step` for each change. In between, it calls the other
+// methods to read the results that it checks.
 
 import {
   deepEqual,
@@ -33,8 +34,8 @@ import { readSaved, type SavedTables } from './compare-saved.ts'
 import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './proxy-case.ts'
 
 /**
- * Parses a scenario's `config`. The driver calls the returned function at each sync, to get the generator options for
- * the current Node.
+ * Parses a scenario's proxy configuration. The driver calls the returned function whenever it rebuilds the rules,
+ * because the options for generating them depend on the Node object, which a step may change.
  *
  * @throws Error if the configuration is invalid
  */
@@ -52,7 +53,10 @@ interface State {
   flows: readonly CaseTracked[]
 }
 
-/** Creates a driver for `runProxyCase` that runs entirely in memory. `layout` applies in nftables mode. */
+/**
+ * Creates a driver for `runProxyCase` that runs entirely in memory. In nftables mode, `layout` selects the structure of
+ * the table: kube-proxy's chains for each Service, or (`flat`) maps that all Services share.
+ */
 export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayout = 'kube-proxy'): CaseDriver {
   let state: State | undefined
   const current = (): State => {
@@ -85,12 +89,14 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async step(step) {
       applyStep(current(), step)
     },
+    // Returns the rules as iptables-save would show them.
     async saved(family): Promise<SavedTables> {
       return readSaved(printSave(built(family).ruleset))
     },
     async tables(family) {
       return listNftTable(nftTable(current(), family, layout)) as unknown as NftTables[string]
     },
+    // Simulates the first packet of a new connection.
     async flow(flow) {
       const family = flow.to.ip.includes(':') ? 6 : 4
       if (current().config.mode === 'nftables')
@@ -107,6 +113,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async isLargeCluster() {
       return built(4).isLargeCluster
     },
+    // Answers an HTTP request to a Service's health check node port. Scenarios send these only over IPv4.
     async request({ port }) {
       const check = [...healthChecks(built(4).ports).values()].find((candidate) => candidate.port === port)
       if (check === undefined) throw new Error(`health check node port ${port} is not open`)
@@ -118,6 +125,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     async openPorts() {
       return [...healthChecks(built(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
     },
+    // Sets the contents of the simulated conntrack table.
     async seed(flows) {
       current().flows = flows
     },
@@ -135,8 +143,8 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
   }
 }
 
-// Every API server creates the ServiceCIDR `kubernetes`. The clusters on which the scenarios were recorded used these
-// ranges.
+// The ranges to use if a scenario has no ServiceCIDR. A real cluster always has one, named `kubernetes`, and these were
+// its ranges in the clusters on which the expected results were recorded.
 const defaultServiceCidrs = ['10.96.0.0/12', 'fd00:10:96::/112']
 
 function nftTable(state: State, family: 4 | 6, layout: NftLayout): NftTable {
@@ -200,6 +208,7 @@ function simulateNftFlow(state: State, table: NftTable, flow: CaseFlow): FlowRes
 
 function simulateIptablesFlow(state: State, { ruleset }: BuiltRuleset, flow: CaseFlow): FlowResult {
   const trace = simulatePacket(ruleset, packetOf(flow), machineOf(state.config))
+  // There is one outcome for each path through the rules, such as each endpoint that a random match can pick.
   const verdicts = new Set(trace.outcomes.map((outcome) => outcome.verdict))
 
   const [verdict = 'accept'] = verdicts

@@ -13,15 +13,21 @@ export interface ConfigField {
   /** The dotted path in the configuration file, such as `iptables.syncPeriod`. */
   readonly path: string
   readonly kind: FieldKind
-  /** The value of an unset field. `withDefaults` replaces some, such as those of the health and metrics addresses. */
+  /**
+   * The value of an unset field. Defaults that depend on other fields are applied afterwards, in defaults.ts. For
+   * example, `healthzBindAddress` is empty here, because its default depends on the IP family of `bindAddress`.
+   */
   readonly default: FieldValue
   /** Whether an empty, null or zero value in a file also selects the default. */
   readonly zeroIsDefault?: boolean
-  /** The duration may also be a number of nanoseconds, as kubeadm writes it (component-base TimeOrMetaDuration). */
+  /**
+   * Whether a file may give this duration as a number of nanoseconds, as kubeadm does, instead of a string such as `5s`
+   * (component-base TimeOrMetaDuration).
+   */
   readonly takesNanoseconds?: boolean
   /** The name of the command-line flag, without the leading dashes. */
   readonly flag?: string
-  /** The flag's default, if it differs from the field's default. */
+  /** The default that `--help` shows for the flag, if it differs from `default`. */
   readonly flagDefault?: FieldValue
   readonly help?: string
 }

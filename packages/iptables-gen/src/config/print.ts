@@ -1,12 +1,15 @@
-// Converts a configuration back to the KubeProxyConfiguration file format, for `--write-config-to`, `/configz` and
-// comparisons.
+// Converts a parsed configuration back to the KubeProxyConfiguration file format, for kube-proxy's `--write-config-to`
+// flag and `/configz` endpoint. The output follows the formatting of upstream kube-proxy, which is written in Go.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import { stringify } from 'yaml'
 import type { ProxyConfiguration } from './defaults.ts'
 import { type FieldValue, fields } from './fields.ts'
 
-/** Returns the fields as a nested object, with durations in Go's format. */
+/**
+ * Returns the configuration as a nested object. For example, 30,000 milliseconds at the path `iptables.syncPeriod`
+ * become `{ iptables: { syncPeriod: '30s' } }`.
+ */
 export function configurationData(configuration: ProxyConfiguration): { readonly [name: string]: unknown } {
   const root: Record<string, unknown> = {
     apiVersion: 'kubeproxy.config.k8s.io/v1alpha1',
@@ -30,14 +33,14 @@ export function configurationData(configuration: ProxyConfiguration): { readonly
 /** Prints the configuration as YAML, with sorted keys as kube-proxy writes it. */
 export function printConfiguration(configuration: ProxyConfiguration): string {
   const text = stringify(configurationData(configuration), {
-    // Quotes what Kubernetes' YAML 1.1 would read as a boolean, number or date.
+    // Kubernetes parses YAML 1.1, so quote the strings that this version reads as a boolean, number or date.
     compat: 'yaml-1.1',
     sortMapEntries: true,
     indentSeq: false,
     singleQuote: true,
   })
-  // Go's YAML printer uses single quotes for special characters, but double quotes for a string that would parse as
-  // another type.
+  // kube-proxy uses single quotes for a string with special characters, but double quotes for one that would otherwise
+  // parse as another type. So change the quotes of values such as '', '0' and 'true'.
   return text.replaceAll(/: '(|[-+]?[0-9][0-9.]*|true|false|yes|no|on|off|null|~)'$/gim, ': "$1"')
 }
 

@@ -3,30 +3,28 @@
 import { type Cidr, cidrOf, contains, familyBits, parseCidr, parseIp } from '@kubewire/kube-model'
 import { defineMatch, type MatchDefinition, not, type PrintStyle, type RuleOption } from './define.ts'
 
-/** `[!] -s PREFIX`. */
+/** `[!] -s CIDR`. */
 export interface SourceMatch {
   readonly kind: 'source'
   readonly negated?: boolean
   readonly cidr: Cidr
   /**
-   * Keeps the `/32` or `/128` of a single address in iptables-restore input, as kube-proxy does for values that were
-   * given as CIDRs.
+   * If true, a single address is written as `10.0.0.1/32` instead of `10.0.0.1` in iptables-restore input. kube-proxy
+   * does this for values that were given as CIDRs, such as `loadBalancerSourceRanges`.
    */
   readonly asPrefix?: boolean
 }
 
-/** `[!] -d PREFIX`. */
+/** `[!] -d CIDR`. */
 export interface DestinationMatch {
   readonly kind: 'destination'
   readonly negated?: boolean
   readonly cidr: Cidr
-  /**
-   * Keeps the `/32` or `/128` of a single address in iptables-restore input, as kube-proxy does for values that were
-   * given as CIDRs.
-   */
+  /** The same as `SourceMatch.asPrefix`. */
   readonly asPrefix?: boolean
 }
 
+/** Defines `-s`. Its syntax is `header` because it needs no `-m` module, and `options` says that it takes one value. */
 export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   kind: 'source',
   syntax: 'header',
@@ -35,7 +33,7 @@ export const source: MatchDefinition<SourceMatch> = defineMatch<SourceMatch>({
   print: (match, style) => `${not(match.negated)}-s ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('source', option),
   evaluate: (match, packet) => contains(match.cidr, packet.source) !== (match.negated === true),
-  describe: (match) => `source ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
+  describe: (match) => `source ${match.negated ? 'not ' : ''}${printShortPrefix(match)}`,
 })
 
 export const destination: MatchDefinition<DestinationMatch> = defineMatch<DestinationMatch>({
@@ -45,17 +43,19 @@ export const destination: MatchDefinition<DestinationMatch> = defineMatch<Destin
   options: { '-d': 1 },
   print: (match, style) => `${not(match.negated)}-d ${printPrefix(match, style)}`,
   parse: ([option]) => parseAddressOption('destination', option),
+  // The destination is unknown after a REDIRECT that may have chosen any of several local addresses.
   evaluate: (match, packet) =>
     packet.isDestinationUnknown ? 'unknown' : contains(match.cidr, packet.destination) !== (match.negated === true),
-  describe: (match) => `destination ${match.negated ? 'not ' : ''}${describePrefix(match)}`,
+  describe: (match) => `destination ${match.negated ? 'not ' : ''}${printShortPrefix(match)}`,
 })
 
-// kube-proxy writes a single address without a prefix length, but iptables-save prints one.
+// In its input for iptables-restore, kube-proxy normally omits the prefix length of a single address. iptables-save
+// always prints it.
 function printPrefix(match: SourceMatch | DestinationMatch, style: PrintStyle): string {
-  return style.form === 'restore' ? describePrefix(match) : match.cidr.text
+  return style.form === 'restore' ? printShortPrefix(match) : match.cidr.text
 }
 
-function describePrefix({ cidr, asPrefix }: SourceMatch | DestinationMatch): string {
+function printShortPrefix({ cidr, asPrefix }: SourceMatch | DestinationMatch): string {
   return cidr.bits === familyBits(cidr.family) && asPrefix !== true ? cidr.address.text : cidr.text
 }
 
@@ -63,6 +63,7 @@ function parseAddressOption<K extends 'source' | 'destination'>(
   kind: K,
   option: RuleOption | undefined,
 ): { readonly kind: K; readonly negated?: boolean; readonly cidr: Cidr } | undefined {
+  // Rewrite a value such as `10.0.0.0/255.0.0.0` to `10.0.0.0/8`.
   const text = (option?.values[0] ?? '').replace(/(?<=\/)\d+\.[\d.]+$/, prefixLengthOf)
   const address = parseIp(text)
   const cidr = address === undefined ? parseCidr(text) : cidrOf(address, familyBits(address.family))

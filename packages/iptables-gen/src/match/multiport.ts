@@ -1,5 +1,5 @@
-// Prints, parses and simulates the iptables match `-m multiport`, a list of up to fifteen ports and ranges. kube-proxy
-// does not write it, but firewalls on the same node do.
+// Prints, parses and simulates the iptables match `-m multiport`, which tests a list of ports and port ranges.
+// kube-proxy does not write it, but firewalls on the same node do. iptables' limit of 15 ports is not checked here.
 
 import { hasSourcePortIn } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
@@ -7,6 +7,7 @@ import { defineMatch, type MatchDefinition, not } from './define.ts'
 /** Matches if the packet's source port, destination port or either of them is in one of the ranges. */
 export interface MultiportMatch {
   readonly kind: 'multiport'
+  /** Which of the packet's ports is tested. */
   readonly of: 'source' | 'destination' | 'either'
   readonly negated?: boolean
   /** Inclusive ranges of ports. */
@@ -28,8 +29,10 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
   kind: 'multiport',
   syntax: 'module',
   modules: ['multiport'],
+  // Each option takes one value, the comma-separated list.
   options: Object.fromEntries(Object.keys(sideOf).map((name) => [name, 1])),
   print: ({ of, negated, ranges }) => `${not(negated)}${optionOf[of]} ${printRanges(ranges)}`,
+  // Returns `undefined` unless there is exactly one option and all its ranges are valid.
   parse: ([option, ...rest]) => {
     const of = sideOf[option?.name ?? '']
     const ranges = option?.values[0]?.split(',').map(parseRange) ?? []
@@ -40,7 +43,8 @@ export const multiport: MatchDefinition<MultiportMatch> = defineMatch<MultiportM
   },
   evaluate: ({ of, negated, ranges }, packet) => {
     const port = packet.destinationPort
-    // One result for each range and tested port. It is `undefined` if the packet's port is unknown.
+    // One result for each range and tested port. A simulated packet may leave a port unspecified, and the result is
+    // `undefined` if it then cannot be decided.
     const results: (boolean | undefined)[] = []
     for (const [first, last] of ranges) {
       if (of !== 'destination') results.push(hasSourcePortIn(packet, first, last))

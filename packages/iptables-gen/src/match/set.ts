@@ -1,5 +1,6 @@
-// Prints, parses and simulates the iptables match `-m set`, which tests membership in an ipset. A ruleset does not
-// include the sets' contents, so the simulator follows both branches unless `Machine.ipSets` provides them.
+// Prints, parses and simulates the iptables match `-m set`, which tests membership in an ipset. iptables rules do not
+// include the sets' members, so the caller of the packet simulator may provide them in `packet.machine.ipSets`. If the
+// result is `unknown`, the simulator follows both the path on which the rule matches and the one on which it does not.
 
 import { contains } from '@kubewire/kube-model'
 import type { IpSetMember, PacketState } from '../packet.ts'
@@ -19,6 +20,7 @@ export const set: MatchDefinition<SetMatch> = defineMatch<SetMatch>({
   kind: 'set',
   syntax: 'module',
   modules: ['set'],
+  // The option takes two values: the name and the directions.
   options: { '--match-set': 2 },
   print: (match) => `${not(match.negated)}--match-set ${quoteArgument(match.name)} ${quoteArgument(match.directions)}`,
   parse: ([option, ...rest]) => {
@@ -46,11 +48,13 @@ function evaluateSet(match: SetMatch, packet: PacketState): MatchEvaluation {
   return isOutsideSet ? match.negated === true : 'unknown'
 }
 
+/** Compares one CIDR or port of a member with the packet. Returns `undefined` if the packet's value is unknown. */
 function matchesPart(
   part: IpSetMember[number],
   direction: string | undefined,
   packet: PacketState,
 ): boolean | undefined {
+  // The rule lists fewer directions than the set has dimensions.
   if (direction === undefined) return false
   if ('port' in part) {
     const port = direction === 'src' ? packet.sourcePort : packet.destinationPort

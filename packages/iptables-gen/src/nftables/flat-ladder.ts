@@ -1,11 +1,11 @@
-// Defines how `--nftables-layout flat`, which has shared maps instead of rules for each Service, picks a random
-// endpoint. Used by flat-static-chains.ts and flat-layout.ts.
+// Defines how the nftables rules of `--nftables-layout flat` pick a random endpoint. In this layout, all Services share
+// the same rules and maps, so a rule does not know how many endpoints there are to pick from.
 //
 // The N endpoints of a destination (a Service address and port) occupy slots 0 to N-1 of a shared map. A "ladder" is a
-// sequence of rules, each of which draws a random slot number. If the slot is empty, the next rule draws again. For
-// example, with 3 endpoints, the first rule draws from 4 slots, and after a miss the second draws from 3. Any draw from
-// N or more slots is uniform over the endpoints. Destinations are grouped into size classes by N, and each class has a
-// ladder that needs fewer than three draws on average.
+// sequence of rules, each of which draws a random slot number. If the slot is empty (a miss), the next rule draws
+// again. For example, with 3 endpoints, the first rule draws from 4 slots, and after a miss the second draws from 3.
+// A draw from N or more slots is uniform: it gives each endpoint the same chance. To keep misses rare, destinations are
+// grouped into "size classes" by N, and each class has a ladder that needs fewer than three draws on average.
 
 /** Destinations with at most this many endpoints have no size class, and use `smallLadder`. */
 const smallSlots = 4
@@ -16,8 +16,8 @@ const smallSlots = 4
  */
 export const exactSlots = 16
 
-// The number of uniform draws in the ladder of a class above 0. Each misses with a probability below 1/2, so fewer than
-// 1 in 2,048 packets reach the final, non-uniform draw.
+// Above class 0, a ladder draws this many times from the largest N of its class. Each draw misses with a probability
+// below 1/2, so fewer than 1 in 2,048 packets reach the final draw, which covers only some of the endpoints.
 const uniformDraws = 11
 
 /** The ladder for destinations too small to have a size class, as the number of slots that each rule draws from. */
@@ -28,10 +28,13 @@ export const smallLadder: readonly number[] = countDown(smallSlots, 1)
  */
 export const sizeClasses: readonly number[] = countDown(14, 0).toReversed()
 
-/** The bits of a size class number, highest first. */
+/** The bits of a size class number, highest first. An nftables set for each bit lists the destinations with it. */
 export const sizeBits: readonly number[] = [8, 4, 2, 1]
 
-/** Returns the size class for a number of endpoints, or `undefined` for four or fewer. */
+/**
+ * Returns the size class for a number of endpoints, or `undefined` for four or fewer. A count above the highest limit
+ * gets the last class.
+ */
 export function sizeClassOf(count: number): number | undefined {
   if (count <= smallSlots) return undefined
   return sizeClasses.find((sizeClass) => count <= exactSlots << sizeClass) ?? sizeClasses.length - 1
@@ -46,8 +49,10 @@ export function classLadder(sizeClass: number): readonly number[] {
 }
 
 /**
- * A destination's size class is found by walking a tree of chains, one chain per class. Returns what to add to a class
- * to get its children: each bit below its lowest set bit. For class 8, that is 4, 2 and 1, giving 12, 10 and 9.
+ * Returns the bits that remain to be tested in the chain of a size class. Each class has one chain, and a packet finds
+ * it by testing the bits of its destination's class, highest first: class 10 is reached through the chains 0, 8 and 10.
+ * So chain 0 tests every bit, and any other chain tests the bits below its lowest set bit: chain 8 tests 4, 2 and 1. A
+ * bit that would lead beyond the last class is left out.
  */
 export function bitsBelow(sizeClass: number): readonly number[] {
   return sizeBits.filter((bit) => sizeClass % (2 * bit) === 0 && sizeClass + bit < sizeClasses.length)

@@ -1,5 +1,6 @@
-// Converts a generated nftables table to the structured form of `nft -s -y list table`, for comparison with the
-// kernel's listing and for display.
+// Converts a generated nftables table to what `nft -s -y list table` would show for it (`-s` omits state such as
+// counters, and `-y` prints priorities as numbers). The result is an object with the text of each chain, set and map.
+// It is used for display, and for comparison with the table in the kernel.
 
 import type { NftContainer } from './changes.ts'
 import { printContainerType, printNftElement, printNftRule } from './print-rule.ts'
@@ -36,6 +37,7 @@ export function listNftTable(table: NftTable): ListedTable {
   return {
     chains: Object.fromEntries(chains),
     sets: list([...table.sets.values()]),
+    // `maps` lead to verdicts. `endpointMaps` lead to DNAT targets, and exist only with `--nftables-layout flat`.
     maps: list([...table.maps.values(), ...(table.endpointMaps?.values() ?? [])]),
   }
 }
@@ -47,7 +49,7 @@ export function listNftChain({ hook, rules }: NftChain, family: NftTable['family
   return [...head, ...rules.map((rule) => printNftRule(rule, family, 'list'))]
 }
 
-/** Returns the type, flags and timeout of a set or map, as nft lists them. */
+/** Returns the type, flags and timeout of a set or map (a "container"), as nft lists them. */
 export function listDefinition(container: NftContainer, family: NftTable['family']): Omit<ListedSet, 'elements'> {
   const type = printContainerType(container, family)
   if (container.kind === 'map') return { type }

@@ -1,12 +1,14 @@
-// Turns changes to the nftables table into transactions for `nft -f -`. Called by the daemon and by `generateRules`.
-// Unchanged chains, sets and elements are not mentioned.
+// Turns changes to kube-proxy's nftables table into transactions for `nft -f -`.
 //
-// If there are many new chains, they are created first, in batches, while nothing refers to them yet. (Within one
-// transaction, the kernel compares every new map with every other.) A final transaction then switches traffic over and
-// deletes what is no longer needed.
+// A large transaction is slow, because the kernel compares every new map in it with every other. So if there are many
+// new chains, they are created first, in batches, while nothing refers to them yet. A final transaction then switches
+// traffic over and deletes what is no longer needed.
 //
-// A "container" is a set or a map. `changes.fresh` has one function for each new Service or Service port, which
-// generates its chains and sets. `changes.chains` has the other chains that are new or changed.
+// Terms:
+// - A "container" is a set or a map.
+// - An "endpoint map" holds the DNAT targets of all Services. Only `--nftables-layout flat` has such maps.
+// - `changes.fresh` has one function for each new Service or Service port, which generates its chains and sets.
+//   `changes.chains` has the other chains that are new or changed.
 
 import { oncePer } from '../once-per.ts'
 import { type ElementChange, isEndpointMap, type NewParts, type NftChanges, type NftContainer } from './changes.ts'
@@ -32,8 +34,8 @@ export interface NftPlanOptions {
    */
   readonly takesRulesInChains: boolean
   /**
-   * The number of Service ports in each transaction of new chains. The default is 500, or 2500 without
-   * `takesRulesInChains`.
+   * The number of entries of `changes.fresh` in each batch. The default is 500. Without `takesRulesInChains` it is
+   * 2500, because each transaction then starts by reading every chain and set.
    */
   readonly batchPorts?: number
   /** Deletes and recreates the table in a single transaction, whatever it contains. */
@@ -168,7 +170,8 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
   const declareContainer = (container: NftContainer, content = ''): string => {
     const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
     const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
-    // An endpoint map holds the DNAT targets of `--nftables-layout flat`. nft has no type name for a part of its key.
+    // The key of an endpoint map includes a random number, for which nft has no type name. `typeof` declares the key
+    // by its expressions instead.
     const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printContainerType(container, family)}`
     const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
     return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${content} }\n`

@@ -1,6 +1,6 @@
-// The data model of nftables mode: the chains, rules, sets and maps of the `kube-proxy` table in one IP family. The
-// builder produces it, and the printer, planner and simulator read it. Some parts exist only for the "flat" layout,
-// which stores endpoints in shared maps instead of kube-proxy's per-Service chains.
+// The data model of kube-proxy's nftables mode: the chains, rules, sets and maps of the `kube-proxy` table in one IP
+// family. Some types exist only for `--nftables-layout flat` (the "flat layout"), which stores endpoints in maps that
+// all Services share instead of in kube-proxy's per-Service chains.
 
 import type { Cidr, IpFamily } from '@kubewire/kube-model'
 
@@ -13,21 +13,23 @@ export type NftVerdict =
   | { readonly kind: 'jump'; readonly chain: string }
   | { readonly kind: 'drop' }
 
-/**
- * One condition of a rule. The rule applies if all its conditions are true. `translated` means that DNAT has been
- * applied to the connection.
- */
+/** One condition of a rule. The rule applies if all its conditions are true. */
 export type NftCondition =
   | { readonly kind: 'new-connection' }
+  /** True if DNAT has been applied to the connection. */
   | { readonly kind: 'translated' }
   | { readonly kind: 'address'; readonly field: 'saddr' | 'daddr'; readonly isNegated?: boolean; readonly cidr: Cidr }
   | { readonly kind: 'source-not-among'; readonly cidrs: readonly Cidr[] }
   | { readonly kind: 'in-set'; readonly fields: readonly PacketField[]; readonly set: string }
   | { readonly kind: 'local-address'; readonly field: 'saddr' | 'daddr' }
   | { readonly kind: 'in-interface'; readonly isNegated?: boolean; readonly name: string }
+  /** True if the packet mark has any of the bits of `mark`. */
   | { readonly kind: 'marked'; readonly mark: number }
   | { readonly kind: 'protocol'; readonly protocol: string }
-  /** True if the packet has this protocol and no element `address . port . source range` of the set covers it. */
+  /**
+   * True if the packet has this protocol and matches no element of the set. An element is a destination address, a
+   * destination port and a CIDR of allowed sources, such as `192.0.2.1 . 80 . 10.0.0.0/8`.
+   */
   | { readonly kind: 'source-not-in'; readonly protocol: string; readonly set: string }
 
 /** The address and port of an endpoint, as a DNAT target. */
@@ -36,19 +38,18 @@ export interface DnatAddress {
   readonly port: number
 }
 
-/**
- * The action of a rule. `pick` goes to a random chain, `translate` DNATs to a random target, and `remember` adds the
- * source address to an affinity set. `masquerade` first removes the bits `clears` from the packet mark.
- */
+/** The action of a rule. */
 export type NftStatement =
   | { readonly kind: 'verdict'; readonly verdict: NftVerdict }
   | { readonly kind: 'reject' }
   | { readonly kind: 'vmap'; readonly fields: readonly PacketField[]; readonly map: string }
+  /** Goes to one of the chains, chosen at random. */
   | { readonly kind: 'pick'; readonly chains: readonly string[] }
+  /** DNATs to one of the addresses, chosen at random. */
   | { readonly kind: 'translate'; readonly to: readonly DnatAddress[] }
   /**
-   * Flat layout only: draws a random number below `slots`, and DNATs to the endpoint under that number in `map`. If
-   * there is none, the next rule runs.
+   * Flat layout only: draws a random number below `slots`, looks up the packet's `fields` and that number in `map`,
+   * and DNATs to the endpoint found. If there is none, the next rule runs.
    */
   | {
       readonly kind: 'draw'
@@ -58,7 +59,9 @@ export type NftStatement =
       readonly map: string
     }
   | { readonly kind: 'mark'; readonly mark: number }
+  /** Masquerades the packet. It first XORs the packet mark with `clears`, to remove bits that are known to be set. */
   | { readonly kind: 'masquerade'; readonly clears?: number }
+  /** Adds the source address to the set, for session affinity. */
   | { readonly kind: 'remember'; readonly set: string }
 
 export interface NftRule {
@@ -108,7 +111,10 @@ export interface NftMap {
   readonly elements: readonly NftElement[]
 }
 
-/** One element of an endpoint map. Its key is a destination followed by a slot number. */
+/**
+ * One element of an `NftEndpointMap`. The endpoints of a destination (a Service address and port, or a NodePort) are
+ * numbered from 0. The key is the destination followed by that "slot" number, such as `10.96.0.1 . 80 . 0`.
+ */
 export interface NftSlot extends DnatAddress {
   readonly key: string
 }

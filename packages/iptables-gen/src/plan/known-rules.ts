@@ -1,5 +1,8 @@
-// Lists kube-proxy's jumps and chains that have fixed names. If iptables-save cannot print a table, for example because
-// it contains native nft rules, the daemon's cleanup deletes these by name instead.
+// Lists kube-proxy's iptables chains that have fixed names, and the jumps to them from built-in chains. A cleanup, such
+// as `--cleanup`, normally finds the rules to delete with iptables-save. If iptables-save cannot print a table, for
+// example because it contains native nft rules, the cleanup deletes the jumps and chains listed here instead.
+//
+// A cleanup's `scope` is `all`, or `obsolete` to remove only what kube-proxy's IPVS and userspace modes left behind.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import { chainNames } from '../proxy/chain-names.ts'
@@ -23,8 +26,12 @@ const ipvsJumps = [
   { from: 'OUTPUT', to: 'KUBE-IPVS-OUT-FILTER', comment: 'kubernetes ipvs access filter' },
 ]
 
-/** Returns the jumps that a cleanup deletes from a table. Jumps to the kubelet's KUBE-FIREWALL are kept. */
+/**
+ * Returns the jumps that a cleanup deletes from a table. Only jumps to chains that it removes are included, which
+ * excludes the filter table's KUBE-FIREWALL, a chain of the kubelet.
+ */
 export function knownJumps(table: string, family: IpFamily, scope: CleanupScope): readonly KnownJump[] {
+  // `jumpHooks` are the jumps from built-in chains that iptables mode installs.
   const iptablesModeJumps = jumpHooks
     .filter((hook) => hook.table === table)
     .map(({ from, to, rule }) => ({ from, to, args: splitWords(printRestoreRule(rule, family)) }))

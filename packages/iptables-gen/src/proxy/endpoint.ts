@@ -1,11 +1,12 @@
-// The rule generator's view of one endpoint, extracted from an EndpointSlice by merge-slices.ts.
+// Extracts from an EndpointSlice endpoint the fields that are needed to generate kube-proxy's rules.
 
 import { type Endpoint, type Ip, joinHostPort } from '@kubewire/kube-model'
 
 /** One backend address and port of a Service port, with the conditions and hints that decide whether it is used. */
 export interface EndpointInfo {
   /**
-   * `ip:port`, or `[ip]:port` for IPv6. It identifies the endpoint, and is used for sorting and in chain name hashes.
+   * `ip:port`, or `[ip]:port` for IPv6. It identifies the endpoint. Endpoints are sorted by it, and it is part of the
+   * text that is hashed to name the endpoint's chain (KUBE-SEP-…).
    */
   readonly text: string
   readonly ip: Ip
@@ -23,7 +24,12 @@ export interface EndpointInfo {
 
 const noHints: readonly string[] = []
 
-/** Converts an EndpointSlice endpoint for one port. `nodeName` is this node, and decides `isLocal`. */
+/**
+ * Converts an EndpointSlice endpoint for one of the slice's ports.
+ *
+ * @param ip - the endpoint's address, which the caller has already parsed
+ * @param nodeName - the name of the node that the rules are for. If it is empty, no endpoint is local.
+ */
 export function toEndpointInfo(endpoint: Endpoint, ip: Ip, port: number, nodeName: string): EndpointInfo {
   const { conditions, hints } = endpoint
   return {

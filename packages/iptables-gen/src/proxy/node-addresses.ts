@@ -1,5 +1,5 @@
-// Resolves the `nodePortAddresses` setting to the local addresses that serve NodePorts, for one IP family. Source:
-// kube-proxy 1.37 pkg/proxy/util/nodeport_addresses.go; the keywords are new in 1.37.
+// Resolves kube-proxy's `nodePortAddresses` setting to the local addresses that serve NodePorts, for one IP family.
+// Source: kube-proxy 1.37 pkg/proxy/util/nodeport_addresses.go.
 
 import { type Cidr, contains, type Ip, type IpFamily, parseCidr, parseCidrSloppy } from '@kubewire/kube-model'
 
@@ -12,7 +12,10 @@ export type NodePortAddresses =
 /** The result of `nodePortAddresses` for one IP family. */
 export interface ResolvedNodePorts {
   readonly addresses: NodePortAddresses
-  /** Whether the setting includes loopback. `localhostNodePorts` must also be on for NodePorts to be served there. */
+  /**
+   * True if the setting selects all addresses, or has a CIDR whose address is a loopback address. NodePorts are served
+   * on loopback only if kube-proxy's `iptables.localhostNodePorts` setting is also on.
+   */
   readonly includesLoopback: boolean
 }
 
@@ -20,9 +23,11 @@ const all = { 4: '0.0.0.0/0', 6: '::/0' } as const
 const loopback = { 4: '127.0.0.0/8', 6: '::1/128' } as const
 
 /**
- * Resolves the setting for one IP family. A list without a CIDR of that family selects all addresses.
+ * Resolves the setting for one IP family. If the list has no CIDR of that family after its keywords are expanded, all
+ * addresses are selected.
  *
- * @param list - CIDRs and the keywords `primary`, `localhost` and `all`
+ * @param list - the setting: CIDRs and, as of kube-proxy 1.37, the keywords `primary`, `localhost` and `all`. Invalid
+ * entries are ignored.
  * @param nodeIps - the node's IPs; `primary` selects those that are not loopback addresses
  * @param localAddresses - the addresses currently assigned to the node's interfaces
  */
@@ -59,6 +64,7 @@ function expandKeywords(list: readonly string[], nodeIps: readonly Ip[]): readon
       case 'all':
         return [mustParseCidr(all[4]), mustParseCidr(all[6])]
       default: {
+        // The "sloppy" parser accepts leading zeros in IPv4, as in `010.0.0.0/8`.
         const cidr = parseCidrSloppy(entry)
         return cidr === undefined ? [] : [cidr]
       }

@@ -1,6 +1,8 @@
-// Extracts everything that affects rules from a Service, as one `ServicePortInfo` for each port in an IP family.
-// Called by the ruleset builder and the change tracker. Later stages never read the Service itself, so a change that
-// leaves these records equal leaves the rules equal.
+// Extracts from a Service everything that affects kube-proxy's rules, as one `ServicePortInfo` for each port in an IP
+// family. Rules are generated from these records, not from the Service, so a change to the Service that leaves them
+// equal needs no new rules.
+//
+// A comment marked COMPAT describes a behaviour that is kept to match upstream kube-proxy.
 
 import {
   type Cidr,
@@ -36,7 +38,7 @@ export interface ServicePortInfo {
   /** The affinity timeout. Present only with `sessionAffinity: ClientIP`. */
   readonly affinitySeconds?: number
   readonly externalIps: readonly Ip[]
-  /** The load balancer IPs whose `ipMode` is VIP. */
+  /** The load balancer IPs whose `ipMode` is VIP, which is the default. */
   readonly vips: readonly Ip[]
   /** The `loadBalancerSourceRanges` of this family. Empty means no restriction. */
   readonly sourceRanges: readonly Cidr[]
@@ -70,9 +72,12 @@ export function isProxiedService(service: Service): boolean {
 /**
  * Returns the ports of a Service in one IP family, or none if it is not proxied or has no cluster IP in that family.
  *
+ * A Service with an invalid name or cluster IP has no ports. An invalid port, external IP, load balancer IP or source
+ * range is skipped. All of these are reported as problems. Without a report, an invalid node port is ignored, and an
+ * invalid affinity timeout is replaced by the default.
+ *
  * @returns the ports in the order of `spec.ports`, and `IPT_SERVICE_NAME`, `IPT_SERVICE_ADDRESS`, `IPT_SERVICE_PORT` or
- * `IPT_SOURCE_RANGE` problems. A Service with an invalid name or cluster IP has no ports. Other invalid values are
- * skipped; an invalid node port or affinity timeout is not reported.
+ * `IPT_SOURCE_RANGE` problems
  * @see kube-proxy pkg/proxy/serviceport.go
  */
 export function servicePorts(service: Service, options: ServicePortOptions): WithProblems<readonly ServicePortInfo[]> {
@@ -251,8 +256,10 @@ class ServiceParser {
   }
 
   /**
-   * Parses the source ranges and keeps those of the family. An invalid range admits no client, but still makes the
-   * Service restricted. COMPAT: a /0 range removes the restriction (kube-proxy 1.36 pkg/proxy/serviceport.go).
+   * Parses the source ranges and keeps those of the family. An empty result admits every client. So if a range is
+   * invalid and no valid one remains, the result is a range that matches no client.
+   *
+   * COMPAT: a /0 range gives an empty result (kube-proxy 1.36 pkg/proxy/serviceport.go).
    */
   sourceRanges(texts: readonly string[], family: IpFamily): readonly Cidr[] {
     if (texts.length === 0) return none

@@ -1,5 +1,6 @@
 // The result types of the iptables simulator: every path that a packet can take, with its probability and the rules
-// that matched.
+// that matched. The path forks at a random match, such as kube-proxy's choice of an endpoint. It also forks at a match
+// that the simulator cannot evaluate, and the path on which that rule matches records an "assumption".
 
 import type { Packet, PacketState } from '../packet.ts'
 import type { Rule } from '../ruleset/rule.ts'
@@ -8,6 +9,7 @@ import type { TableName } from '../ruleset/ruleset.ts'
 /** A rule that matched the packet, or a chain policy that dropped it. */
 export interface TraceStep {
   readonly table: TableName
+  /** The netfilter hook at which the packet was traversing the table. */
   readonly hook: string
   readonly chain: string
   /** The rule's position in the chain, starting at 1. It is 0 for a policy. */
@@ -37,7 +39,10 @@ export interface Outcome {
   readonly assumptions: readonly string[]
 }
 
-/** The paths that a packet can take. Their probabilities add up to 1, unless there are assumptions or `isCut`. */
+/**
+ * The paths that a packet can take. Their probabilities add up to 1, unless some paths depend on assumptions or were
+ * omitted (`isCut`).
+ */
 export interface Trace {
   readonly packet: Packet
   readonly outcomes: readonly Outcome[]
@@ -45,5 +50,8 @@ export interface Trace {
   readonly isCut: boolean
 }
 
-/** The start of an assumption about an unsupported target. explain.ts recognizes such assumptions by it. */
+/**
+ * The prefix that identifies an assumption about a `-j` target which the simulator does not support. The full text is
+ * "the unmodelled target NAME neither changes nor drops the packet".
+ */
 export const unmodelledTarget = 'the unmodelled target'

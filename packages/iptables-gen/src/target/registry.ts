@@ -22,6 +22,11 @@ export type Target =
   | MarkTarget
   | OpaqueTarget
 
+/**
+ * The definition of each kind of `Target`. `opaqueTarget` keeps the name and arguments of any unsupported target.
+ *
+ * The cast is needed because each definition accepts only its own kind. `targetDefinition` selects it by that kind.
+ */
 export const targets: readonly TargetDefinition<Target>[] = [
   jump,
   returnTarget,

@@ -1,12 +1,14 @@
-// An in-memory model of how `nft -f` changes the `kube-proxy` table, for tests of the transactions that `planNftLoad`
-// prints. It checks that a transaction would be accepted and shows the resulting table. Rules are treated as plain
-// text.
+// An in-memory model of how `nft -f` changes the `kube-proxy` table, for testing generated nft transactions without a
+// kernel. It detects some of the errors that would make a transaction fail, and shows the resulting table. Rules are
+// kept as text, and only the names of the chains, sets and maps that they refer to are checked.
 
 /** The modelled table, by name of chain, set or map. */
 export interface NftLoadModel {
+  /** `hook` is the hook declaration of a base chain, and empty for other chains. */
   readonly chains: Map<string, { readonly hook: string; readonly rules: readonly string[] }>
   /**
-   * The sets and maps. `head` is the definition without the elements, and `elements` has each one's text by its key.
+   * The sets and maps. `head` is the definition without the elements, such as `type ipv4_addr;`. `elements` maps the
+   * key of each element to its full text.
    */
   readonly containers: Map<string, { readonly head: string; readonly elements: Map<string, string> }>
 }
@@ -17,8 +19,8 @@ export function emptyNftLoadModel(): NftLoadModel {
 }
 
 /**
- * Applies one transaction. Throws on the errors that are modelled, such as a reference to a missing chain. The model is
- * then in an undefined state.
+ * Applies one transaction to `model`. Throws on the errors that are modelled, such as a reference to a missing chain.
+ * Unlike the kernel, it does not roll back, so the model must not be used after an error.
  */
 export function applyNftLoad(model: NftLoadModel, text: string): void {
   for (const line of text.split('\n')) if (line !== '') applyLine(model, line)

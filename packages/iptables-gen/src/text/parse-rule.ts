@@ -1,13 +1,13 @@
-// Parses the arguments of one iptables rule into matches and a target, for `parseSave`. It accepts both iptables-save
-// output and iptables-restore input. Unsupported matches and targets are kept as opaque arguments, so the rules of any
-// program can be parsed.
+// Parses the arguments of one iptables rule into matches and a target. It accepts both iptables-save output and
+// iptables-restore input. An unsupported match or target is returned with the kind `opaque` and its unparsed arguments,
+// so the rules of any program can be read.
 
 import type { MatchDefinition, RuleOption } from '../match/define.ts'
 import { type Match, matchOfHeaderOption, matchOfModule } from '../match/registry.ts'
 import { type Rule, rule } from '../ruleset/rule.ts'
 import { type Target, targetOfName } from '../target/registry.ts'
 
-/** Parses the arguments after `-A CHAIN`. `isChain` distinguishes a jump to a chain from an unsupported target. */
+/** Parses the arguments after `-A CHAIN`. `isChain` reports whether a name after `-j` is a chain, not a target. */
 export function parseRuleArguments(given: readonly string[], isChain: (name: string) => boolean): Rule {
   const args = given.includes('!') ? withNegationsFirst(given) : given
   const state: ParserState = { header: [], modules: [], target: undefined }
@@ -41,7 +41,7 @@ interface PendingTarget {
 }
 
 interface ParserState {
-  /** The matches that need no `-m` module, such as `-s` and `-p`. */
+  /** The "header" matches: those that need no `-m` module, such as `-s` and `-p`. */
   readonly header: Match[]
   readonly modules: Module[]
   target: PendingTarget | undefined
@@ -114,9 +114,9 @@ function ownerOfOption(name: string, state: ParserState, isChain: (name: string)
   const knownModule =
     transportModule(name, state) ?? state.modules.findLast((module) => module.definition?.options[name] !== undefined)
   const target = state.target
-  // An option that follows the target belongs to the target, unless a match module knows it: handwritten rules may put
-  // match options last. The exception is `--mask`, which both CONNMARK and `-m recent` have, and which goes to the
-  // target.
+  // An option after the target, with no `-m` in between, normally belongs to the target. But handwritten rules may put
+  // match options last, as in `-p tcp -j ACCEPT --dport 80`, so a module that knows the option takes precedence.
+  // `--mask` still goes to the target, because both `-j CONNMARK` and `-m recent` have an option of that name.
   const followsTarget = target !== undefined && target.modulesBefore === state.modules.length
   const isMatchOption = knownModule !== undefined && name !== '--mask'
   if (followsTarget && !isMatchOption) {
@@ -132,11 +132,13 @@ function ownerOfOption(name: string, state: ParserState, isChain: (name: string)
 const transportOptions = new Set(['--dport', '--sport', '--destination-port', '--source-port', '--syn', '--tcp-flags'])
 
 /**
- * Returns the transport module that an option belongs to, loading it implicitly as `-p tcp --dport` loads `-m tcp`.
- * After `-m multiport`, `--dport` is instead short for `--dports`.
+ * Returns the module of the rule's protocol, such as `-m tcp`, for an option such as `--dport`. Like iptables, it adds
+ * the module if the rule has only `-p tcp`. Returns `undefined` for other options, and if the protocol has no such
+ * module.
  */
 function transportModule(option: string, { header, modules }: ParserState): Module | undefined {
   if (!transportOptions.has(option)) return undefined
+  // After `-m multiport`, `--dport` is an abbreviation of that module's `--dports`.
   if (modules.at(-1)?.name === 'multiport' && option.endsWith('port')) return undefined
   const name = header.find((match) => match.kind === 'protocol')?.protocol ?? ''
   const definition = matchOfModule(name)

@@ -1,6 +1,6 @@
-// Generates the filter rules for Service ports without usable endpoints. Traffic is rejected if the Service has no
-// endpoints at all. It is dropped if a Local traffic policy finds none on this node, so that a load balancer tries
-// another node. registry.ts lists these with the other rule generators.
+// Generates kube-proxy's iptables filter rules for Service ports without usable endpoints. Traffic is rejected if the
+// port has no usable endpoint on any node. It is dropped if there are some, but a Local traffic policy finds none on
+// this node, so that a load balancer tries another node.
 
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
@@ -25,10 +25,12 @@ export const noEndpointsSection: PortSection = (port) => {
     ? []
     : inChain('filter', chainNames.services, blockingRule(port, portInfo.port, toAddress(portInfo.clusterIp)))
   if (endpoints.hasExternal) return toClusterIp
+  // `vips` are the Service's load balancer IPs whose `ipMode` is VIP.
   const toAddresses = [...portInfo.externalIps, ...portInfo.vips].flatMap((ip) =>
     inChain('filter', chainNames.externalServices, blockingRule(port, portInfo.port, toAddress(ip))),
   )
-  // COMPAT: this rule matches every local address, regardless of `nodePortAddresses`.
+  // COMPAT: as in upstream kube-proxy, this rule matches every local address, even if the `nodePortAddresses` setting
+  // limits NodePorts to some of them.
   const toNodePort =
     portInfo.nodePort === undefined
       ? []
@@ -43,6 +45,7 @@ export const noEndpointsSection: PortSection = (port) => {
 function blockingRule(port: PortView, portNumber: number, destination: Match | undefined) {
   const { facts: portInfo, endpoints } = port
   const { protocolMatch, portMatch } = transportMatches(portInfo.protocol, portNumber)
+  // `hasEndpoints` is true if the port has a usable endpoint on any node.
   const reason = endpoints.hasEndpoints ? 'has no local endpoints' : 'has no endpoints'
   const toLocalAddress: Match | undefined =
     destination === undefined ? { kind: 'addr-type', destination: { type: 'LOCAL' } } : undefined
