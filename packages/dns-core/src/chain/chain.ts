@@ -1,5 +1,8 @@
-// Composes the plugins of a server block into one function, which dns-server.ts calls for each query. The chain runs
-// synchronously unless a plugin returns a promise. `explainQuery` traces it through a `ChainObserver`.
+// Composes the plugins of a Corefile server block into one function, which the server calls for each query. The chain
+// runs synchronously unless a plugin returns a promise, so its result is `Eventually<Outcome>`: a value or a promise.
+//
+// A plugin can pass a query on in two ways. It returns the outcome `next` if it has nothing more to do, or it calls
+// `context.next` to get the outcome of the later plugins, which it may then edit.
 
 import { type Eventually, failed, type Outcome } from '../message/outcome.ts'
 import type { Query } from '../message/query.ts'
@@ -15,11 +18,11 @@ export interface NamedPlugin {
 /** The caller's part of a plugin's `Context`. The chain adds `next` and `hasNext`. */
 export type ChainContext = Omit<Context, 'next' | 'hasNext'> & { readonly observe?: ChainObserver | undefined }
 
-/** Is notified before each plugin is called, and when that plugin returns an outcome. */
+/** Traces a query, as `dns explain` does. It is notified before each plugin runs, and when that plugin returns. */
 export interface ChainObserver {
   enter(name: string, query: Query): void
   leave(name: string, outcome: Outcome): void
-  /** Called when an exception ends the chain. `leave` is then not called for the plugins that were running. */
+  /** Reports that an exception ended the chain. The chain itself calls neither this nor `leave` in that case. */
   abort?(cause: unknown): void
 }
 
@@ -34,7 +37,8 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
     if (handler === undefined)
       return failed(rcode.SERVFAIL, `plugin/${handlers.at(-1)?.name ?? 'server'}: no next plugin found`)
     context.observe?.enter(handler.name, query)
-    // Implements `context.next`. Later plugins may return records in wire format only if this plugin can handle them.
+    // Implements `context.next`. Later plugins may return "encoded" records, which are still in DNS wire format, only
+    // if this plugin can handle them.
     const callLaterPlugins = (nextQuery: Query): Eventually<Outcome> =>
       runFrom(index + 1, nextQuery, handler.plugin.acceptsEncoded ? context : withoutEncoded(context))
     const { lookup, server, metadata, answeredBy, acceptsEncoded = false } = context
@@ -50,8 +54,9 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
     }
     const outcome = handler.plugin.handle?.(query, pluginContext) ?? failed(rcode.SERVFAIL)
     if (!(outcome instanceof Promise)) return afterPlugin(index, query, context, outcome)
-    // Every `then` costs memory while a forwarded query waits. A wrapper plugin only passes on the outcome of later
-    // plugins, which `afterPlugin` has already handled, so it needs no `then` unless an observer must be notified.
+    // A plugin with `isWrapper` always calls `context.next` and returns that outcome, possibly edited. `afterPlugin`
+    // has then already run for the plugin that answered, and only an observer needs it to run again. Omitting the
+    // `then` saves memory while a forwarded query waits.
     if (handler.plugin.isWrapper && context.observe === undefined) return outcome
     return outcome.then((value) => afterPlugin(index, query, context, value))
   }
@@ -60,7 +65,7 @@ export function composeChain(plugins: readonly NamedPlugin[]): PluginChain {
     const { name } = handlers[index] as NamedPlugin
     context.observe?.leave(name, outcome)
     if (outcome.kind === 'next') return runFrom(index + 1, query, context)
-    // The innermost plugin returns first, so it is the one recorded as having answered.
+    // Record only the first plugin to return. The plugins that reached it through `context.next` return after it.
     if (context.answeredBy.plugin === '') context.answeredBy.plugin = name
     return outcome
   }

@@ -23,8 +23,8 @@ export interface CorefileSurroundings {
 export const noSurroundings: CorefileSurroundings = { environment: () => undefined, files: { read: () => [] } }
 
 /**
- * Parses a Corefile. Problems (`DNS_COREFILE_SYNTAX`) carry file and line; the blocks before a broken one are still
- * returned.
+ * Parses a Corefile. A syntax problem carries its file and line. Parsing stops at the first one, and what was read up
+ * to that point is still returned, so the last block may be incomplete.
  */
 export function parseCorefile(
   text: string,
@@ -40,7 +40,7 @@ export function parseCorefile(
   return { blocks: blocks.filter((block) => block.keys.length > 0), problems }
 }
 
-/** A cursor over the tokens of a Corefile. It stops at the first problem. */
+/** A cursor over the tokens of a Corefile. Only the first problem is recorded, and `isAtEnd` is true from then on. */
 class TokenReader {
   private at = 0
   private readonly tokens: readonly Token[]
@@ -63,7 +63,7 @@ class TokenReader {
     return this.tokens[this.at++]
   }
 
-  /** Returns the token that was taken most recently. */
+  /** Returns the token that was taken most recently, or an empty placeholder if none has been taken. */
   last(): DirectiveToken {
     return this.tokens[Math.min(this.at, this.tokens.length) - 1] ?? { text: '', file: '', line: 1 }
   }
@@ -73,7 +73,7 @@ class TokenReader {
   }
 }
 
-/** Reads a server block: its addresses (keys), and then its directives. */
+/** Reads a server block: its addresses, such as `example.org:53`, which CoreDNS calls keys, and then its directives. */
 function readBlock(reader: TokenReader): CorefileBlock {
   const keys: DirectiveToken[] = []
   let endsWithComma = false
@@ -120,6 +120,7 @@ function readDirectives(reader: TokenReader, enclosing: 'server block' | 'direct
       reader.take()
       return directives
     }
+    // Tokens remain here, so `isAtEnd` means that a problem has been reported.
     if (reader.isAtEnd()) return directives
     directives.push(readDirective(reader, depth))
   }
@@ -128,6 +129,7 @@ function readDirectives(reader: TokenReader, enclosing: 'server block' | 'direct
 /** Bounds the recursion, so that deeply nested braces cannot overflow the stack. */
 const maxDepth = 2500
 
+/** Reads a directive: its name, the arguments on the same line, and its block if it has one. */
 function readDirective(reader: TokenReader, depth: number): Directive {
   const name = reader.take() ?? reader.last()
   const args: DirectiveToken[] = []

@@ -1,5 +1,5 @@
-// Validates the `watch` option of a custom plugin, and resolves its kinds to API resources (group, versions and plural)
-// for define-plugin.ts.
+// Validates the `watch` option of a custom DNS plugin, which lists the Kubernetes kinds that the plugin reads, such as
+// `['ConfigMap']`. Each kind is resolved to an API resource: its group, versions and plural.
 
 import { parseSelector, snapshotKinds } from '@kubewire/kube-model'
 import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -7,8 +7,8 @@ import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
  * A kind to watch: either its name, such as `ConfigMap`, or an object that adds a namespace or selector. In the object,
- * `trim` reduces what is stored of each watched object, and `onlyFor` runs the watch only while an object of another
- * watched kind meets a condition.
+ * `trim` removes unneeded fields from each object before it is stored, and `onlyFor: { kind, when }` runs the watch
+ * only while some object of another watched kind satisfies `when`.
  */
 export type PluginWatch =
   | string
@@ -23,7 +23,7 @@ export type PluginWatch =
       readonly plural?: string
     } & Pick<WatchedResource, 'trim' | 'onlyFor'>)
 
-/** The kinds that can be watched by name alone, with their API groups. */
+/** The kinds that can be watched by name alone, with their API groups. `''` is the core group. */
 const apiGroups: { readonly [kind: string]: string } = {
   ConfigMap: '',
   Namespace: '',
@@ -73,8 +73,8 @@ export function unknownWatchKeys(watches: readonly PluginWatch[]): readonly stri
 }
 
 /**
- * Returns the field of a cluster snapshot that lists a resource's objects, such as `services`, or `undefined` if there
- * is none.
+ * Returns the camel-case plural of a kind, such as `configMaps`. A `ClusterSnapshot`, which holds a cluster's objects,
+ * lists them under that name. Returns `undefined` if the kind and group are not in `apiGroups`.
  */
 export function collectionNameOf({ kind, group }: Pick<WatchedResource, 'kind' | 'group'>): string | undefined {
   const names: { readonly [kind: string]: string } = { ...snapshotKinds, ...gatewayKinds }
@@ -98,7 +98,7 @@ function resourceOf(watch: PluginWatch): WatchedResource {
     const known = Object.keys(apiGroups).join(', ')
     throw new Error(`expected one of ${known}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
   }
-  // For the built-in kinds, the snapshot's field name in lower case is also the plural in API paths.
+  // API paths use the plural in lower case: `configMaps` becomes `configmaps`.
   const name = collectionNameOf({ kind, group }) ?? ''
   return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: name.toLowerCase() }
 }

@@ -2,13 +2,15 @@
 // repeated query without decoding it or running the plugin chain. The daemon has one for each listener.
 //
 // Responses come from two plugins. Each is stored with an *eviction key*, which says what it depends on:
-// - The kubernetes plugin. The key is a string such as `NAMESPACE/SERVICE`, and the response is reused until that
-//   object changes or the TTL ends.
-// - The cache plugin. The key is the cache's `ResendPermit` (`answer.repeat`), which says how long it may be reused.
+// - The kubernetes plugin ("cluster" responses). The key is a string such as `NAMESPACE/SERVICE`, and the response is
+//   reused until that object changes or the TTL ends.
+// - The cache plugin ("cached" responses). The key is a `ResendPermit`, the cache's permission to send the response
+//   again until it is withdrawn. It arrives in `answer.repeat`.
 //
-// `answer.facts` describes the listener, zone and view that handled a query. Its `hot` is set if the kubernetes
-// plugin's responses may be stored, and its `cached` if the cache plugin's may. In both, `skipped` represents the
-// plugins that a stored response bypasses, such as `log` and `rewrite`.
+// An `Answer` is the result of the plugin chain. Its `facts` describe the server block that handled the query:
+// - `facts.hot` is set if the kubernetes plugin's responses may be stored.
+// - `facts.cached` is set if the cache plugin's responses may be stored.
+// Each has a member `skipped`, which represents the plugins that a stored response bypasses, such as `rewrite`.
 
 import { coveringAncestorOf } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendPermit, ServerFacts, SkippedPlugins } from '../chain/plugin.ts'
@@ -124,6 +126,7 @@ export class HotAnswers {
     if (!readRawQuestion(bytes, length, question)) return 0
     const entry = this.find(bytes, question.hash, headerBytes) ?? this.findAncestor(bytes)
     if (entry === undefined) return 0
+    // The `autopath` plugin answers according to the client's search path, so its responses carry a condition.
     const { condition } = entry
     if (condition !== undefined) {
       const isValidForClient = sender !== undefined && condition.holdsFor(sender.client())
@@ -132,14 +135,14 @@ export class HotAnswers {
     // Apply the limit of the `bufsize` plugin. The response's OPT record advertises this size too.
     question.udpSize = Math.min(question.udpSize, entry.maxUdpBytes)
     let limit = isDatagram ? Math.max(minUdpBytes, question.udpSize) : maxMessageBytes
-    // A cached response is stored uncompressed. If it would be fragmented, leave it to the normal path, which
-    // compresses it.
+    // A response of the cache plugin is stored without name compression. If IP would fragment the datagram, leave the
+    // query to the plugin chain, whose response is compressed.
     if (isDatagram && entry.resendPermit !== undefined) limit = Math.min(limit, fragmentBytes[family])
     const written = writeResponse(entry, bytes, question, limit, out)
     // A negative length means that the entry has expired.
     if (written < 0) this.table.delete(entry)
     if (written <= 0) return 0
-    condition?.count() // Updates the metrics of `autopath`, which set the condition.
+    condition?.count() // Updates the metrics of `autopath`.
     this.logger = entry.logger
     this.answered = entry.group
     this.isDnssecOk = question.dnssecOk
@@ -178,6 +181,7 @@ export class HotAnswers {
 
   /** Finds an NXDOMAIN entry that covers the subtree of an ancestor of the queried name. */
   private findAncestor(bytes: Uint8Array): ResponseEntry | undefined {
+    // Each step skips one label and its length byte. `depth` is the number of labels that remain.
     let start = headerBytes
     for (let depth = this.question.labelCount - 1; depth > 0; depth--) {
       start += (bytes[start] as number) + 1
@@ -213,9 +217,9 @@ export class HotAnswers {
     const { reply, facts: serverInfo, repeat: resendPermit } = answer
     if (serverInfo.cached === undefined || resendPermit === undefined) return
     const name = foldName(query.name)
-    // `needsCondition` is set if `autopath` precedes the cache. A response is then stored only with a `condition` on
-    // the clients that may get it. The CNAME that `autopath` adds copies the question's letter case, so it is learned
-    // only from a lower-case question.
+    // `needsCondition` is set if `autopath` may change the cache's replies. Such a response is stored only if it has a
+    // `condition`, which says which clients may get it. The question must also be in lower case, because the CNAME that
+    // `autopath` adds copies its letter case.
     if (serverInfo.cached.needsCondition && (answer.condition === undefined || name !== query.name)) return
     if (this.seenNames?.add(name, query.type) === 'new') return
     // A stored response can imitate the shuffling of `loadbalance` only by rotating its addresses.
@@ -234,7 +238,7 @@ export class HotAnswers {
     const { reply, facts: serverInfo, condition } = answer
     const isCluster = typeof evictionKey === 'string'
     const source = isCluster ? serverInfo.hot : serverInfo.cached
-    // A response must not bypass a plugin that acts on this query.
+    // A stored response bypasses the `skipped` plugins, so store it only if they leave this query alone.
     if (source === undefined || source.skipped?.ignores(query) === false) return
     const logger = source.skipped?.loggerFor(query, reply)
     if (logger !== undefined && !this.options.callsLogger) return

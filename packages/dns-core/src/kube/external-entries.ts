@@ -1,9 +1,8 @@
 // Resolves names to the external addresses of Services, and builds their records, for the k8s_external plugin (CoreDNS
-// plugin/kubernetes/external.go). `recordFamily` classifies a host as `A`, `AAAA`, or `name` if it is not an IP
-// address. COMPAT marks behaviour that exists only to match CoreDNS.
+// plugin/kubernetes/external.go). COMPAT marks behaviour that exists only to match CoreDNS.
 //
 // A name is first resolved to "entries", one for each host and port. The records of the queried type are then built
-// from those.
+// from those. A host is an IP address or a load balancer's host name: `recordFamily` returns `A`, `AAAA` or `name`.
 
 import { absoluteName, joinName, labelsOf, type Name } from '../message/name.ts'
 import { addressRecord, type DnsRecord, nameRecord, srvRecord } from '../message/record.ts'
@@ -23,10 +22,13 @@ export interface ExternalEntry {
   readonly target: Name
 }
 
-/** The cluster index and the settings that a lookup uses. `hasHeadless` is the plugin's `headless` option. */
+/** The data and settings that a lookup uses. */
 export interface ExternalSource {
+  /** The cluster's namespaces, Services and EndpointSlices. */
   readonly index: ZoneIndex
+  /** The settings of the kubernetes plugin in the same server block. */
   readonly options: ZoneOptions
+  /** Whether k8s_external has the `headless` option. */
   readonly hasHeadless: boolean
   /** The TTL of address records. COMPAT: other records use the TTL of the kubernetes plugin. */
   readonly ttlSeconds: number
@@ -34,7 +36,7 @@ export interface ExternalSource {
 
 /**
  * Looks up a name of the form `[ENDPOINT.|_PORT._PROTO.]SERVICE.NAMESPACE.ZONE`. Returns `undefined` if it does not
- * exist.
+ * exist, and an empty list for `NAMESPACE.ZONE`, which exists but has no records.
  */
 export function externalEntries(source: ExternalSource, name: Name, zone: Name): readonly ExternalEntry[] | undefined {
   const { index, options } = source
@@ -42,7 +44,6 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   const [namespace = '', serviceName, ...prefixLabels] = labels.toReversed()
   // A namespace is exposed if it exists and the kubernetes plugin is configured to serve it.
   if (!isExposed(index, options, namespace)) return undefined
-  // The name of a namespace exists, but has no records.
   if (serviceName === undefined) return []
   const service = index.service(namespace, serviceName)
   if (service === undefined || prefixLabels.length > 2) return undefined
@@ -61,7 +62,10 @@ export function externalEntries(source: ExternalSource, name: Name, zone: Name):
   return entries.length === 0 ? undefined : entries
 }
 
-/** Parses the labels before a Service name, given from right to left: an endpoint, or else a protocol and a port. */
+/**
+ * Parses the labels before a Service name, given from right to left. One label is an endpoint, as in `['web-0']`. Two
+ * are a protocol and a port, as in `['_tcp', '_http']`. A leading underscore is optional on every label.
+ */
 function parsePrefix(labels: readonly string[]): { endpoint?: string; protocol?: string; port?: string } {
   const [first = '', second] = labels.map((label) => label.replace(/^_/, ''))
   return second === undefined ? { endpoint: first } : { protocol: first, port: second }
@@ -130,8 +134,8 @@ export function externalAliases(
 }
 
 /**
- * Returns the SRV records of the entries without duplicates, and their glue records. `hosts` lists the targets that the
- * caller must still resolve.
+ * Returns the SRV records of the entries without duplicates (`answer`), and the address records of their targets
+ * (`additional`). `hosts` lists the targets that are load balancer host names, which the caller must still resolve.
  */
 export function externalSrvRecords(
   source: ExternalSource,

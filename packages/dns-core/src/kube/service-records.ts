@@ -1,7 +1,10 @@
 // Resolves the name of a Service, endpoint or port to hosts and ports, from which lookup.ts builds records
 // (findServices in CoreDNS plugin/kubernetes/kubernetes.go). Each host and port is an "entry", and its `target` is the
-// name to which an SRV record points. In a `ServiceRequest`, the parsed query name, an absent part is an empty string.
-// The result `missing` means NXDOMAIN.
+// name to which an SRV record points. The result `missing` means NXDOMAIN, and `foundOrMissing` returns it for an empty
+// list. COMPAT marks behaviour that exists only to match CoreDNS.
+//
+// A `ServiceRequest` is the parsed query name, such as `_PORT._PROTOCOL.SERVICE.NAMESPACE.svc.ZONE` or
+// `ENDPOINT.SERVICE.NAMESPACE.svc.ZONE`. A port, protocol or endpoint that the name omits is an empty string.
 
 import type { Name } from '../message/name.ts'
 import { joinName } from '../message/name.ts'
@@ -25,11 +28,13 @@ export function serviceEntries(
   queryZone: Name,
 ): EntryLookup {
   const { namespace, service: name } = request
+  // A multi-cluster zone serves ServiceImports instead of the cluster's own Services.
   const isMulticluster = isMulticlusterZone(options, zone)
   const service = isMulticluster ? index.imported(namespace, name) : index.service(namespace, name)
   if (service === undefined) return missing
   const target = serviceTarget(service, queryZone)
   const slices = isMulticluster ? index.importedSlices(namespace, name) : index.slices(namespace, name)
+  // `zonal` is set if the name asks for the endpoints in one topology zone.
   if (request.zonal !== undefined) return zonalEntries(service, [...slices], request.zonal, options, target)
   // With `ignore empty_service`, a Service that has a cluster IP but no ready endpoints does not exist.
   if (options.ignoresEmptyServices && service.kind === 'clusterIP' && hasNoEndpoints(slices)) return missing
@@ -86,7 +91,8 @@ function endpointEntries(slice: ClusterSlice, request: ServiceRequest, naming: E
 
 /**
  * Answers a query for `TOPOLOGY_ZONE.pin._zone.SERVICE…` or `TOPOLOGY_ZONE.prefer._zone.SERVICE…` with a headless
- * Service's endpoints in that topology zone. If there are none, `prefer` falls back to all endpoints.
+ * Service's endpoints in that topology zone. If there are none, `prefer` falls back to all endpoints, while `pin`
+ * returns an empty list, so that the name exists without records. Other Services have no such names.
  */
 function zonalEntries(
   service: ClusterService,

@@ -42,9 +42,9 @@ export interface Query {
   readonly local: PeerAddress
   /** The size of the message for logs and metrics, uncompressed and without any bytes after its last record. */
   readonly sizeBytes: number
-  /** The serial of an IXFR query (RFC 1995 §3). */
+  /** In an incremental zone transfer (IXFR) query, the SOA serial that the client already has (RFC 1995 §3). */
   readonly ixfrSerial?: number
-  /** For an internal lookup, the number of CNAMEs that led to it. It is used to detect loops. */
+  /** If the server made this query itself to follow a CNAME, the number of CNAMEs so far, to detect loops. */
   readonly aliasSteps?: number
 }
 
@@ -58,7 +58,7 @@ export function queryOf(name: Name, type: number, extra: Partial<Query> = {}): Q
     authenticData: false,
     name: absoluteName(name),
     type,
-    class: 1,
+    class: 1, // IN
     transport: 'udp',
     client: { address: '192.0.2.1', port: 53000 },
     local: { address: '192.0.2.53', port: 53 },

@@ -18,11 +18,13 @@ export const any: PluginDefinition<null> = definePlugin({
       if (query.type !== rrType.ANY) return next
       const strings = ['ANY obsoleted', 'See RFC 8482']
       const data = { kind: 'text', strings } as const
+      // The TTL is the number of the RFC.
       const answer = [{ name: query.name, type: rrType.HINFO, class: rrClass.IN, ttlSeconds: 8482, data }]
       return replied({ ...emptyReply, answer })
     },
-    // Other query types pass unchanged (`isTransparent`), whatever the name (`treatsAlike`), so the server may bypass
-    // this plugin with pre-encoded responses.
+    // The server may answer a repeated query from a stored response, without running the plugins. These two members say
+    // that this plugin is safe to bypass: it never edits the replies of later plugins (`isTransparent`), and it handles
+    // all names in the same way (`treatsAlike`).
     isTransparent: true,
     treatsAlike: () => true,
   }),

@@ -1,5 +1,6 @@
 // The `k8s_external` plugin: resolves `SERVICE.NAMESPACE.ZONE` to a Service's external and load balancer addresses
-// (CoreDNS plugin/k8s_external). It reads the index of the kubernetes plugin in the same server block.
+// (CoreDNS plugin/k8s_external). It has no watches of its own, and reads the cluster's objects from the `index` of the
+// kubernetes plugin in the same server block. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import type { Context, Plugin } from '../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
@@ -62,6 +63,7 @@ export const k8sExternal: PluginDefinition<ExternalConfig> = definePlugin({
   create: createExternal,
 })
 
+/** Reads the settings. If the directive or an option is repeated, the last one wins, but `fallthrough` zones add up. */
 function configureExternal(input: ConfigureInput): ExternalConfig {
   const lines = input.directives.flatMap((directive) => directive.block ?? [])
   const last = (name: string): Directive | undefined => lines.filter((line) => line.name.text === name).pop()
@@ -102,6 +104,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
       const { hasHeadless, ttlSeconds } = config
       source = { index: kubernetes.index, options: kubernetes.config.options, hasHeadless, ttlSeconds }
     },
+    // The server refuses to start if this returns a message.
     get startError() {
       return source === undefined ? 'kubernetes plugin not loaded' : undefined
     },
@@ -115,7 +118,7 @@ function createExternal(config: ExternalConfig, ports: Ports): ExternalPlugin {
         return nameServerReply(config, query, name, zone, soa, serverAddresses(source))
       return serviceReply(source, config, query, name, zone, soa, context)
     },
-    // COMPAT: an IXFR client whose serial is newer than the zone's counts as up to date.
+    // COMPAT: in an incremental zone transfer (IXFR), a client with a newer serial than the zone's is up to date.
     takesLaterSerials: true,
     transfer(zone) {
       if (source === undefined || !config.zones.includes(zone)) return undefined
@@ -144,6 +147,7 @@ function soaOf({ index }: ExternalSource, { nameServerLabel, ttlSeconds }: Exter
   return { name: zone, type: rrType.SOA, class: rrClass.IN, ttlSeconds, data }
 }
 
+/** Returns the reply for a name that exists without records of the queried type: only the SOA, as authority. */
 function nodata(soa: DnsRecord): Reply {
   return authoritativeReply([], [], [soa])
 }
@@ -164,6 +168,7 @@ function apexReply(
   if (query.type === rrType.SOA) return replied(authoritativeReply([soa]))
   if (query.type !== rrType.NS) return replied(nodata(soa))
   const server = joinName(`ns1.${nameServerLabel}`, zone)
+  // The name server's address records use `query.name`, which is the zone in the letter case of the query.
   const glue = addresses.map((address) =>
     addressRecord(joinName(`ns1.${nameServerLabel}`, query.name), ttlSeconds, address),
   )
@@ -191,6 +196,7 @@ function nameServerReply(
   return replied(answer.length === 0 ? nodata(soa) : authoritativeReply(answer))
 }
 
+/** Answers a query for a Service name, or a PTR query for an external address. */
 function serviceReply(
   source: ExternalSource,
   config: ExternalConfig,
@@ -240,7 +246,10 @@ function recordsReply(
   }
 }
 
-/** Resolves every combination of name and type through the server, sequentially. */
+/**
+ * Resolves every combination of name and type through the server, one after another. `Eventually` is a value or a
+ * promise, and `whenReady` chains like `then` but stays synchronous for a value. A dropped query gives `undefined`.
+ */
 function lookUpAll(
   names: readonly Name[],
   types: readonly number[],

@@ -1,5 +1,7 @@
 // Implements the `toAnswer` matcher for vitest and jest. The expectation is validated before the query is sent, so a
 // typo throws even under `.not`.
+//
+//   await expect(dns).toAnswer('api.shop.svc.cluster.local. A', 'svc/shop/api')
 
 import { quoteFound } from '@kubewire/kube-model'
 import type { MatchResult } from '@kubewire/kube-model/internal'
@@ -23,9 +25,9 @@ export interface DnsUnderTest {
    */
   addressesOf?(name: string): readonly string[]
   /**
-   * Returns the reason why a real cluster might answer differently, if that could change the assertion's result.
-   * `isMet` says whether the reply matched the expectation. `namesObject` says whether the expectation was the name of
-   * an object, such as `svc/shop/api`.
+   * Returns a reason to distrust the simulated answer: a real cluster might answer differently, in a way that changes
+   * the assertion's result. `toAnswer` then throws. `isMet` says whether the reply matched the expectation, and
+   * `namesObject` whether the expectation was the name of an object, such as `svc/shop/api`.
    */
   doubtAbout?(
     question: string,
@@ -115,7 +117,8 @@ function validateExpected(reply: ExpectedReply): ExpectedReply {
   const isWellTyped = fields.every(
     ([key, value]) => fieldTypes[key] === (Array.isArray(value) ? 'array' : typeof value),
   )
-  // `ordered` and `serial` alone would assert nothing.
+  // Reject an expectation that asserts nothing. `ordered` only says how to compare `answer`, and `serial` compares with
+  // an earlier reply, which this matcher does not have.
   if (!isWellTyped || fields.every(([key]) => key === 'ordered' || key === 'serial'))
     throw new Error(
       `expected records, or an object with ${Object.keys(fieldTypes).join(', ')}, found ${quoteFound(reply)}`,

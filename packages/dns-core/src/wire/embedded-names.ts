@@ -1,5 +1,6 @@
-// Decompresses the names inside record data that decode-message.ts otherwise keeps as opaque bytes. An upstream may
-// compress them (RFC 3597 §4), and its pointers would be invalid in another message.
+// Decompresses the names inside the data of DNS records that the decoder otherwise keeps as opaque bytes. An upstream
+// server may compress such names (RFC 3597 §4). A compression pointer is an offset into the upstream's message, so it
+// would be invalid once the record is copied to another message.
 
 import { writeName } from './compress.ts'
 import { maxNameBytes } from './layout.ts'
@@ -23,7 +24,10 @@ const layouts: ReadonlyMap<number, { readonly prefixBytes: number; readonly name
   [47, { prefixBytes: 0, nameCount: 1 }], // NSEC
 ])
 
-/** Copies the record data from `start` to `end` with its names decompressed. Returns `undefined` if it is malformed. */
+/**
+ * Copies the record data between `start` and `end` of the whole message `bytes`, with its names decompressed. Returns
+ * `undefined` if it is malformed. The data of a type that is not in `layouts` is copied unchecked.
+ */
 export function decompressRecordData(
   bytes: Uint8Array,
   start: number,
@@ -35,14 +39,15 @@ export function decompressRecordData(
   if (start + layout.prefixBytes > end) return undefined
   const out = new Uint8Array(end - start + layout.nameCount * maxNameBytes)
   out.set(bytes.subarray(start, start + layout.prefixBytes))
-  let [from, to] = [start + layout.prefixBytes, layout.prefixBytes]
+  let [readAt, writeAt] = [start + layout.prefixBytes, layout.prefixBytes]
   for (let i = 0; i < layout.nameCount; i++) {
-    const embedded = readName(bytes, from)
+    const embedded = readName(bytes, readAt)
     if (embedded === undefined || embedded.end > end) return undefined
-    to = writeName(out, to, out.length, embedded.name, undefined, false)
-    if (to < 0) return undefined
-    from = embedded.end
+    // The last two arguments turn compression off. The result is the offset after the name, or negative on failure.
+    writeAt = writeName(out, writeAt, out.length, embedded.name, undefined, false)
+    if (writeAt < 0) return undefined
+    readAt = embedded.end
   }
-  out.set(bytes.subarray(from, end), to)
-  return out.slice(0, to + end - from)
+  out.set(bytes.subarray(readAt, end), writeAt)
+  return out.slice(0, writeAt + end - readAt)
 }

@@ -23,7 +23,10 @@ const parameterNames = [
   'ohttp',
 ] as const
 
-/** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
+/**
+ * Converts the tokens after the record type to record data in wire format. Returns `undefined` if they are invalid.
+ * `toAbsolute` resolves the target name against the zone's origin.
+ */
 export function parseBindingText(
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
@@ -70,6 +73,7 @@ function keyNumber(key: string): number | undefined {
   return number === undefined || Number(number) > 65_534 ? undefined : Number(number)
 }
 
+/** Returns the wire format of a parameter's value, or `undefined` if the value is invalid. */
 function encodeParameter(key: number, value: string | undefined): Uint8Array | undefined {
   const items = (value ?? '').split(',')
   switch (parameterNames[key]) {
@@ -102,6 +106,7 @@ function encodeParameter(key: number, value: string | undefined): Uint8Array | u
   }
 }
 
+/** Packs addresses of `size` bytes each: 4 for IPv4, 16 for IPv6. An IPv4-mapped IPv6 address counts as IPv4. */
 function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | undefined {
   const out = new Uint8Array(items.length * size)
   for (const [i, item] of items.entries()) {
@@ -115,8 +120,12 @@ function encodeAddresses(items: readonly string[], size: 4 | 16): Uint8Array | u
   return out
 }
 
-/** Formats record data as text. Returns `undefined` if it is malformed. */
+/**
+ * Formats record data as text. Returns `undefined` if the target name is invalid or a parameter is cut short. The
+ * values of the parameters are not validated.
+ */
 export function printBindingText(bytes: Uint8Array): string | undefined {
+  // The target follows the 2-byte priority, and has at least one byte.
   const target = bytes.length < 3 ? undefined : readName(bytes, 2)
   if (target === undefined) return undefined
   const tokens = [String(readUint16(bytes, 0)), target.name]
@@ -171,6 +180,7 @@ function addressText(address: string): string {
   return parseIp(address) === undefined ? '' : address
 }
 
+/** Reads the protocol identifiers of `alpn`, each of which follows a length byte, and escapes them as text. */
 function alpnIdentifiers(bytes: Buffer): string[] {
   const ids: string[] = []
   let at = 0

@@ -1,5 +1,6 @@
 // Reads the records of a zone file in order, for zone-data.ts, and applies `$ORIGIN`, `$TTL`, `$INCLUDE` and
-// `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4). Defaults and syntax errors are those of miekg/dns scan.go.
+// `$GENERATE` (RFC 1035 §5.1, RFC 2308 §4). Defaults and syntax errors are those of miekg/dns (scan.go), the library
+// with which CoreDNS parses zone files. COMPAT marks behaviour that exists only to match it.
 
 import { foldName, type Name } from '../message/name.ts'
 import type { DnsRecord } from '../message/record.ts'
@@ -42,13 +43,16 @@ export function readZoneRecords(text: string, fileName: string, origin: Name, re
   )
 }
 
+/** Reads the records of a zone file, of an included file, or of the lines that a `$GENERATE` produced. */
 function readText(text: string, state: ParserState, readFile: ReadZoneFile): ZoneRecords {
   const { fileName, counts } = state
+  // Estimate the output of all `$GENERATE` directives first, so that an oversized text is rejected before it expands.
   counts.generated += countGenerated(text)
   if (counts.generated > maxGenerated)
     return { error: `${fileName}: dns: $GENERATE makes more than ${maxGenerated} records` }
   let { origin, ttlSeconds } = state
   let hasTtlDirective = false
+  // The name of the previous record. An indented line has no name of its own, and uses this one.
   let owner = origin
   const records: DnsRecord[] = []
   for (const line of splitZoneText(text)) {
@@ -95,6 +99,7 @@ function readText(text: string, state: ParserState, readFile: ReadZoneFile): Zon
   return { records }
 }
 
+/** Reads the records of `$INCLUDE FILE [ORIGIN]`. A relative path starts at the directory of the including file. */
 function includedRecords(
   { tokens }: ZoneLine,
   state: ParserState,
@@ -114,6 +119,7 @@ function includedRecords(
   return readText(text, { ...state, fileName: path, origin: foldName(name), depth: state.depth + 1 }, readFile)
 }
 
+/** Reads the records of `$GENERATE RANGE TEMPLATE`, such as `$GENERATE 1-9 host$ A 192.0.2.$`. */
 function generatedRecords(
   { tokens }: ZoneLine,
   state: ParserState,

@@ -1,5 +1,6 @@
 // The code that the `file` and `auto` plugins share: loading and reloading zone files, and answering queries and
-// transfers from them.
+// zone transfers from them. `Ports` is the plugins' interface for files, logs and metrics. COMPAT marks behaviour that
+// exists only to match CoreDNS.
 
 import type { Plugin } from '../../chain/plugin.ts'
 import type { ConfigureInput, PropertySpec } from '../../chain/plugin-definition.ts'
@@ -19,7 +20,7 @@ import { fallsThrough, parseDurationOrError } from '../shared/zone-arguments.ts'
 /** How often zone files are checked for changes if the Corefile has no `reload` line. */
 export const defaultReloadMs = 60_000
 
-/** The properties that both plugins have. */
+/** The options that both plugins accept in their Corefile block. `min` and `max` limit the number of arguments. */
 export const zoneFileProperties: { readonly [name: string]: PropertySpec } = {
   reload: {
     min: 0,
@@ -63,7 +64,8 @@ export function reloadInterval(input: ConfigureInput, lines: readonly Directive[
   }
   const parsed = parseDurationOrError(token.text)
   if (typeof parsed === 'number' && parsed >= 0) return parsed
-  // COMPAT: the message has a second plugin prefix, which is `plugin/file` even in `auto`.
+  // `parsed` is a negative duration or an error message. COMPAT: `failPlain` already adds the prefix `plugin/NAME: `,
+  // but the message has a second one, which is `plugin/file` even in `auto`.
   input.failPlain(`plugin/file: ${typeof parsed === 'number' ? 'invalid duration' : parsed}`)
   return defaultMs
 }
@@ -130,8 +132,8 @@ export function serveZones(
       // Transfers are served by the `transfer` plugin, which calls the `transfer` method below.
       if (query.type === rrType.AXFR || query.type === rrType.IXFR) return failed(rcode.REFUSED)
       // A query that arose from following too many CNAMEs fails, unless it asks for the zone's own SOA or NS records.
-      const isApex = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
-      if (!isApex && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
+      const asksForApexSoaOrNs = name === zoneName && (query.type === rrType.SOA || query.type === rrType.NS)
+      if (!asksForApexSoaOrNs && hasTooManyAliases(query)) return failed(rcode.SERVFAIL)
       const lookupExternal = (target: Name) => context.lookup(followingAlias(query, target))
       const dnssecOk = query.edns?.dnssecOk ?? false
       const zoneQuery = { zone: zone.data, type: query.type, dnssecOk, external: lookupExternal }
@@ -148,7 +150,8 @@ export function serveZones(
 
 function outcomeOf(result: ZoneResult, fallthrough: readonly Name[], name: Name): Outcome {
   const isEmpty = result.answer.length === 0
-  // As in CoreDNS, `fallthrough` applies to NXDOMAIN and to an empty success, but not to NODATA.
+  // As in CoreDNS, `fallthrough` applies to NXDOMAIN and to a `success` without answers, which is the result for a name
+  // that only has names below it. It does not apply to a `nodata` result.
   const mayFallThrough = isEmpty && (result.kind === 'nxdomain' || result.kind === 'success')
   if (mayFallThrough && fallsThrough(fallthrough, name)) return next
   if (result.kind === 'servfail' && isEmpty) return failed(rcode.SERVFAIL)

@@ -12,7 +12,7 @@ import { createWeights, type WeightedSource, weightedSource } from './loadbalanc
 interface LoadbalanceConfig {
   /** Addresses inside these prefixes come first, in the order of the prefixes. Ignored if `weighted` is set. */
   readonly preferred: readonly Cidr[]
-  /** Set if the policy is `weighted`. */
+  /** The settings of the weight file. Set only if the policy is `weighted`. */
   readonly weighted?: WeightedSource
 }
 
@@ -40,18 +40,20 @@ export const loadbalance: PluginDefinition<LoadbalanceConfig> = definePlugin({
     }
     const isRoundRobin = weighted === undefined && preferred.length === 0
     return {
-      // `isTransparent` lets the server resend stored ("pre-encoded") responses without calling this plugin, and
-      // `acceptsEncoded` lets later plugins return records in wire format. Encoded addresses can only be rotated. That
-      // is enough for round robin, but not for `weighted` or `prefer`.
+      // Two optimizations keep records in wire format ("encoded"), where addresses can be rotated but not sorted. That
+      // is enough for round robin, but not for `weighted` or `prefer`:
+      // - `isTransparent` lets the server answer a repeated query from a stored response, without calling this plugin.
+      // - `acceptsEncoded` lets later plugins return encoded records to this one.
       isTransparent: isRoundRobin,
       acceptsEncoded: isRoundRobin,
       isWrapper: true, // `handle` always calls the later plugins.
-      // No name is handled specially, so one pre-encoded NXDOMAIN may cover all names below any suffix.
+      // This plugin handles all names in the same way, so the server may reuse one stored NXDOMAIN for a whole subtree.
       treatsAlike: () => true,
       startError: weights?.startError,
       close: () => weights?.close(),
       handle(query, context) {
         return editReply(context.next(query), (reply) => {
+          // Errors and zone transfers are left as they are.
           if (reply.rcode !== rcode.NOERROR || query.type === rrType.AXFR || query.type === rrType.IXFR) return reply
           const { encoded } = reply
           // The records are still in wire format. Choose a random address to write first instead of shuffling.
@@ -100,7 +102,7 @@ function configureLoadbalance(input: ConfigureInput): LoadbalanceConfig {
 
 /**
  * Orders records as CNAMEs, other types, addresses and MX, and shuffles the last two groups (CoreDNS
- * plugin/loadbalance/loadbalance.go).
+ * plugin/loadbalance/loadbalance.go). Addresses inside the `preferred` prefixes then move ahead of the other addresses.
  */
 function arrangeRecords(
   records: readonly DnsRecord[],

@@ -4,6 +4,7 @@
 // the edits to make to the reply. An `owner` edit changes a record's name, and a `value` edit the name in its data.
 // KIND, in the syntax below, is how a rule matches names: `exact` (the default), `prefix`, `suffix`, `substring` or
 // `regex`. The mode, `stop` or `continue`, says whether later rules still run after a match.
+// COMPAT marks behaviour that exists only to match CoreDNS.
 
 import type { ConfigureInput } from '../../chain/plugin-definition.ts'
 import type { Directive } from '../../corefile/directive.ts'
@@ -18,7 +19,8 @@ export function rewriteRule(input: ConfigureInput, directive: Directive): Rewrit
   const { args, block = [] } = directive
   const tokens = [args, ...block.map((line) => [line.name, ...line.args])].flat().map((token) => token.text)
   try {
-    // COMPAT: a block after a complete rule is parsed as a second, empty rule, which is an error.
+    // COMPAT: with two or more arguments on the directive's line, a block is an error. CoreDNS takes it for a second,
+    // empty rule.
     if (args.length >= 2 && directive.block !== undefined) throw new RuleError('no rule type specified for rewrite')
     return readRule(tokens)
   } catch (cause) {
@@ -29,6 +31,7 @@ export function rewriteRule(input: ConfigureInput, directive: Directive): Rewrit
   }
 }
 
+/** Parses `[stop|continue] TYPE ARGS...`. The mode defaults to `stop`. */
 function readRule(tokens: readonly string[]): RewriteRule {
   const [first = ''] = tokens
   const mode = first.toLowerCase() === 'continue' ? 'continue' : 'stop'
@@ -89,8 +92,8 @@ function nameRule(mode: Mode, args: readonly string[]): RewriteRule {
   const restoresWholeName = kind === 'exact' || (answerOptions.isAuto && kind !== 'suffix')
   return {
     mode,
-    // These two tell the server which stored responses it may resend without running the rule. Metadata varies by
-    // client, and `nameEnding` is a suffix of every name that the rule can match.
+    // The server may answer a repeated query from a stored response if no rule affects it. It uses these two members to
+    // decide. Metadata can vary by client, and every name that the rule can match ends in `nameEnding`.
     dependsOnClient: hasMetadata,
     ...(kind === 'exact' || kind === 'suffix' ? { nameEnding: absoluteLowerCase(from) } : {}),
     apply(query, metadata) {
@@ -136,7 +139,7 @@ function metadataRenamer(
   from: string,
   to: string,
 ): (name: Name, metadataValueOf: (label: string) => string) => Name | undefined {
-  // `parsePlaceholder` checks the replacement, so `patternOf` gets none.
+  // The empty replacement skips the check of group references in `patternOf`. `parsePlaceholder` checks them instead.
   const pattern = patternOf(from, '')
   // `split` puts literal text at even indexes, and placeholders at odd ones.
   const parts = withFinalDot(to)
@@ -271,6 +274,7 @@ function ttlRule(mode: Mode, args: readonly string[]): RewriteRule {
   return ruleEditingReply(mode, args.slice(0, -1), { kind: 'ttl', ...limits })
 }
 
+/** The upper end of a range such as `30-`: the largest TTL of RFC 2181 §8. An explicit value may use all 32 bits. */
 const defaultMaxTtl = 2 ** 31 - 1
 
 function parseTtlRange(range: string): { min: number; max: number } | undefined {
@@ -315,7 +319,7 @@ function ruleEditingReply(mode: Mode, args: readonly string[], rule: ReplyRule):
   }
 }
 
-/** Parses `cname [KIND] FROM TO`. */
+/** Parses `cname [KIND] FROM TO`. The rule matches every query, because FROM applies to CNAME targets in the reply. */
 function cnameRule(mode: Mode, args: readonly string[]): RewriteRule {
   if (args.length !== 2 && args.length !== 3) throw new RuleError(`too few (${args.length}) arguments for a cname rule`)
   const kind = args.length === 2 ? 'exact' : (args[0] ?? '').toLowerCase()
@@ -347,7 +351,7 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
   }
 }
 
-/** Compiles the pattern `from`, and checks that the replacement `to` does not use more groups than it has. */
+/** Compiles the pattern `from`. The replacement `to` must not have more distinct references than `from` has groups. */
 function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
   if ('error' in pattern) throw new RuleError(`${messagePrefix}invalid regex matching pattern: ${from}`)

@@ -1,6 +1,6 @@
 // The `template` plugin: answers queries whose name matches a regular expression, with records rendered from Go
 // templates. The rules are tried in order. A rule's `var` and `expr` lines (template-expressions.ts) compute variables
-// for the templates, and conditions that the query must meet.
+// for the templates, and conditions that the query must meet. COMPAT marks behaviour that exists only to match CoreDNS.
 
 import type { Context } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -20,6 +20,7 @@ import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../sh
 import { fallsThrough, fallthroughZones, parseIntegerOrError, zonesOrBlock } from '../shared/zone-arguments.ts'
 import { conditionsOf, type TemplateConditions, variablesOf } from './template-expressions.ts'
 
+/** The compiled template of one `answer`, `additional` or `authority` record, and its source text. */
 interface SectionTemplate {
   readonly text: string
   readonly render: Template
@@ -85,16 +86,17 @@ export const template: PluginDefinition<readonly TemplateRule[]> = definePlugin(
   configure: (input) => input.directives.map((directive) => configureRule(input, directive)),
   create: (rules, ports) => ({
     handle: (query, context) => answerFromRules(rules, query, context, ports),
-    // These tell the server when it may resend stored responses without running this plugin. `ignores` is true for a
-    // query that every rule passes to the next plugin. `treatsAlike` is true if no rule's zones overlap `suffix`, so
-    // that one stored NXDOMAIN may answer all names below it.
+    // The server may answer a repeated query from a stored response, without running the plugins. These two members
+    // tell it when that is safe. `ignores` is true for a query that every rule passes to the next plugin.
     ignores: (query) => rules.every((rule) => skipsQuery(rule, query)),
+    // True if no rule applies to any name at or below `suffix`, so that one stored NXDOMAIN may answer them all.
     treatsAlike: (suffix) =>
       rules.every(({ zones }) => longestZone(zones, suffix) === undefined && !hasZoneUnder(suffix, zones)),
   }),
 })
 
 function configureRule(input: ConfigureInput, directive: Directive): TemplateRule {
+  // `input.fail` reports a problem without throwing, so an invalid value is replaced with a default below.
   const [classText, typeText, ...zones] = directive.args
   for (const line of directive.block ?? []) checkLine(input, line)
   const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
@@ -131,12 +133,14 @@ function configureRule(input: ConfigureInput, directive: Directive): TemplateRul
 function checkLine(input: ConfigureInput, { name, args, end }: Directive): void {
   const spec = Object.hasOwn(template.properties ?? {}, name.text) ? template.properties?.[name.text] : undefined
   if (spec !== undefined && args.length >= spec.min && args.length <= spec.max) return
+  // Report the unknown name, the first surplus argument, or the end of a line that has too few.
   const at = spec === undefined ? name : (args[spec.max] ?? end)
   input.fail(`Wrong argument count or unexpected line ending after '${at.text}'`, at)
 }
 
 function extendedErrorOf(input: ConfigureInput, { args, end }: Directive): { code: number; text: string } {
   const [code, text] = args
+  // The code is an unsigned 16-bit integer. A string result is the error message of Go's `ParseUint`.
   const parsed = parseIntegerOrError(code?.text ?? '', 'ParseUint', 16)
   if (typeof parsed === 'string') input.fail(`error parsing extended DNS error code ${code?.text}, ${parsed}`, end)
   return { code: Number(parsed), text: text?.text ?? '' }
