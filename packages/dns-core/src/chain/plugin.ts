@@ -4,13 +4,10 @@
 // A typical plugin needs only `handle`, which returns an `Outcome`: a reply, a failure, a drop, or `next` to pass the
 // query on. `Eventually<T>` is a T or a promise of one.
 //
-// Many of the other members exist for pre-encoded responses (see hot/): stored response bytes with which the server
-// answers a repeated query without running the plugin chain. There are two sources:
-// - The kubernetes plugin's answers, described by `ServerFacts.hot`.
-// - The cache plugin's answers, described by `ServerFacts.cached`. Each may be resent while its `ResendPermit` lasts.
-//
-// The other plugins declare when it is safe to bypass them: always (`isTransparent`), for one name and type
-// (`ignores`), or for all names below a suffix (`treatsAlike`).
+// Many of the other members exist for pre-encoded responses: stored response bytes with which the server answers a
+// repeated query without running the plugin chain (the "hot" path). The server stores the answers of two plugins,
+// kubernetes and cache. Each plugin that runs before those declares when it may be bypassed: always (`isTransparent`),
+// or for one name and type (`ignores`). With `treatsAlike`, it also lets one stored NXDOMAIN answer for a whole suffix.
 
 import type { ZoneIndex } from '../kube/zone-index.ts'
 import type { ZoneOptions } from '../kube/zone-options.ts'
@@ -34,20 +31,26 @@ export interface Plugin {
    * serve the zone.
    */
   transfer?(zone: Name): readonly DnsRecord[] | undefined
-  /** Whether an IXFR client whose serial is newer than the zone's counts as up to date. CoreDNS's plugins differ. */
+  /**
+   * Whether an IXFR client whose SOA serial is greater than the zone's counts as up to date. By default, only an equal
+   * serial does.
+   */
   readonly takesLaterSerials?: boolean
   /** Adds metadata labels for plugins such as `log` and `rewrite`. Their values are computed on demand. */
   metadata?(query: Query, labels: MetadataLabels): void
   /** Reports whether this plugin's server block should handle the query. The `view` plugin implements it. */
   admits?(query: Query, labels: MetadataLabels): boolean
-  /** Called once after all plugins of the block have been created, with those plugins in chain order. */
+  /** Lets the plugin find the others of its server block, in chain order. It is called once, after all are created. */
   join?(plugins: readonly { readonly name: string; readonly plugin: Plugin }[]): void
   /**
    * Whether the plugin leaves the answers of later plugins unchanged apart from their order, so that pre-encoded
    * responses may bypass it. If this is a function, it is called for each zone of the kubernetes plugin.
    */
   readonly isTransparent?: boolean | ((zone: Name) => boolean)
-  /** Whether `handle` always calls `context.next` and returns its outcome, possibly edited. */
+  /**
+   * Whether `handle` always calls `context.next` and returns its outcome, possibly edited. The chain then need not
+   * process that outcome again, which saves a promise for each waiting query.
+   */
   readonly isWrapper?: boolean
   /**
    * Whether the plugin accepts records in wire format (`Reply.encoded`) from `context.next`. Such a plugin must not
@@ -72,7 +75,7 @@ export interface Plugin {
    * For a plugin that only logs: returns the function to call each time this reply is resent without running the chain.
    */
   loggerFor?(query: Query, reply: Reply): QueryLogger | undefined
-  /** Present if its answers depend on objects from `Ports.watchObjects`. */
+  /** Present if the plugin watches Kubernetes objects through `Ports.watchObjects` and answers from them. */
   readonly inputs?: ClusterInputs
   close?(): void
 }
@@ -108,11 +111,11 @@ export interface Context {
   lookup(query: Query): Eventually<Reply | undefined>
   readonly server: ServerFacts
   readonly metadata: MetadataLabels
-  /** Records how the reply was produced. */
+  /** Notes on how the reply was produced, which the chain and the plugins fill in while they handle the query. */
   readonly answeredBy: {
     /** The name of the plugin that answered. The chain sets it. */
     plugin: string
-    /** Set by `cache` if the reply may be resent without running the plugins. */
+    /** The permission, set by `cache`, to answer a repeat of the query without running the plugins. */
     repeat?: ResendPermit
     /** Set by `autopath` if the reply may be resent only to certain clients. */
     condition?: ResendCondition
@@ -178,11 +181,13 @@ export interface ServerFacts {
     /** The plugins that a pre-encoded response bypasses. */
     readonly skipped?: SkippedPlugins
   }
-  /** Like `hot`, but for the queries that `autopath` generates from a client's search path. */
+  /**
+   * Like `hot`, but for the queries that `autopath` generates from a client's search path. `autopath` and `cache` use
+   * it to recognize names that cannot exist.
+   */
   readonly searched?: ServerFacts['hot']
   /**
-   * Set if the replies of the `cache` plugin reach the client unchanged apart from the order of records. `isShuffled`
-   * and `skipped` mean the same as in `hot`.
+   * Set if the replies of the `cache` plugin may be pre-encoded. `isShuffled` and `skipped` mean the same as in `hot`.
    */
   readonly cached?: {
     readonly isShuffled: boolean

@@ -18,7 +18,7 @@ import { type PluginWatch, resourcesOf, unknownWatchKeys } from './watched-kinds
 export interface PluginSpec<C> {
   /** The directive that enables the plugin in a server block. */
   readonly name: string
-  /** The plugin that it runs before. The default, `cache`, lets it see every query that `acl` allows. */
+  /** The plugin that this one precedes. With the default, `cache`, it sees every query that the `acl` plugin allows. */
   readonly before?: string
   /** One sentence about what it does. */
   readonly summary?: string
@@ -30,7 +30,7 @@ export interface PluginSpec<C> {
   readonly properties?: { readonly [name: string]: Arity & Partial<PropertySpec> }
   /** Reads the directives of one server block. To reject the Corefile, call `input.fail` or throw. */
   configure?(input: ConfigureInput): C
-  /** The kinds that it reads through `ports.cluster`. Only these are watched. */
+  /** The Kubernetes resource kinds that it reads through `ports.cluster` in `create`. Only these are watched. */
   readonly watch?: readonly PluginWatch[] | ((config: C) => readonly PluginWatch[])
   /** Another cluster to read. The default is that of the `kubernetes` plugin, or else the one that the server runs in. */
   kubeconfig?(config: C): { readonly file: string; readonly context?: string } | undefined
@@ -38,7 +38,10 @@ export interface PluginSpec<C> {
   create(config: C, ports: PluginPorts & { readonly cluster: PluginCluster }, block: BlockFacts): PluginHandler
 }
 
-/** The I/O available to a plugin. Using only this makes it work the same in the daemon, in tests and in the CLI. */
+/**
+ * The I/O functions that a plugin receives ("ports" does not mean network ports). A plugin that does no other I/O works
+ * the same in the daemon, in tests and in the CLI.
+ */
 export type PluginPorts = Pick<
   Ports,
   'nowMs' | 'random' | 'log' | 'schedule' | 'readFile' | 'fileStamp' | 'resolveHost'
@@ -53,7 +56,10 @@ export type PluginContext = Pick<Context, 'next' | 'lookup' | 'metadata'>
  * in the same way.
  */
 export interface PluginHandler extends Pick<Plugin, 'isReady' | 'close' | 'ignores' | 'treatsAlike'> {
-  /** Answers a query or passes it on. An exception, an invalid result or 5 s without one is logged and answered with SERVFAIL. */
+  /**
+   * Answers a query or passes it on. The client gets SERVFAIL if it throws, returns an invalid result or takes over
+   * 5 s. That deadline is extended, up to five times, while it waits for `context.next` or `context.lookup`.
+   */
   handle(query: Query, context: PluginContext): Eventually<Outcome>
 }
 
@@ -143,6 +149,7 @@ function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: Blo
       'warning',
       `plugin/${name}: ignoring the unknown key ${key} in watch; it takes namespace and labelSelector`,
     )
+  // `reader` stores the watched objects, and `reader.cluster` is the plugin's view of them.
   const reader = createClusterReader(resources, (where, cause) =>
     ports.log('error', `plugin/${name}: failed to index ${where}, ignoring it: ${messageOf(cause)}`),
   )
@@ -161,6 +168,7 @@ function startPlugin<C>(spec: PluginSpec<C>, config: C, ports: Ports, block: Blo
     })
     if (resources.length === 0) return { ...plugin, close }
     const isReady = (): boolean => reader.hasSynced() && (plugin?.isReady?.() ?? true)
+    // `inputs` notifies the server when the objects change, which may outdate the plugin's earlier answers.
     return { ...plugin, inputs: reader, isReady, close }
   } catch (cause) {
     close()
@@ -178,7 +186,7 @@ function guardHandler(name: string, handler: PluginHandler, ports: Ports): Plugi
     throw new Error(`plugin/${name}: ${messageOf(cause)}`, { cause })
   }
   const logError = (cause: unknown): void => ports.log('error', `plugin/${name}: ${messageOf(cause)}`)
-  /** Wraps a method so that it returns true only for the result `true`. An exception or rejection is logged. */
+  /** Wraps a synchronous method. Any result but `true`, even a promise, becomes false, and errors are logged. */
   const safePredicate =
     <A extends unknown[]>(method: (...args: A) => unknown) =>
     (...args: A): boolean => {
@@ -197,6 +205,7 @@ function guardHandler(name: string, handler: PluginHandler, ports: Ports): Plugi
       (query, context) => handler.handle(query, context),
       ports,
       onError,
+      // While too many calls of `handle` hang, the guard refuses new queries, except those that the plugin ignores.
       ignores && safePredicate(ignores),
     ),
     ...(isReady && { isReady: safePredicate(isReady) }),

@@ -1,5 +1,6 @@
-// The hash table behind `HotAnswers`. It indexes pre-encoded responses by the hash of their question, and by their
-// eviction key (the Service, name or cache entry that they depend on). It also tracks their memory use.
+// A hash table of DNS responses in wire format, with which the server (`HotAnswers`) answers repeated queries without
+// running the plugins. It indexes each response by the hash of its question, and by its eviction key: the Service, name
+// or cache entry whose change makes it invalid. It also estimates the memory that the responses use.
 
 import { hasSameQuestion, type ResponseEntry } from './response-entry.ts'
 
@@ -7,12 +8,14 @@ import { hasSameQuestion, type ResponseEntry } from './response-entry.ts'
 const blockBytes = 8192
 /** Estimated memory of an entry apart from its bytes. */
 const entryBytes = 400
+/** Estimated memory of one item of `ttlOffsets`, an entry's list of the positions of its TTL fields. */
 const bytesPerTtlOffset = 8
 /** Limits the entries with one hash, so that names crafted to collide cannot slow down lookups. */
 const maxChainLength = 12
 
-/** The entries of one `HotAnswers`. */
+/** The stored responses. Those with the same hash form a linked list, newest first. */
 export class ResponseTable {
+  /** The estimated memory of all entries and their blocks. */
   bytes = 0
   private readonly byHash = new Map<number, ResponseEntry>()
   private readonly byEvictionKey = new Map<ResponseEntry['evictionKey'], ResponseEntry[]>()
@@ -21,6 +24,7 @@ export class ResponseTable {
    * share blocks, because the overhead of a typed array exceeds the size of most responses.
    */
   private readonly entryCountByBlock = new Map<Uint8Array, number>()
+  /** The block that `allocate` is filling. The space of a deleted entry is not reused. */
   private block = new Uint8Array(0)
   private blockUsedBytes = 0
 
@@ -39,7 +43,7 @@ export class ResponseTable {
     return { memory: this.block, at: this.blockUsedBytes - length }
   }
 
-  /** Adds an entry, replacing one for the same query. */
+  /** Adds an entry, replacing one for the same query. If the list for its hash is full, the oldest is removed. */
   add(entry: ResponseEntry): void {
     let length = 0
     for (let other = this.first(entry.hash); other !== undefined; other = other.next) {
@@ -67,6 +71,7 @@ export class ResponseTable {
     this.byEvictionKey.delete(evictionKey)
   }
 
+  /** Removes an entry from `byHash` and from the memory estimate. The caller updates `byEvictionKey`. */
   private unlink(entry: ResponseEntry): void {
     let before = this.first(entry.hash)
     while (before !== undefined && before.next !== entry) before = before.next
@@ -76,6 +81,7 @@ export class ResponseTable {
     this.updateMemoryUse(entry, -1)
   }
 
+  /** Adds an entry to the memory estimate (`change` is 1), or subtracts it (-1). `memory` is the entry's block. */
   private updateMemoryUse(
     { memory, questionLength, ttlOffsets, logger, condition }: ResponseEntry,
     change: 1 | -1,
@@ -86,6 +92,7 @@ export class ResponseTable {
     else this.entryCountByBlock.set(memory, after)
     if (before === 0 || after === 0) this.bytes += change * memory.length
     let overheadBytes = entryBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
+    // A query logger, and a condition on the clients that may get the response, each count like one more entry.
     if (logger !== undefined) overheadBytes += entryBytes
     if (condition !== undefined) overheadBytes += entryBytes + questionLength
     this.bytes += change * overheadBytes

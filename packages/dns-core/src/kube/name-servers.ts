@@ -13,7 +13,11 @@ export interface NameServerAddress {
   readonly address: string
 }
 
-/** Returns the name servers of a zone (CoreDNS plugin/kubernetes/ns.go). Their names keep the letter case of `zone`. */
+/**
+ * Returns the name servers of a zone, such as `kube-dns.kube-system.svc.ZONE` with its cluster IP (CoreDNS
+ * plugin/kubernetes/ns.go). If no EndpointSlice contains one of `localAddresses`, the server's own IPs, it returns
+ * those under the name `ns.dns.ZONE`. The names keep the letter case of `zone`.
+ */
 export function nameServers(
   index: ZoneIndex,
   options: ZoneOptions,
@@ -33,6 +37,7 @@ export function nameServers(
           servers.push({ name: `${endpointName(endpoint, options.usesPodNames)}.${name}`, address: endpoint.address })
         }
       } else {
+        // `addresses` are the cluster IPs. An ExternalName Service has an empty string there.
         for (const address of service.addresses) if (address !== '') servers.push({ name, address })
       }
     }
@@ -42,8 +47,8 @@ export function nameServers(
 }
 
 /**
- * Returns the addresses at which this server is reachable from outside the cluster: the external IPs of the Services
- * that it is an endpoint of. If the server backs no Service, its own addresses are returned.
+ * Returns the addresses at which this server is reachable from outside the cluster: the external and load balancer IPs
+ * of the Services that it is an endpoint of. If it is in no EndpointSlice, its own addresses are returned.
  *
  * @param hasHeadless - whether k8s_external has the `headless` option, with which a headless Service contributes its
  * endpoints
@@ -59,6 +64,7 @@ export function externalServerAddresses(
     const service = index.service(slice.namespace, slice.service)
     if (service === undefined) return []
     if (hasHeadless && service.kind === 'headless') return slice.addresses.map(({ address }) => address)
+    // Keep only IP addresses. The family `name` marks a load balancer's hostname.
     return service.externalAddresses.filter((address) => recordFamily(address) !== 'name')
   })
 }

@@ -4,8 +4,8 @@ import type { Name } from '../message/name.ts'
 import type { ZoneIndex } from './zone-index.ts'
 
 /**
- * The `pods` setting. Pod names never resolve (`disabled`), always resolve (`insecure`), or resolve only if the Pod
- * exists (`verified`).
+ * The `pods` setting, for names such as `10-244-1-5.shop.pod.cluster.local`. They never resolve (`disabled`), resolve
+ * without a check for the Pod (`insecure`), or resolve only if the Pod exists (`verified`).
  */
 export type PodMode = 'disabled' | 'insecure' | 'verified'
 
@@ -23,7 +23,10 @@ export interface ZoneOptions {
   readonly ignoresEmptyServices: boolean
   /** The zones that serve ServiceImports instead of local Services. */
   readonly multiclusterZones: readonly Name[]
-  /** Whether names such as `TOPOLOGY_ZONE.pin._zone.SERVICE…` select endpoints by topology zone. */
+  /**
+   * `zonal`: a name such as `us-east-1a.pin._zone.web.shop.svc.cluster.local` selects the endpoints of the Service
+   * `web` in the topology zone `us-east-1a`.
+   */
   readonly hasZonalNames: boolean
 }
 
@@ -49,7 +52,7 @@ export function isExposed(index: ZoneIndex, options: ZoneOptions, namespace: str
 /**
  * Returns the zone to use in PTR targets: the first one that is not below in-addr.arpa or ip6.arpa.
  *
- * COMPAT: in-addr.arpa and ip6.arpa themselves are not excluded.
+ * COMPAT: as in CoreDNS, in-addr.arpa or ip6.arpa itself is returned if it is listed before the cluster domain.
  */
 export function primaryZone(options: ZoneOptions): Name | undefined {
   return options.zones.find((zone) => !isReverseName(zone))

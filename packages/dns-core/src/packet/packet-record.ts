@@ -1,6 +1,6 @@
-// Converts the dns-packet records that custom plugins return to `DnsRecord`s. It goes through the wire format, so that
-// every record type works. dns-packet's encoder validates nothing, so a record is rejected unless it survives a round
-// trip.
+// Custom plugins may return records in the format of the npm package dns-packet. This file converts them to the
+// server's own `DnsRecord`s. It goes through the wire format, so that every record type works. dns-packet's encoder
+// validates nothing, so a record is rejected unless decoding its bytes gives the same values back.
 
 import { type Answer, decode, encode } from 'dns-packet'
 import { recordFamily } from '../kube/go-ip.ts'
@@ -24,9 +24,11 @@ function isPacketRecord(record: Answer | DnsRecord): record is Answer {
   return typeof record?.type === 'string'
 }
 
+/** Checks the name, that there is data, and that an address matches its type. OPT is rejected as a pseudo-record. */
 function isEncodable(record: Answer): boolean {
   if (record.type === 'OPT' || typeof record.name !== 'string' || !isValidName(record.name)) return false
   if (record.type !== 'A' && record.type !== 'AAAA') return record.data !== undefined
+  // `recordFamily` returns `name` for text that is not an IP address.
   const isAddress = typeof record.data === 'string' && recordFamily(record.data) !== 'name'
   if (!isAddress) return false
   return record.type === (record.data.includes(':') ? 'AAAA' : 'A')
@@ -37,6 +39,7 @@ function convert(record: Answer): DnsRecord | undefined {
     const bytes = encode({ type: 'response', answers: [record] })
     // Skip comparing an IPv6 address, because it has many valid notations.
     const given = record.type === 'AAAA' ? { ...record, data: undefined } : record
+    // dns-packet's `decode` serves only the comparison. The server's own `decodeMessage` builds the result.
     return survivesRoundTrip(given, decode(bytes).answers?.[0]) ? decodeMessage(bytes)?.answer[0] : undefined
   } catch {
     // dns-packet throws plain errors for data that it cannot encode or decode.

@@ -1,6 +1,8 @@
 // The `health`, `ready`, `prometheus` and `reload` plugins. They handle no queries, and only parse their directives
 // here. The daemon reads their settings from the parsed Corefile, and opens the HTTP endpoints or polls for changes.
-// `input.fail` rejects the Corefile with a file position, and `input.failPlain` without one. Neither throws.
+// `input.fail` rejects the Corefile with a file position, and `input.failPlain` without one. Neither throws,
+// but the result of `configure` is then discarded. Each plugin is `isTransparent`: it changes no answer, so the server
+// may resend a stored response without calling it.
 
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Directive } from '../corefile/directive.ts'
@@ -38,7 +40,6 @@ export const health: PluginDefinition<HealthConfig> = definePlugin({
   args: { min: 0, max: 1 },
   properties: { lameduck: { min: 1, max: 1, syntax: 'DURATION', summary: 'Keeps serving this long before shutdown.' } },
   configure: (input) => ({ address: addressOf(input, ':8080'), lameduckMs: lameduckOf(input) }),
-  // A transparent plugin leaves the answers of later plugins unchanged, so pre-encoded responses may bypass it.
   create: () => ({ isTransparent: true }),
 })
 
@@ -85,12 +86,14 @@ export const prometheus: PluginDefinition<PrometheusConfig> = definePlugin({
       summary: 'Serves HTTPS, configured by a Prometheus web configuration file.',
     },
   },
+  // The error message for an unknown property, with `%` for its name.
   unknownProperty: 'unknown option: %',
   configure(input) {
     const [tlsLine, repeatedTlsLine] = propertyLines(input, 'tls')
     if (repeatedTlsLine !== undefined) input.fail('tls block already specified', repeatedTlsLine.end)
     const file = tlsLine?.args[0]?.text
     const address = addressOf(input, 'localhost:9153')
+    // The empty root leaves the path as written, so the `root` plugin does not affect it.
     return file === undefined ? { address } : { address, tlsConfig: pathAtRoot('', file) }
   },
   create: () => ({ isTransparent: true }),
@@ -118,7 +121,10 @@ export const reload: PluginDefinition<ReloadConfig> = definePlugin({
   create: () => ({ isTransparent: true }),
 })
 
-/** Returns the directive's `HOST:PORT` argument, or `defaultAddress` if it has none. */
+/**
+ * Returns the directive's `HOST:PORT` argument, or `defaultAddress` if it has none. It reports an error if the port is
+ * missing, or if an IPv6 host lacks its brackets, as in `::1:8080`.
+ */
 function addressOf(input: ConfigureInput, defaultAddress: string): string {
   const text = input.directives[0]?.args[0]?.text
   if (text === undefined) return defaultAddress

@@ -1,5 +1,6 @@
-// The `loop` plugin: at startup, sends a query for a random name to this server, and exits the process if forwarding
-// brings it back repeatedly.
+// The `loop` plugin detects a forwarding loop. At startup, it sends this server a probe: a HINFO query for a random
+// name. It exits the process if forwarding brings the probe back twice. `ports` is the plugin's interface for I/O and
+// timers, and `block` is its server block in the Corefile.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName, joinName } from '../message/name.ts'
@@ -39,6 +40,8 @@ export const loop: PluginDefinition<null> = definePlugin({
     const onAttempt = (): void => {
       probesSeen = 0
     }
+    // `probeLoop` sends the probe once a second, for up to 30 s. It calls `onAttempt` before each attempt, and
+    // `stopWatching` once the probe is answered.
     const stopProbing = ports.probeLoop(probe, stopWatching, { block, onAttempt })
     return {
       handle(query) {
@@ -58,7 +61,7 @@ export const loop: PluginDefinition<null> = definePlugin({
         cancelWatchTimer = () => {}
         stopProbing()
       },
-      // This plugin never changes a reply, so the server may skip it and answer with pre-encoded responses.
+      // This plugin never changes a reply, so the server may resend a stored response without calling it.
       isTransparent: true,
     }
   },

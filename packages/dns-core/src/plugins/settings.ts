@@ -2,7 +2,8 @@
 // daemon or other plugins read. Each is `isTransparent`, which means that it does not change responses.
 //
 // `input.fail` and `input.failPlain` report a Corefile error, with and without its position. They do not throw, but the
-// result of `configure` is then discarded.
+// result of `configure` is then discarded. `unknownProperty` is the error message for an unknown line in the
+// directive's block, with `%` for its name.
 
 import { parseGoDuration, printGoDuration } from '@kubewire/kube-model'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
@@ -53,7 +54,7 @@ export const bind: PluginDefinition<BindConfig> = definePlugin({
   properties: {
     except: { min: 0, max: unlimited, syntax: 'ADDRESS|INTERFACE...', summary: 'Addresses or interfaces to exclude.' },
   },
-  // `checkBind` replaces the generic validation, because the error messages differ.
+  // Skip the generic validation of `args` and `properties`. `checkBind` validates them with this plugin's own messages.
   checksItself: true,
   configure(input) {
     checkBind(input)
@@ -190,6 +191,7 @@ function maxQueriesOf(input: ConfigureInput, line: Directive | undefined): Pick<
   return {}
 }
 
+/** Returns a line's duration in milliseconds, or `undefined` if it is absent or cannot be parsed. */
 function timeoutOf(input: ConfigureInput, line: Directive | undefined): number | undefined {
   const text = line?.args[0]?.text
   if (line === undefined || text === undefined) return undefined
@@ -202,6 +204,7 @@ function timeoutOf(input: ConfigureInput, line: Directive | undefined): number |
   return ms
 }
 
+/** Resolves a relative path against the directory that the `root` directive sets for the server block. */
 function atRoot(input: ConfigureInput, path: string): string {
   return pathAtRoot(input.block.root, path)
 }

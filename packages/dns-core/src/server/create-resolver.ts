@@ -1,6 +1,6 @@
 // `createResolver`, the library's main entry point, which answers DNS queries from Kubernetes objects without a
-// network. Queries and responses are dns-packet objects. They pass through the daemon's wire codec, so that they behave
-// as they would on the network.
+// network. Queries and responses are dns-packet objects. They are encoded and decoded by the same code as in the real
+// DNS server ("the daemon"), so that they behave as they would on the network.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectSource, type Problem, refOf } from '@kubewire/kube-model'
 import { withApiDefaults } from '@kubewire/kube-model/infer'
@@ -80,7 +80,7 @@ export interface Resolver {
    * @param client - With `transport: 'udp'`, the response is truncated until dns-packet's encoding of it fits.
    */
   answer(query: Packet, client?: ResolverClient): Promise<ResponsePacket | undefined>
-  /** The objects that get no records, and the parts of the Corefile that are not served. */
+  /** Errors and warnings about the input, such as objects that get no records and unserved parts of the Corefile. */
   readonly problems: readonly Problem[]
 }
 
@@ -106,7 +106,7 @@ interface ReusableState {
   readonly indexes: ReusableIndexes
   /** The Namespaces that objects refer to but the input lacks, which are assumed to exist. */
   readonly assumedNamespaces: readonly KubeObject[]
-  /** The Services and EndpointSlices that might get no DNS records. Only these are checked for that problem. */
+  /** The Services and EndpointSlices that might get no DNS records. Only these are examined for a warning about it. */
   readonly recordlessCandidates: RecordlessCandidates
 }
 
@@ -135,8 +135,10 @@ const defaultCorefile = 'cluster.local in-addr.arpa ip6.arpa {\n kubernetes clus
 export function createResolver(objects: ObjectSource, options: ResolverOptions = {}): Resolver & WireResolver {
   const { corefile = defaultCorefile, localAddresses = [], log, random, previous } = options
   const previousState = previous && reusableStates.get(previous)
+  // Parse and validate the objects. `{}` means that no checks are added to the standard ones.
   const input = readObjects(objects, options, {}, previousState?.input)
-  // If no object was added or removed, the same Namespaces are missing as before.
+  // Names resolve only in Namespaces that exist, so assume those that objects refer to but the input lacks. If no
+  // object was added or removed (`hasSameNames`), they are the same as before.
   const assumedNamespaces =
     previousState && input.hasSameNames
       ? previousState.assumedNamespaces
@@ -147,6 +149,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   // `input.others` are custom resources that share their kind with a built-in one, such as Knative Services.
   const ports = {
     ...offlinePorts({ localAddresses, snapshot, objects: input.objects.concat(input.others) }),
+    // The kubernetes plugin gets its lookup table from here, instead of building one from a watch.
     sharedIndex: indexes.open.bind(indexes),
     ...(log && { log }),
     ...(random && { random }),
@@ -169,7 +172,7 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
 }
 
 function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
-  // Answers one message. `query` is absent if the message is not a valid query.
+  // Answers one message. If it is not a valid query, `query` is absent, and there is an error response or none.
   const exchange = async (
     bytes: Uint8Array,
     client: ResolverClient,
@@ -232,7 +235,7 @@ function toPacket(bytes: Uint8Array): ResponsePacket {
 
 /**
  * Truncates a UDP response until dns-packet's encoding of it fits. That encoding is larger than the daemon's, because
- * it does not compress names.
+ * it does not compress names. The result has TC set, and keeps only the OPT record and the first answers that fit.
  */
 function truncatePacket(packet: ResponsePacket, limitBytes: number): ResponsePacket {
   if (dnsPacket.encodingLength(packet) <= limitBytes) return packet

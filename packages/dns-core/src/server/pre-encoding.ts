@@ -13,8 +13,8 @@ import { withMaxUdpSize } from '../message/query.ts'
 import { isKubernetes } from '../plugins/kubernetes/kubernetes.ts'
 
 /**
- * Returns the conditions for pre-encoding the kubernetes plugin's replies, or `{}` if that is not possible.
- * `blockZones` are the zones of all blocks of the listener.
+ * Returns what the server needs to pre-encode the kubernetes plugin's replies, or `{}` if that is not possible.
+ * `plugins` are the block's plugins in chain order, and `blockZones` are the zones of all blocks of the listener.
  */
 export function kubernetesPreEncoding(
   plugins: readonly NamedPlugin[],
@@ -24,6 +24,7 @@ export function kubernetesPreEncoding(
   const at = plugins.findIndex(({ plugin }) => isKubernetes(plugin))
   const source = plugins[at]?.plugin
   if (source === undefined || !isKubernetes(source)) return {}
+  // A pre-encoded response bypasses the kubernetes plugin itself too.
   const bypassed = handlersOf(plugins.slice(0, at + 1))
   const { options } = source.config
   const zones = options.zones.filter((zone) => bypassed.every((named) => mayBypassInZone(named, zone)))
@@ -53,7 +54,8 @@ export function cachePreEncoding(plugins: readonly NamedPlugin[]): Pick<ServerFa
   if (at < 0) return {}
   const before = handlersOf(plugins.slice(0, at))
   // `autopath` is allowed only directly before the cache, because a plugin between them would see names other than the
-  // client's. With `autopath`, a response is stored only together with a condition on the clients that may get it.
+  // client's. Its answers depend on the client's search list, so `needsCondition` makes the server store a response
+  // only together with a check of which clients may get it.
   const needsCondition = before.at(-1)?.name === 'autopath'
   const bypassed = needsCondition ? before.slice(0, -1) : before
   if (!bypassed.every(mayBypass)) return {}
@@ -84,7 +86,8 @@ function shuffles(bypassed: readonly NamedPlugin[]): boolean {
 }
 
 /**
- * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin.
+ * Combines the bypassed plugins into one, whose `ignores` and `treatsAlike` hold only if they hold for every plugin. A
+ * missing `ignores` counts as true, because that plugin is transparent. A missing `treatsAlike` counts as false.
  */
 function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: readonly Name[]): SkippedPlugins {
   const logging = bypassed.find(({ plugin }) => plugin.loggerFor !== undefined)?.plugin
@@ -101,7 +104,7 @@ function combineBypassedPlugins(bypassed: readonly NamedPlugin[], blockZones: re
       !hasZoneUnder(suffix, blockZones) && bypassed.every(({ plugin }) => plugin.treatsAlike?.(suffix)),
     loggerFor(query, reply) {
       const logger = logging?.loggerFor?.(query, reply)
-      // `bufsize` runs before `log`, so the logged query must have the capped size.
+      // The `bufsize` plugin caps a query's UDP size at `maxUdpBytes` before `log` sees it, so log the capped size.
       return logger && maxUdpBytes !== undefined
         ? (repeatedQuery) => logger(withMaxUdpSize(repeatedQuery, maxUdpBytes))
         : logger

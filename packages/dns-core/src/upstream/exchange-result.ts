@@ -1,5 +1,4 @@
-// Converts the bytes of an upstream's response to an `ExchangeResult`, for the connection pool and the daemon's other
-// transports.
+// Builds the `ExchangeResult` of one query to an upstream DNS server: either the decoded reply or an error.
 
 import type { ExchangeResult } from '../chain/ports.ts'
 import { decodeMessage, type Message } from '../wire/decode-message.ts'
@@ -16,11 +15,13 @@ import { upstreamReply } from '../wire/upstream-reply.ts'
  * @beta
  */
 export function readResponse(bytes: Uint8Array, isDatagram: boolean, acceptsEncoded = false): ExchangeResult {
+  // `scanResponse` validates an A or AAAA response without decoding its records. If it declines, decode them all.
   let message: Message | undefined = acceptsEncoded ? scanResponse(bytes) : undefined
   message ??= decodeMessage(bytes)
   if (isDatagram) message ??= readTruncatedDatagram(bytes)
   if (message === undefined) return exchangeFailure('malformed response')
   const reply = upstreamReply(message)
+  // The question and the original bytes are returned only for a response with exactly one question.
   const question = message.questions.length === 1 ? message.questions[0] : undefined
   return question === undefined ? { kind: 'reply', reply } : { kind: 'reply', reply, question, bytes }
 }
@@ -33,10 +34,11 @@ export function exchangeFailure(error: string, isTimeout = false, wasCached = fa
 /** Returns the header and question of a datagram that ends inside a record, with TC set. Otherwise `undefined`. */
 function readTruncatedDatagram(bytes: Uint8Array): Message | undefined {
   const questionEnd = skipName(bytes, headerBytes) + typeAndClassBytes
+  // Skip record after record. If the last one is cut off, `at` ends up beyond the end of the datagram.
   let at = questionEnd
   while (at < bytes.length) {
     at = skipName(bytes, at) + recordFieldsBytes
-    // The last of those fields is the length of the record's data.
+    // The name is followed by the type, class, TTL and data length. The data length is the last 2 bytes of these.
     at += readUint16(bytes, at - 2)
   }
   const headerAndQuestion = at > bytes.length ? decodeMessage(bytes.subarray(0, questionEnd)) : undefined

@@ -1,6 +1,6 @@
-// Encodes and decodes the data of less common record types (CAA, TLSA, DNSSEC and others) with dns-packet, for
-// zone/rare-text.ts. dns-packet's encoder validates nothing and its decoder reads names as UTF-8, so data is rejected
-// unless it survives a round trip.
+// Encodes and decodes the data (RDATA) of less common record types, such as CAA, TLSA and the DNSSEC types, with the
+// npm package dns-packet. Its encoder validates nothing, and its decoder corrupts names that are not UTF-8. Data is
+// therefore accepted only if it survives a round trip: decoding and encoding it again must give the same bytes.
 
 import { type Answer, decode, encode } from 'dns-packet'
 import { rrClass, typeName } from '../message/record-types.ts'
@@ -31,7 +31,10 @@ const layouts: { readonly [type: string]: RareKind } = {
 /** The data layouts that are handled through dns-packet. */
 export type RareKind = 'CAA' | 'DNSKEY' | 'DS' | 'NSEC' | 'NSEC3' | 'RP' | 'RRSIG' | 'SSHFP' | 'TLSA'
 
-/** Record data in dns-packet's form. Names have no final dot, and types are written like `UNKNOWN_65`. */
+/**
+ * Record data in dns-packet's form. Names have no final dot. A record type within the data, as in the type list of
+ * NSEC, is a string such as `UNKNOWN_65`.
+ */
 export type RareData = { readonly [K in RareKind]: { readonly kind: K; readonly data: DataOf<K> } }[RareKind]
 
 type DataOf<K extends RareKind> = Extract<Answer, { readonly type: K }>['data']
@@ -49,8 +52,8 @@ export function rareKind(type: number): RareKind | undefined {
 }
 
 /**
- * Encodes record data. Returns `undefined` if it does not survive a round trip. The caller must have validated names
- * and numbers.
+ * Encodes record data. Returns `undefined` if it cannot be encoded, is too long or does not survive a round trip. The
+ * caller must have validated names and numbers, because the round trip compares only the encoded bytes.
  */
 export function encodeRareData({ kind, data }: RareData): Uint8Array | undefined {
   const bytes = encodeOnce(kind, data)
@@ -71,6 +74,7 @@ export function decodeRareData(kind: RareKind, bytes: Uint8Array): RareData | un
   return reencoded !== undefined && equalBytes(bytes, reencoded) ? ({ kind, data } as RareData) : undefined
 }
 
+/** Encodes record data by encoding a response with that one record, and removing everything before the data. */
 function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
   try {
     const message = encode({ type: 'response', answers: [{ type: kind, name: '.', data } as Answer] })
@@ -82,6 +86,7 @@ function encodeOnce(kind: RareKind, data: unknown): Uint8Array | undefined {
   }
 }
 
+/** The record type number of each layout. */
 const kindNumbers: { readonly [K in RareKind]: number } = {
   CAA: 257,
   DNSKEY: 48,
@@ -99,6 +104,7 @@ function decodeOnce(kind: RareKind, data: Uint8Array): unknown {
   const message = Buffer.alloc(dataOffset + data.length)
   message.writeUInt16BE(qrFlag, flagsOffset)
   message.writeUInt16BE(1, answerCountOffset)
+  // The record's fields are the type (2 bytes), class (2), TTL (4, left at zero) and data length (2).
   message.writeUInt16BE(kindNumbers[kind], typeOffset)
   message.writeUInt16BE(rrClass.IN, typeOffset + 2)
   message.writeUInt16BE(data.length, dataOffset - 2)

@@ -23,7 +23,7 @@ export interface RecordDefaults {
 /** A record, or an error with its position as `LINE:COLUMN`. */
 export type ParsedRecord = { readonly record: DnsRecord } | { readonly error: string; readonly place: string }
 
-/** Parses one line of a zone file. Names are relative to the root, and the default TTL is 3600. */
+/** Parses the first record line of `text`. Names are relative to the root, and the default TTL is 3600. */
 export function parseRecord(text: string): ParsedRecord {
   const [line] = splitZoneText(text)
   if (line === undefined) return { error: 'no record', place: '1:0' }
@@ -31,8 +31,8 @@ export function parseRecord(text: string): ParsedRecord {
 }
 
 /**
- * Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. An indented line has no owner. TTL and class may come in
- * either order.
+ * Parses a record line: `[OWNER] [TTL] [CLASS] TYPE DATA...`. An indented line omits the owner and inherits it from
+ * `defaults`. TTL and class may come in either order.
  */
 export function parseRecordLine(
   tokens: readonly ZoneToken[],
@@ -54,6 +54,7 @@ export function parseRecordLine(
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
   if (ttlSeconds === undefined) return fail('missing TTL with no previous value', typeToken)
   const dataTokens = tokens.slice(typeAt + 1)
+  // Reject a quoted string that lacks its closing quote.
   const unclosedToken = dataTokens.find(({ isUnclosed }) => isUnclosed)
   if (unclosedToken !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, unclosedToken)
   // `\#` starts the generic form, which may have any number of tokens.
@@ -211,7 +212,10 @@ function leadingUint16s(texts: readonly string[], count: number): readonly numbe
   return fields.length === count && fields.every(isUint16) ? fields.map(Number) : undefined
 }
 
-/** Parses the data of a type that is stored as wire-format bytes. */
+/**
+ * Parses the data of a less common type into wire-format bytes. Returns `undefined` if the data is invalid or no parser
+ * supports the type.
+ */
 function parseOpaqueData(
   type: number,
   texts: readonly string[],
@@ -230,15 +234,16 @@ function parseOpaqueData(
 
 function soaData(texts: readonly string[], nameAt: (index: number) => Name | undefined): RecordData | undefined {
   const [mname, rname] = [nameAt(0), nameAt(1)]
-  const times = texts.slice(2).map(parseTtl)
+  // The serial and the four times, all of which are parsed like TTLs.
+  const numbers = texts.slice(2).map(parseTtl)
   if (mname === undefined || rname === undefined) return undefined
-  if (times.length === 0 || times.includes(undefined)) return undefined
+  if (numbers.length === 0 || numbers.includes(undefined)) return undefined
   // COMPAT: missing times default to 0 (miekg/dns scan_rr.go, SOA).
-  const [serial = 0, refreshSeconds = 0, retrySeconds = 0, expireSeconds = 0, minimumSeconds = 0] = times
+  const [serial = 0, refreshSeconds = 0, retrySeconds = 0, expireSeconds = 0, minimumSeconds = 0] = numbers
   return { kind: 'soa', mname, rname, serial, refreshSeconds, retrySeconds, expireSeconds, minimumSeconds }
 }
 
-/** Resolves the escapes of a text, and splits it into strings of at most 255 bytes. */
+/** Unescapes a text, and splits it into strings of at most 255 bytes, the limit of RFC 1035 §3.3. */
 function splitLongText(text: string): string[] {
   const bytes = unescapeText(text)
   if (bytes.length <= 255) return [bytes]
@@ -258,6 +263,7 @@ function hasValidLength(type: number, bytes: Uint8Array): boolean {
   if (type === rrType.A) return bytes.length === 4
   if (type === rrType.AAAA) return bytes.length === 16
   if (type !== rrType.TXT && type !== rrType.SPF) return true
+  // The data is a sequence of strings, each preceded by a length byte. The last must end exactly with the data.
   let at = 0
   while (at < bytes.length) at += 1 + (bytes[at] ?? 0)
   return at === bytes.length

@@ -1,6 +1,6 @@
-// Type-checks an expr-lang expression when the Corefile is loaded. An unknown type (`any`) is compatible with every
-// type. The rules are those of the expr-lang 1.17 checker, and the signatures those of CoreDNS 1.15
-// plugin/pkg/expression.
+// Type-checks an expression such as `incidr(client_ip(), '10.0.0.0/8')` when the Corefile is loaded. The language is
+// expr-lang, the Go library that CoreDNS uses, so error messages name Go types. An unknown type (`any`) is compatible
+// with every type. The rules follow the expr-lang 1.17 checker, and the signatures CoreDNS 1.15 plugin/pkg/expression.
 
 import { closures } from './builtins.ts'
 import type { Expression } from './parse-expression.ts'
@@ -29,7 +29,7 @@ export function typeOfExpression(expression: Expression, names: NameTypes = new 
 
 interface Scope {
   readonly names: NameTypes
-  /** The type of `#`, the current element inside a closure. */
+  /** The type of `#`, which is the current list element in a call such as `any(list, # > 1)`. */
   readonly element: ValueType
 }
 
@@ -148,6 +148,7 @@ function resultOf(operator: string, left: ValueType, right: ValueType): ValueTyp
   }
 }
 
+/** Returns the type of `left in right`, or `undefined` for invalid operands. Throws if a list cannot contain `left`. */
 function inType(left: ValueType, right: ValueType): ValueType | undefined {
   if (right === 'any' || right === 'map') return 'bool'
   if (left === 'any' && right === 'string') return 'bool'
@@ -170,6 +171,7 @@ function areComparable(left: ValueType, right: ValueType): boolean {
   return isNumber(left) && isNumber(right)
 }
 
+/** Returns the type of `object[key]` or `object.key`. */
 function memberType({ object, key }: Expression & { readonly kind: 'member' }, scope: Scope): ValueType {
   const objectType = typeOf(object, scope)
   const keyType = typeOf(key, scope)
@@ -214,7 +216,8 @@ function withSignature(names: readonly string[], signature: Signature): (readonl
 function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
   const [first, ...others] = args
   const firstType = first === undefined ? 'any' : typeOf(first, scope)
-  // In a call such as `any(list, # > 1)`, `#` has the element type of the first argument.
+  // `closures` names the functions that evaluate an argument for each element of a list, as in `any(list, # > 1)`.
+  // There, `#` has the element type of the first argument.
   const argumentScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
   const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, argumentScope))]
   const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }

@@ -1,8 +1,8 @@
 // The entries of the cache plugin, and its rules for replies: how they are classified, which may be stored and for how
 // long, and how they are adjusted when served (CoreDNS plugin/cache/item.go and plugin/pkg/response).
 //
-// A forwarded reply may have its records in wire format, in `Reply.encoded`, and empty sections. Those records are a
-// CNAME chain, possibly empty, that ends either in addresses or in a SOA.
+// The records of a forwarded reply may be left undecoded, in `Reply.encoded`. Its three record sections are then empty.
+// Encoded records are always zero or more CNAMEs, followed by either addresses or a SOA.
 
 import type { ResendPermit } from '../../chain/plugin.ts'
 import { foldName } from '../../message/name.ts'
@@ -12,16 +12,16 @@ import { opcode, rcode, rrType } from '../../message/record-types.ts'
 import { hasAnswers, mapRecords, type Reply } from '../../message/reply.ts'
 import type { CacheConfig } from './cache-config.ts'
 
-/** The class of a reply. `other` is never stored. */
+/** The kind of a reply (unrelated to the DNS class). `failure` is SERVFAIL or NOTIMP. `other` is never stored. */
 export type ReplyClass = 'success' | 'delegation' | 'nodata' | 'nxdomain' | 'failure' | 'other'
 
 /** A cached reply. It expires `ttlSeconds` after `storedMs`. */
 export interface CacheItem {
   readonly key: string
-  /** The reply in wire format (see `packReply`). */
+  /** The reply in wire format, as a string with one character for each byte. */
   readonly packed: string
   readonly rcode: number
-  /** The links of the eviction list in `ItemQueue`. */
+  /** The item's neighbours in the linked list that decides the order of eviction. */
   older: CacheItem | undefined
   newer: CacheItem | undefined
   readonly replyClass: ReplyClass
@@ -63,8 +63,8 @@ export function classifyReply(query: Query, reply: Reply): ReplyClass {
 }
 
 /**
- * Returns the TTL that the cache gives a reply, within the configured limits. It also applies to replies that are not
- * stored.
+ * Returns the TTL that the cache gives a reply, even one that it does not store. A failure gets a fixed TTL. Any other
+ * reply gets the smallest TTL of its records, clamped to the limits of the `denial` or `success` setting.
  */
 export function lifetimeSeconds(config: CacheConfig, replyClass: ReplyClass, reply: Reply): number {
   if (replyClass === 'failure') return config.failSeconds
@@ -72,12 +72,12 @@ export function lifetimeSeconds(config: CacheConfig, replyClass: ReplyClass, rep
   return Math.min(maxTtl, Math.max(minTtl, smallestTtl(replyClass, reply)))
 }
 
-/** Reports whether a reply may be cached. */
+/** Reports whether a reply may be cached. An incomplete one, which is truncated or has no question section, may not. */
 export function isStorable(query: Query, replyClass: ReplyClass, reply: Reply): boolean {
   if (reply.truncated || reply.hasQuestion === false || replyClass === 'other') return false
   // A negative response without a SOA has no TTL, and must not be cached (RFC 2308 §5).
   if (replyClass === 'nxdomain') return hasSoa(reply)
-  // Do not store an incomplete answer, such as a CNAME with neither the queried type nor a SOA.
+  // Do not store a partial answer, such as a CNAME with neither the queried type nor a SOA.
   if (replyClass === 'success' && reply.answer.length > 0) return hasSoa(reply) || answersType(query, reply)
   return true
 }
@@ -103,7 +103,7 @@ export function isDefinitiveAnswer(query: Query, reply: Reply): boolean {
   return isAnswer && classifyReply(query, reply) !== 'other'
 }
 
-/** Sets one TTL on all records, and clears AD unless the query had DO or AD set. */
+/** Sets one TTL on all records. It also clears the AD flag unless the query had DO or AD set (RFC 6840 §5.8). */
 export function withUniformTtl(query: Query, reply: Reply, ttlSeconds: number): Reply {
   const wantsAd = query.edns?.dnssecOk || query.authenticData
   const edited =
@@ -113,7 +113,10 @@ export function withUniformTtl(query: Query, reply: Reply, ttlSeconds: number): 
   return wantsAd || !reply.authenticData ? edited : { ...edited, authenticData: false }
 }
 
-/** Removes the reply's own OPT record, because EDNS options apply to a single hop (RFC 6891 §6.1.1). */
+/**
+ * Removes the reply's OPT record, because EDNS options apply to a single hop (RFC 6891 §6.1.1). A `Reply` stores that
+ * record in three fields: its options, its DO bit and its UDP size.
+ */
 export function withoutOpt(reply: Reply): Reply {
   if (reply.ednsOptions === undefined) return reply
   const { ednsOptions: _options, saysDnssecOk: _do, ednsSize: _size, ...rest } = reply

@@ -15,16 +15,19 @@ const joinWindowMs = 100
 /** The estimated memory of a query that has joined an exchange. */
 const joinedQueryBytes = 3072
 
-/** One run of `queryUpstreams`, retries included. Its result, an `Attempt`, is a reply or error and the upstream. */
+/**
+ * One call of `queryUpstreams`, which may try several upstreams. Its result is an `Attempt`: the reply or error, and
+ * the upstream that it came from.
+ */
 interface Exchange {
   readonly startMs: number
   /** The upstream that is currently being queried. `queryUpstreams` sets it. */
   upstream: UpstreamHealth | undefined
-  // The two results are cleared when the exchange ends, so that their replies can be freed: V8 keeps a Map's outgrown
-  // tables, and with them this object, alive until a full garbage collection.
+  // The next two fields are cleared when the exchange ends, so that their replies can be freed early. Deleting the
+  // exchange from its Map is not enough: V8 may keep an old copy of the Map's table until a full garbage collection.
   /** The result for the first query. */
   firstResult: Promise<Attempt> | undefined
-  /** The result for the queries that joined. */
+  /** The result for the queries that joined: `firstResult`, or the reply of the extra exchange if that comes first. */
   joinedResult: Promise<Attempt> | undefined
 }
 
@@ -69,8 +72,8 @@ export class SharedExchanges {
     const { firstResult, upstream } = exchange
     const windowLeftMs = exchange.startMs + joinWindowMs - nowMs
     if (windowLeftMs <= 0 || firstResult === undefined || upstream === undefined) return undefined
-    // With a memory limit, a joined query reserves bytes from the upstream's part of the budget. If its reservation is
-    // later evicted to make room for other queries, it ends with `outOfMemory`.
+    // `upstream.memory` is set if the server limits the memory of waiting queries. A joined query then reserves its
+    // share. If that reservation is later evicted to make room for other queries, the query ends with `outOfMemory`.
     const reservation = upstream.memory?.claim(joinedQueryBytes)
     if (upstream.memory !== undefined && reservation === undefined) return undefined
     group.ports.metrics.add('kubewire_forward_merged_total', [])
@@ -83,7 +86,10 @@ export class SharedExchanges {
     })
   }
 
-  /** Returns `result`. After `delayMs` without it, the query is sent again, and that reply wins if it comes first. */
+  /**
+   * Waits for `result`, and sends the query again if it is still pending after `delayMs`. Resolves to `result` or to
+   * the reply to the second query, whichever comes first. A timeout or network error of the second query is ignored.
+   */
   private withRetry(
     result: Promise<Attempt>,
     delayMs: number,
@@ -93,6 +99,7 @@ export class SharedExchanges {
     const { group } = this
     return new Promise((resolve, reject) => {
       const cancelRetry = group.ports.schedule(delayMs, () => {
+        // The last argument receives the upstream in use. It is not needed, because no query joins this exchange.
         queryUpstreams(group, query, acceptsEncoded, { upstream: undefined }).then((retry) => {
           if (retry.result.kind === 'reply') resolve(retry)
         }, reject)

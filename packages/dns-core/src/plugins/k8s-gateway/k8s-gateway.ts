@@ -44,7 +44,8 @@ export const k8sGateway: PluginDefinition<GatewayBlock> = definePlugin<GatewayBl
       const zone = longestZone(zones, foldName(name))
       return zone === undefined ? undefined : servedZones.get(zone)
     }
-    // A load balancer's hostname may itself be in one of the plugin's zones. `resolveTargets` checks that with this.
+    // Returns the targets of a name, or `undefined` outside the plugin's zones. `resolveTargets` uses it to avoid a
+    // loop when a load balancer's hostname is itself in one of those zones.
     const ownTargets = (name: Name): readonly HostnameTarget[] | undefined => {
       const served = zoneOf(name)
       return served && targetsOf(served, name)
@@ -78,7 +79,8 @@ function answerInZone(zoneQuery: GatewayQuery): Eventually<Outcome> {
   const { config, zone, query } = zoneQuery
   const name = foldName(query.name)
   const [primary] = config.nameServers
-  // The primary name server's own name resolves to its Service, and no name exists below it.
+  // A name server is configured as the `NAME.NAMESPACE` of its Service. The primary one's DNS name, by default
+  // `dns1.kube-system.ZONE`, resolves to that Service, and no name exists below it.
   if (name === joinName(primary, zone)) {
     if (!addressTypes.includes(query.type)) return denial(zoneQuery)
     return whenReady(nameServerAddresses(zoneQuery, primary, query), (records) => recordsOrDenial(zoneQuery, records))
@@ -120,6 +122,7 @@ function targetsOf({ sources, zone }: ServedZone, name: Name): readonly Hostname
   return []
 }
 
+/** Answers an A or AAAA query. If no target resolves, it may return a CNAME to a load balancer's hostname (`alias`). */
 function answerAddresses(zoneQuery: GatewayQuery, targets: readonly HostnameTarget[]): Eventually<Outcome> {
   const { config, query } = zoneQuery
   return whenReady(resolveTargets(zoneQuery, targets), ({ addresses, alias }) =>
@@ -142,7 +145,10 @@ function answerNameServers(zoneQuery: GatewayQuery): Eventually<Outcome> {
   return whenReady(allReady(glue), (records) => dns.reply({ answer, additional: records.flat() }))
 }
 
-/** Resolves a name server's Service, whose default hostname is `NAME.NAMESPACE`, to records of `query`'s type. */
+/**
+ * Returns a name server's address records of `query`'s type. `hostname` is the configured `NAME.NAMESPACE`, which finds
+ * the server's Service because that is the default hostname of a Service.
+ */
 function nameServerAddresses(
   zoneQuery: GatewayQuery,
   hostname: string,
