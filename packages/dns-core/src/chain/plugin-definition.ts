@@ -12,7 +12,10 @@ export interface Arity {
   readonly max: number
 }
 
-/** A property in the block of a directive. The reference documentation is generated from these. */
+/**
+ * A property, which is a line in the block of a directive, such as `prefetch 10` in `cache { … }`. The reference
+ * documentation is generated from these.
+ */
 export interface PropertySpec extends Arity {
   readonly syntax: string
   readonly summary: string
@@ -25,8 +28,9 @@ export interface PropertySpec extends Arity {
 
 /** What a plugin's `configure` receives. If it reports a problem, its result is not used. */
 export interface ConfigureInput {
-  /** All directives of this name in the block, in file order, already checked against the schema. */
+  /** The plugin's directives in one server block, in file order, already checked against its `PluginDefinition`. */
   readonly directives: readonly Directive[]
+  /** The server block that contains the directives. */
   readonly block: BlockFacts
   /** Reports a problem at a token: `plugin/NAME: FILE:LINE - Error during parsing: TEXT`. */
   fail(text: string, at: DirectiveToken): void
@@ -34,7 +38,7 @@ export interface ConfigureInput {
   failPlain(text: string): void
 }
 
-/** A plugin's directive, configuration parser and constructor. Make one with `definePlugin`. */
+/** A plugin's directive, configuration parser and constructor. `C` is the type of its parsed configuration. */
 export interface PluginDefinition<C> {
   readonly name: string
   /** For a plugin that is not built in: the plugin that it runs before. */
@@ -47,9 +51,9 @@ export interface PluginDefinition<C> {
    * The properties allowed in the block. `undefined` if its lines have another syntax, as in hosts, acl and rewrite.
    */
   readonly properties: { readonly [name: string]: PropertySpec } | undefined
-  /** Whether the plugin validates its own lines, with its own error messages. */
+  /** Whether `configure` validates the lines of the block itself. They are then not checked against `properties`. */
   readonly checksItself?: boolean
-  /** COMPAT: whether the problems that `configure` reports are printed without a file position. */
+  /** COMPAT: whether `ConfigureInput.fail` omits the file position too, as some CoreDNS plugins never print one. */
   readonly hasPlainProblems?: boolean
   /** The error message for an unknown property, with `%` for its name. The default is `unknown property '%'`. */
   readonly unknownProperty?: string
@@ -59,16 +63,19 @@ export interface PluginDefinition<C> {
   readonly isOnce?: boolean
   configure(input: ConfigureInput): C
   /**
-   * Returns the cluster to connect to if this configuration will call `Ports.watchObjects`, so that a daemon can
-   * connect first.
+   * Returns the cluster whose objects the plugin will watch (`Ports.watchObjects`), if any, so that the server process
+   * can connect to it first.
    */
   connection?(config: C): Pick<ClusterAccess, 'kubeconfig'> | undefined
+  /** Creates the plugin. `ports` is its interface to I/O, such as the clock, files, upstreams and the API server. */
   create(config: C, ports: Ports, block: BlockFacts): Plugin
 }
 
 /**
- * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration. Custom
- * plugins use the public `definePlugin` of extension/define-plugin.ts instead, as in this example.
+ * Declares a built-in plugin. It returns its argument, and exists only to infer the type of the configuration.
+ *
+ * The example does not call this function. It shows a custom plugin, which is declared with the simpler function of the
+ * same name that the package exports (extension/define-plugin.ts).
  *
  * @example
  * ```ts

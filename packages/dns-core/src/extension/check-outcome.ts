@@ -15,8 +15,9 @@ import { encodeReply } from '../wire/writer.ts'
 const knownCodes: readonly unknown[] = Object.values(rcode)
 
 /**
- * Validates a plugin's result and returns a copy. `relayedCodes` lists the response codes that the plugin received from
- * later plugins, which it may pass on even if they are unknown.
+ * Validates a plugin's result. A reply is returned as a deep copy, so the plugin cannot change it afterwards.
+ * `relayedCodes` lists the response codes that the plugin received from later plugins, which it may pass on even if
+ * they are not in `knownCodes`.
  *
  * @throws Error if the result is invalid
  */
@@ -107,7 +108,10 @@ function checkData({ type, data }: DnsRecord): void {
   checkName(data.target)
 }
 
-/** An IPv4-mapped address such as `::ffff:192.0.2.1` belongs in an AAAA record. */
+/**
+ * Reports whether `address` is an IPv4 address for type A, or an IPv6 address for type AAAA. An IPv4-mapped address
+ * such as `::ffff:192.0.2.1` counts as IPv6.
+ */
 function isAddressOfType(address: unknown, type: number): boolean {
   if (typeof address !== 'string' || parseGoIp(address) === undefined) return false
   return type === (address.includes(':') ? rrType.AAAA : rrType.A)
@@ -126,8 +130,8 @@ const usualTypes: { readonly [kind in RecordData['kind']]: readonly number[] } =
 }
 
 /**
- * Checks that an unusual combination of type and data can be encoded and decoded. For example, KX can use the data of
- * MX.
+ * Checks a record whose type is not among the `usualTypes` of its data, by encoding it in a dummy response and decoding
+ * that. Such a record can be valid: a KX record, for example, has the same layout as MX, so it can use `mx` data.
  */
 function checkEncodable(record: DnsRecord): void {
   if (usualTypes[record.data.kind].includes(record.type)) return
@@ -142,6 +146,7 @@ function checkName(name: unknown): void {
   check(typeof name === 'string' && isValidName(name) && !/[^ -~]/.test(name), 'a DNS name in ASCII', name)
 }
 
+/** Checks that each value is in the range of an unsigned field of `bits` bits. `what` names them in the error. */
 function checkNumbers(bits: number, what: string, ...values: readonly unknown[]): void {
   for (const value of values) check(typeof value === 'number' && value >= 0 && value < 2 ** bits, what, value)
 }

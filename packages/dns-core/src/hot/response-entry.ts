@@ -1,9 +1,10 @@
-// The layout of one pre-encoded response, and the code with which `HotAnswers` matches and sends it. An entry stores
-// three parts: the lower-case question, the header's flags and record counts, and all records except OPT.
-// Sending it is a byte copy. SOA serials and TTLs are patched in the stored bytes when they change.
+// The server keeps responses in wire format ("pre-encoded"), so that it can answer a repeated query by copying bytes,
+// without running the plugins. This file defines one such entry, matches a query against it, and writes the response.
+// An entry stores three parts: the lower-case question, the header's flags and record counts, and all records except
+// OPT. SOA serials and TTLs are patched in the stored bytes when they change.
 //
-// A response comes from one of two plugins. One of the kubernetes plugin has `cluster` set, and is valid until
-// `expiresMs`. One of the cache plugin has `resendPermit` set, through which the cache says how long it is valid.
+// A response comes from one of two plugins. If it is from the kubernetes plugin, `cluster` is set, and the entry is
+// valid until `expiresMs`. If it is from the cache plugin, `resendPermit` is set, and decides how long it is valid.
 
 import type { ClusterSource } from '../chain/covering-ancestor.ts'
 import type { QueryLogger, ResendCondition, ResendPermit, ServerFacts } from '../chain/plugin.ts'
@@ -26,6 +27,7 @@ export interface HotGroup {
 
 /** One pre-encoded response. */
 export interface ResponseEntry {
+  /** The hash of the question. */
   readonly hash: number
   readonly group: HotGroup
   /**
@@ -49,13 +51,13 @@ export interface ResponseEntry {
   readonly at: number
   readonly questionLength: number
   readonly recordsLength: number
-  /** Whether a question must match in letter case, because names in the records point to it or repeat it. */
+  /** Whether the query name must be in lower case, like the stored one. Otherwise it matches in any letter case. */
   readonly isExactCase: boolean
   /** The DO, AD and CD bits that a query must have (`RawQuestion.dnssecBits`), or `anyDnssecBits`. */
   readonly dnssecBits: number
-  /** The address records to rotate in each response, in place of the shuffling of `loadbalance`. */
+  /** The address records to rotate in each response. This replaces the shuffling of the `loadbalance` plugin. */
   readonly rotation: Rotation | undefined
-  /** The number of responses sent so far, which selects the rotation. */
+  /** The number of rotated responses sent so far, which selects the address that comes first. */
   sentCount: number
   /** The `bufsize` plugin's limit on the size that a client advertises. */
   readonly maxUdpBytes: number
@@ -64,8 +66,8 @@ export interface ResponseEntry {
   /** The end of the TTL, on the clock of `cluster`. */
   readonly expiresMs: number
   /**
-   * For a negative response of the kubernetes plugin: the index's SOA serials, which change in place. `internal` is
-   * that of the cluster zones.
+   * For a negative response of the kubernetes plugin: a shared object that always holds the current SOA serials.
+   * `internal` is the serial of the cluster zones, such as `cluster.local`.
    */
   readonly serials: { readonly internal: number } | undefined
   /** For a cached response: the cache's permission to resend it. */
@@ -100,7 +102,10 @@ export function hasSameQuestion(a: ResponseEntry, b: ResponseEntry): boolean {
   return true
 }
 
-/** Reports whether a message's question, starting from the label at offset `start`, matches an entry. */
+/**
+ * Reports whether the question of the query in `bytes` matches an entry. The name is compared from the label at offset
+ * `start`, so a caller can skip leading labels to match an entry that has `coversSubtree`.
+ */
 export function matchesQueryQuestion(
   entry: ResponseEntry,
   bytes: Uint8Array,
@@ -121,8 +126,8 @@ export function matchesQueryQuestion(
 }
 
 /**
- * Writes the entry as the response to the query in `bytes`, and returns its length. Returns 0 if it exceeds `limit` or
- * `out`, and -1 if the entry has expired.
+ * Writes the response to the query in `bytes` into `out`, and returns its length. Returns 0 if the response is longer
+ * than `limit` bytes or does not fit in `out`, and -1 if the entry has expired.
  */
 export function writeResponse(
   entry: ResponseEntry,
@@ -142,7 +147,7 @@ export function writeResponse(
   const flagsAt = entry.at + entry.questionLength
   out[2] = (memory[flagsAt] as number) | ((bytes[2] as number) & 1)
   out[3] = (memory[flagsAt + 1] as number) | ((bytes[3] as number) & 0x10)
-  // The counts of the three record sections are bytes 6 to 11 of the header.
+  // Stored bytes 2 to 7 are the counts of the three record sections, which go to bytes 6 to 11 of the header.
   for (let i = 2; i < flagsAndCountsBytes; i++) out[4 + i] = memory[flagsAt + i] as number
   writeRecords(entry, out, end)
   if (hasOpt) appendOpt(out, recordsEnd, question)
@@ -187,7 +192,8 @@ function writeRecords(entry: ResponseEntry, out: Uint8Array, to: number): void {
     copy(memory, from, recordsLength, out, to)
     return
   }
-  // The address records have equal length, so rotating them takes only two copies.
+  // Copy four parts: the records before the addresses, the remaining addresses, the leading addresses that are rotated
+  // to the end, and the records after the addresses.
   const rotatedBytes = rotation.size * (entry.sentCount++ % rotation.count)
   const remainingBytes = rotation.size * rotation.count - rotatedBytes
   copy(memory, from, rotation.at, out, to)

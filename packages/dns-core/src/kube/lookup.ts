@@ -3,8 +3,10 @@
 // zone are resolved through `ZoneLookup.lookup`.
 //
 // A name is first resolved to "entries", its hosts and ports, from which the records of the queried type are built. An
-// entry's `family` is `A`, `AAAA`, or `name` if its host is not an IP address. `missing` means that the name does not
-// exist, and `noEntries` that it exists without any. `whenReady` is `then` for a value that may not be a promise.
+// entry's `family` is `A` or `AAAA` if its host is an IP address, and `name` if it is a host name. The result `missing`
+// means that the name does not exist, and `noEntries` that it exists but has no entries.
+//
+// `Eventually<T>` is a `T` or a promise of one. `whenReady(value, f)` calls `f` at once, or when the promise resolves.
 
 import { absoluteName, foldName, isUnder, labelsOf, type Name } from '../message/name.ts'
 import { type Eventually, whenReady } from '../message/outcome.ts'
@@ -47,7 +49,7 @@ export interface ZoneLookup {
   readonly queryZone: Name
   /** Resolves a name outside the zone through the whole server. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
-  /** Called with each alias target that the lookup reads, whether it exists or not. */
+  /** Called with each CNAME target that is followed, so that the cache can evict the reply when that name changes. */
   readonly onAlias?: (target: Name) => void
 }
 
@@ -125,7 +127,7 @@ function findEntries(zoneLookup: ZoneLookup, name: Name): EntryLookup {
   if (!isExposed(index, options, request.namespace)) return missing
   switch (request.kind) {
     case 'namespace':
-      // `tree` is the label before the zone, as in `shop.svc.ZONE` or `shop.pod.ZONE`.
+      // The name is `NAMESPACE.svc.ZONE` or `NAMESPACE.pod.ZONE`, and `tree` is that `svc` or `pod` label.
       return request.tree === 'pod' && options.podMode === 'disabled' ? missing : noEntries
     case 'pod':
       return podEntries(index, options, request, queryZone)
@@ -198,16 +200,17 @@ function followAlias(
   previous: readonly DnsRecord[],
 ): Eventually<ChainRecords> {
   const target = absoluteName(host)
-  const record = nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, target)
+  const cname = nameRecord(query.name, rrType.CNAME, zoneLookup.options.ttlSeconds, target)
+  // `isUnder(parent, name)` reports whether `name` equals `parent` or is below it. `foldName` converts to lower case.
   if (isUnder(foldName(query.name), foldName(target))) return emptyChain
   if (previous.length > maxCnameChain) return emptyChain
   const isLoop = previous.some(({ data }) => data.kind === 'name' && foldName(data.target) === foldName(target))
   if (isLoop) return emptyChain
   zoneLookup.onAlias?.(target)
-  if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, record, target, previous)
+  if (isUnder(zoneLookup.zone, foldName(target))) return followInside(zoneLookup, query, cname, target, previous)
   return whenReady(zoneLookup.lookup(withQuestion(query, target)), (reply): ChainRecords => {
     if (reply === undefined) return emptyChain
-    return { records: [record, ...reply.answer], truncated: reply.truncated }
+    return { records: [cname, ...reply.answer], truncated: reply.truncated }
   })
 }
 
@@ -215,15 +218,15 @@ function followAlias(
 function followInside(
   zoneLookup: ZoneLookup,
   query: Query,
-  record: DnsRecord,
+  cname: DnsRecord,
   target: Name,
   previous: readonly DnsRecord[],
 ): Eventually<ChainRecords> {
   const found = findEntries(zoneLookup, foldName(target))
   if (found.kind === 'missing') return emptyChain
-  const targetRecords = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, record])
+  const targetRecords = addressesOf(zoneLookup, withQuestion(query, target), found.entries, [...previous, cname])
   return whenReady(targetRecords, ({ records, truncated }): ChainRecords => {
-    return records.length === 0 ? { records: [], truncated } : { records: [record, ...records], truncated }
+    return records.length === 0 ? { records: [], truncated } : { records: [cname, ...records], truncated }
   })
 }
 
@@ -231,7 +234,8 @@ function srvAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResu
   const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
   const entries = found.entries.filter((entry) => entry.family !== 'name')
-  // COMPAT: the weight is computed from all address entries, including duplicates and those without a port.
+  // The entries share a total weight of 100, but each gets at least 1. COMPAT: all address entries count, including
+  // duplicates and those without a port.
   const weight = Math.max(1, Math.floor(100 / entries.length))
   const { ttlSeconds } = zoneLookup.options
   const records = new Map<string, DnsRecord>()
@@ -268,6 +272,7 @@ function reverseAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): Lookup
 }
 
 function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupResult {
+  // The labels before the zone.
   const labels = labelsOf(zoneLookup.zone === '.' ? name : name.slice(0, name.length - zoneLookup.zone.length))
   if (labels.length === 1 && labels[0] === 'dns-version') {
     return recordsResult([textRecord(query.name, schemaVersion.ttlSeconds, [schemaVersion.text])])
@@ -275,8 +280,8 @@ function textAnswer(zoneLookup: ZoneLookup, query: Query, name: Name): LookupRes
   if (isDefaultNameServer(zoneLookup, name)) return nxdomain
   const found = findEntries(zoneLookup, name)
   if (found.kind === 'missing') return nxdomain
-  // COMPAT: for TXT, a name that exists without records gets NXDOMAIN. Names that select a topology zone (`._zone.`)
-  // get NODATA.
+  // COMPAT: for TXT, a name that exists without entries gets NXDOMAIN instead of NODATA. The exception is a name with a
+  // `_zone` label, which selects a Service's endpoints in one topology zone.
   return found.entries.length > 0 || name.includes('._zone.') ? nodata : nxdomain
 }
 

@@ -26,8 +26,8 @@ export interface Reply {
    */
   readonly ednsOptions?: readonly EdnsOption[]
   /**
-   * Whether the reply's own OPT record has the DO bit, regardless of the query. COMPAT: a plugin that creates an OPT
-   * record sets the DO bit in it.
+   * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: `extendedError`
+   * below sets it, because CoreDNS sets DO in the OPT record that it creates for such an error.
    */
   readonly saysDnssecOk?: boolean
   /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
@@ -37,8 +37,8 @@ export interface Reply {
   /** A UDP size below the query's, which the reply advertises and must fit. The `bufsize` plugin sets it. */
   readonly udpSize?: number
   /**
-   * The records in wire format. If set, the three sections are empty. Only plugins and callers that set
-   * `acceptsEncoded` receive such replies.
+   * The records in wire format, which saves decoding an upstream's response. If set, `answer`, `authority` and
+   * `additional` are empty. Only plugins and callers that opt in with their `acceptsEncoded` flag receive such replies.
    */
   readonly encoded?: EncodedRecords
 }
@@ -48,7 +48,7 @@ export interface Reply {
  * CNAME chain, possibly empty, that ends either in addresses or in the SOA record of a negative response.
  */
 export interface EncodedRecords {
-  /** The whole response. Merged queries and the cache share it, so it is never modified. */
+  /** The whole response. It is never modified, because the cache and concurrent identical queries share it. */
   readonly message: Uint8Array
   /** The offset after the last record, not counting OPT. */
   readonly end: number
@@ -56,10 +56,11 @@ export interface EncodedRecords {
   readonly aliases: readonly Name[]
   /** The number of address records, which is 0 in a negative response. */
   readonly addressCount: number
+  /** The lowest TTL of the records in `message`. */
   readonly leastTtlSeconds: number
-  /** Replaces the TTL of every record. */
+  /** If set, every record is written with this TTL instead of its own. */
   readonly ttlSeconds: number | undefined
-  /** The index of the address to write first. */
+  /** The index of the address to write first. The `loadbalance` plugin sets it to rotate the addresses. */
   readonly firstAddress: number
 }
 

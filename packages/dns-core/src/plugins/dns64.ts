@@ -43,21 +43,22 @@ export const dns64: PluginDefinition<Dns64Config> = definePlugin({
   },
   configure(input) {
     const [directive] = input.directives
-    const [inline] = directive?.args ?? []
+    const [prefixArg] = directive?.args ?? []
     // COMPAT: the block is ignored if the prefix is given as an argument.
-    const lines = inline === undefined ? (directive?.block ?? []) : []
+    const lines = prefixArg === undefined ? (directive?.block ?? []) : []
     const has = (name: string): boolean => lines.some((line) => line.name.text === name)
-    const token = inline ?? lines.find((line) => line.name.text === 'prefix')?.args[0]
+    const token = prefixArg ?? lines.find((line) => line.name.text === 'prefix')?.args[0]
     return { prefix: prefixOf(input, token), translatesAll: has('translate_all'), allowsIpv4: has('allow_ipv4') }
   },
   create: (config, ports) => ({
     handle(query, context) {
       const isEligibleClient = config.allowsIpv4 || query.client.address.includes(':')
       if (!isEligibleClient || query.type !== rrType.AAAA || query.class !== rrClass.IN) return context.next(query)
+      // `context.next` passes the query to the later plugins. `whenReady` waits for the result if it is a promise.
       return whenReady(context.next(query), (outcome) => {
         if (outcome.kind !== 'reply' || !needsSynthesis(config, outcome.reply)) return outcome
         const aQuery = withQuestion(query, foldName(query.name), rrType.A)
-        // `lookup` resolves the query through the whole server, whereas `next` calls only the later plugins.
+        // Unlike `context.next`, `context.lookup` resolves the query through the whole server.
         return whenReady(context.lookup(aQuery), (aReply) => {
           if (aReply === undefined) return failed(rcode.SERVFAIL, 'dns64: upstream returned no response')
           ports.metrics.add('coredns_dns64_requests_translated_total', [context.server.server])
@@ -80,6 +81,7 @@ function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cid
     input.fail(`invalid netmask 32 IPv6 address: ${JSON.stringify(token.text)}`, token)
     return wellKnownPrefix
   }
+  // These are the only lengths that RFC 6052 §2.2 allows.
   if (![32, 40, 48, 56, 64, 96].includes(prefix.bits)) {
     input.fail(`invalid prefix length ${JSON.stringify(token.text)}`, token)
   }
@@ -87,6 +89,7 @@ function prefixOf(input: ConfigureInput, token: DirectiveToken | undefined): Cid
 }
 
 function needsSynthesis(config: Dns64Config, reply: Reply): boolean {
+  // A name that does not exist has no A records either.
   if (reply.rcode === rcode.NXDOMAIN && reply.answer.length === 0) return false
   return config.translatesAll || !reply.answer.some((record) => record.type === rrType.AAAA)
 }
@@ -106,8 +109,8 @@ function translate(config: Dns64Config, { edns }: Query, aaaaReply: Reply, aRepl
     answer: aReply.answer.map((record) => translateRecord(config.prefix, record, maxTtl)),
     authority: aReply.authority,
     additional: aReply.additional,
-    // COMPAT: for an EDNS query, CoreDNS's A reply already has an OPT record. The synthesized reply therefore gets its
-    // own, with the options of the A reply, or else those that it echoes from the query (`repeatedOptions`).
+    // COMPAT: for an EDNS query, CoreDNS copies the OPT record of the A reply into the synthesized reply. Its options
+    // are the A reply's own (`ednsOptions`), or else those that the A reply echoes from the query (`repeatedOptions`).
     ...(edns === undefined
       ? {}
       : {

@@ -15,11 +15,13 @@ export const whoami: PluginDefinition<null> = definePlugin({
   configure: () => null,
   create: () => ({
     handle(query) {
+      // The address is reported in an A or AAAA record with TTL 0. Both records repeat the class of the query.
       const address = { ...addressRecord(query.name, 0, query.client.address), class: query.class }
       const transport = query.transport === 'udp' ? 'udp' : 'tcp'
       const owner = query.name === '.' ? `_${transport}.` : `_${transport}.${query.name}`
-      // The port is reported in an SRV record named `_udp.NAME` or `_tcp.NAME`.
+      // The port is reported in an SRV record named `_udp.NAME` or `_tcp.NAME`, with TTL 0, weight 0 and target `.`.
       const port = { ...srvRecord(owner, 0, 0, query.client.port, '.'), class: query.class }
+      // The answer section is empty.
       return replied(authoritativeReply([], [address, port]))
     },
   }),

@@ -1,5 +1,6 @@
-// An offline implementation of `Ports`, the interface through which plugins do I/O. It has a fixed clock, a snapshot
-// instead of an API server, and files from a map. The CLI, tests and examples use it, while the daemon has its own.
+// An offline implementation of `Ports`, the interface through which plugins do I/O, for the CLI, tests and examples. It
+// has a fixed clock, files from a map, and a snapshot of Kubernetes objects instead of an API server. The functions at
+// the end of the file apply a watch's selectors to those objects, as the API server would.
 
 import {
   type ClusterSnapshot,
@@ -47,11 +48,13 @@ export function offlinePorts(fixture: PlainWorld): Ports {
     random: () => 0,
     log: () => {},
     metrics: { add: () => {}, counter: () => ({ value: 0 }), set: () => {}, observe: () => {} },
+    // Timers never fire. The returned function would cancel one.
     schedule: () => () => {},
     readFile: (path) => (Object.hasOwn(files, path) ? files[path] : undefined),
     // A stamp identifies a version of a file. These files never change, so it is constant.
     fileStamp: (path) => (Object.hasOwn(files, path) ? '' : undefined),
     listDirectory: () => [],
+    // Fills the kubernetes plugin's index once. No further events follow.
     watchCluster(request, index) {
       for (const [kind, object] of watchedObjects(snapshot, request)) {
         const { namespace = '', name = '' } = object.metadata ?? {}
@@ -60,6 +63,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
       index.markSynced()
       return { close: () => {} }
     },
+    // Delivers the objects of one resource, also once, to any other plugin that watches them.
     watchObjects(resource, sink) {
       fillSink(resource, sink, snapshot, fixture.objects)
       return { close: () => {} }
@@ -67,6 +71,7 @@ export function offlinePorts(fixture: PlainWorld): Ports {
     hostAddresses: () => [],
     // Every query to an upstream fails.
     exchange: () => Promise.resolve({ kind: 'error', error: 'no network', isTimeout: false, wasCached: false }),
+    // The `loop` plugin's probe queries are never sent.
     probeLoop: () => () => {},
     localAddresses: () => localAddresses,
     hostName: () => 'localhost',
@@ -77,8 +82,8 @@ export function offlinePorts(fixture: PlainWorld): Ports {
 }
 
 /**
- * The collection of a snapshot that feeds each watched kind. An `ImportedSlice` is an EndpointSlice of another cluster,
- * which has the label `importedServiceLabel`.
+ * The field of a snapshot that holds the objects of each watched kind. An `ImportedSlice` is an EndpointSlice of a
+ * ServiceImport, which has the label `multicluster.kubernetes.io/service-name` (`importedServiceLabel`).
  */
 export const watchedCollections: ReadonlyMap<WatchedKind, keyof ClusterSnapshot> = new Map([
   ['Namespace', 'namespaces'],
@@ -111,8 +116,8 @@ export function isWatched(request: WatchRequest, kind: WatchedKind, object: Kube
 }
 
 /**
- * Applies a changed object to an index if the request watches it. An object that no longer matches the selectors is
- * removed, as is one whose `change` has no `object`.
+ * Applies one change to the kubernetes plugin's index, if the request watches that kind. A `change` without `object` is
+ * a deletion. An object that does not match the request's selectors is also removed from the index.
  */
 export function applyObject(
   index: ZoneIndex,

@@ -1,5 +1,5 @@
-// Formats the upstream errors of connection-pool.ts like Go's net package, because existing Corefiles match them with
-// `errors` patterns such as `.* i/o timeout$`.
+// Formats the error of a failed query to an upstream DNS server. The text imitates Go's net package, as CoreDNS logs
+// it, because existing Corefiles match it with patterns of the `errors` plugin, such as `.* i/o timeout$`.
 
 import type { PeerAddress } from '../message/query.ts'
 
@@ -16,7 +16,10 @@ export function timeoutText(failed: FailedExchange): string {
   return `${operationText(failed)}: i/o timeout`
 }
 
-/** Formats a socket error, such as `dial tcp 192.0.2.53:53: connect: connection refused`. */
+/**
+ * Formats a socket error, such as `dial tcp 192.0.2.53:53: connect: connection refused`. An error whose code is not in
+ * `systemErrorTexts` keeps its own message.
+ */
 export function exchangeErrorText(cause: unknown, failed: FailedExchange): string {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
   const description = systemErrorTexts[code]
@@ -33,6 +36,7 @@ function operationText({ network, local, remote }: FailedExchange): string {
   return local === undefined ? `dial ${network} ${remote}` : `read ${network} ${hostPort(local)}->${remote}`
 }
 
+/** Go's text for each of these Node.js error codes. */
 const systemErrorTexts: { readonly [code: string]: string } = {
   ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection reset by peer',

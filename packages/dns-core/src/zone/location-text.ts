@@ -26,10 +26,10 @@ export function parseLocationText(tokens: readonly string[]): Uint8Array | undef
   return Uint8Array.from(out)
 }
 
-/** Altitudes are encoded relative to a base this many centimeters below the reference spheroid. */
+/** An altitude is stored unsigned, as centimeters above a base that is 100 km below altitude 0 (RFC 1876 section 2). */
 const altitudeBaseCm = 10_000_000
 
-/** The largest size in centimeters (RFC 1876 section 2). The bound also rejects numbers that parse as Infinity. */
+/** The largest size or precision in centimeters (RFC 1876 section 2). The bound also rejects Infinity. */
 const maxCentimeters = 9e9
 
 /** The encoding of 0 degrees latitude or longitude. */
@@ -46,8 +46,8 @@ const latitudeAxis: Axis = { maxDegrees: 90, positive: 'N', negative: 'S' }
 const longitudeAxis: Axis = { maxDegrees: 180, positive: 'E', negative: 'W' }
 
 /**
- * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE` from the start of `tokens`. Returns the angle in thousandths of an arc
- * second from `zeroDegrees`, and the remaining tokens.
+ * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE` from the start of `tokens`. Returns the encoded angle, which is
+ * `zeroDegrees` plus or minus its thousandths of an arc second, and the remaining tokens, or `undefined` if invalid.
  */
 function readAngle(
   tokens: readonly string[],
@@ -64,13 +64,14 @@ function readAngle(
   return { encoded, rest: tokens.slice(numberCount + 1) }
 }
 
+/** Converts a length in meters, such as `-2.5m` or `10`, to centimeters. Returns `undefined` if it is invalid. */
 function centimeters(text: string): number | undefined {
   if (!/^-?[0-9]+(?:\.[0-9]{1,2})?m?$/.test(text)) return undefined
   const value = Math.round(Number(text.replace(/m$/, '')) * 100)
   return Math.abs(value) <= maxCentimeters ? value : undefined
 }
 
-/** Encodes a size as one digit and a power of ten, in four bits each. */
+/** Encodes centimeters as the leading digit and a power of ten, four bits each: 250 is cut to 2 × 10², or 0x22. */
 function encodeSize(value: number | undefined): number | undefined {
   if (value === undefined || value < 0) return undefined
   let [digit, power] = [value, 0]
@@ -103,6 +104,7 @@ function angleText(value: number, { positive, negative }: Axis): string {
   return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${hemisphere}`
 }
 
+/** Decodes a byte written by `encodeSize`, and formats it in meters. */
 function sizeText(byte: number): string {
   const value = (byte >> 4) * 10 ** (byte & 15)
   return value % 100 === 0 ? String(value / 100) : (value / 100).toFixed(2)

@@ -1,4 +1,5 @@
-// A recursive-descent parser for expr-lang, the expression language of the `view` and `template` plugins.
+// A recursive-descent parser for expr-lang (github.com/expr-lang/expr), the expression language of CoreDNS's `view` and
+// `template` plugins. An example of an expression is `type() in ['A', 'AAAA']`.
 
 /** A node of the syntax tree. */
 export type Expression =
@@ -10,6 +11,7 @@ export type Expression =
   | { readonly kind: 'binary'; readonly operator: string; readonly left: Expression; readonly right: Expression }
   /** `test ? yes : no` */
   | { readonly kind: 'choice'; readonly test: Expression; readonly yes: Expression; readonly no: Expression }
+  /** `object.key` or `object[key]`. `isOptional` is set for `object?.key`. */
   | { readonly kind: 'member'; readonly object: Expression; readonly key: Expression; readonly isOptional: boolean }
   | { readonly kind: 'slice'; readonly object: Expression; readonly from?: Expression; readonly to?: Expression }
   | { readonly kind: 'call'; readonly name: string; readonly args: readonly Expression[] }
@@ -19,7 +21,7 @@ export type Expression =
 /** A syntax tree, or a syntax error. */
 export type ParsedExpression = { readonly expression: Expression } | { readonly error: string }
 
-/** Parses an expression. Error messages match those of expr-lang, without the source excerpt that it appends. */
+/** Parses an expression. Error messages are modeled on expr-lang's, without the source excerpt that it appends. */
 export function parseExpression(text: string): ParsedExpression {
   try {
     const reader = new TokenReader(lex(text))
@@ -40,7 +42,7 @@ interface Token {
   /** `word` is an identifier or keyword, and `sign` is an operator or bracket. */
   readonly kind: 'string' | 'number' | 'word' | 'sign' | 'end'
   readonly text: string
-  /** The offset in the source. Errors print it as `(1:COLUMN)`. */
+  /** The offset in the source. Errors print it as `(LINE:COLUMN)`, treating the whole source as line 1. */
   readonly at: number
 }
 
@@ -106,6 +108,7 @@ class TokenReader {
   }
 }
 
+/** The names that expr-lang gives to the token kinds in its error messages. */
 const kindNames = { string: 'String', number: 'Number', word: 'Identifier', sign: 'Operator', end: 'EOF' } as const
 
 function unexpected({ kind, text, at }: Token): ExpressionError {
@@ -148,6 +151,7 @@ const precedenceLevels: readonly (readonly string[])[] = [
   ['??'],
 ]
 
+/** Reads operands joined by the operators of `precedenceLevels[level]` or of any higher level. */
 function readBinary(reader: TokenReader, level: number): Expression {
   const operators = precedenceLevels[level]
   if (operators === undefined) return readUnary(reader)
@@ -174,6 +178,7 @@ function readUnary(reader: TokenReader): Expression {
   return { kind: 'unary', operator: operator === '!' ? 'not' : operator, operand: readUnary(reader) }
 }
 
+/** Reads any `.field`, `?.field` and `[…]` that follow the expression `start`. */
 function readPostfix(reader: TokenReader, start: Expression): Expression {
   let object = start
   for (;;) {
@@ -226,7 +231,7 @@ function readPrimary(reader: TokenReader): Expression {
     case '#':
       return { kind: 'element' }
     case '.': {
-      // `.field` inside a closure is a field of the element.
+      // A leading `.field` is short for `#.field`.
       const field = reader.take()
       if (field.kind !== 'word') throw unexpected(field)
       const key: Expression = { kind: 'value', value: field.text }
@@ -245,7 +250,10 @@ function readIdentifier(reader: TokenReader, { text }: Token): Expression {
   return { kind: 'call', name: text, args: readList(reader, ')') }
 }
 
-/** Reads call arguments or list items up to `end`. The optional braces around a closure argument are dropped. */
+/**
+ * Reads call arguments or list items up to the closing bracket `end`. A call argument that starts with `{` is read as a
+ * closure, not a map, so `any(list, {# > 1})` gives the same tree as `any(list, # > 1)`.
+ */
 function readList(reader: TokenReader, end: string): Expression[] {
   const items: Expression[] = []
   while (reader.takeIf(end) === undefined) {
@@ -290,6 +298,7 @@ const escapes: { readonly [letter: string]: string } = {
   v: '\v',
 }
 
+/** Removes the quotes of a string literal and decodes its escapes. A string in backticks has no escapes. */
 function unquote(text: string): string {
   const inner = text.slice(1, -1)
   if (text.startsWith('`')) return inner

@@ -42,6 +42,7 @@ export interface CacheConfig {
   readonly denial: CacheLimits
   /** How long SERVFAIL is cached (`servfail`). */
   readonly failSeconds: number
+  /** Whether a cached reply keeps its full TTL instead of counting down (`keepttl`). */
   readonly keepsTtl: boolean
   /** An entry with `hits` hits, at most `gapMs` apart, is refreshed when `percent` of its TTL remains. */
   readonly prefetch?: { readonly hits: number; readonly gapMs: number; readonly percent: number }
@@ -90,31 +91,32 @@ export const cacheProperties: { readonly [name: string]: PropertySpec } = {
   keepttl: { min: 0, max: 0, syntax: '', summary: 'TTLs do not count down.' },
 }
 
+/** Parses `cache [TTL] [ZONES...]` and its block. `TTL` is the maximum TTL, unless `success` or `denial` sets one. */
 export function configureCache(input: ConfigureInput): CacheConfig {
   const [directive] = input.directives
   if (directive === undefined) throw new Error('a plugin is configured only where its directive stands')
-  const [first, ...others] = directive.args
-  const hasTtl = first !== undefined && /^[+-]?[0-9]+$/.test(first.text)
-  const ttl = hasTtl ? parsePositiveTtl(input, first) : undefined
-  const lines = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
-  // If a property is repeated, the last line wins.
-  const prefetch = lines('prefetch').pop()
-  const stale = lines('serve_stale').pop()
-  const policy = lines('serve_stale_policy').pop()
+  const [firstArg, ...otherArgs] = directive.args
+  const hasTtl = firstArg !== undefined && /^[+-]?[0-9]+$/.test(firstArg.text)
+  const ttl = hasTtl ? parsePositiveTtl(input, firstArg) : undefined
+  const linesNamed = (name: string): Directive[] => (directive.block ?? []).filter((line) => line.name.text === name)
+  // If a property is repeated, the last line wins. Only `disable` lines accumulate.
+  const prefetch = linesNamed('prefetch').pop()
+  const stale = linesNamed('serve_stale').pop()
+  const policy = linesNamed('serve_stale_policy').pop()
   const hasPreferPositive = prefersPositive(input, policy)
   if (stale === undefined && policy !== undefined) {
     input.fail('serve_stale_policy requires serve_stale', directive.end)
   }
-  for (const line of lines('disable')) {
+  for (const line of linesNamed('disable')) {
     if (line.args[0]?.text === 'success' || line.args[0]?.text === 'denial') continue
     input.fail('cache type for disable must be "success" or "denial"', line.end)
   }
   return {
-    zones: zonesOrBlock(input, hasTtl ? others : directive.args),
-    success: cacheLimitsOf(input, lines, 'success', ttl ?? 3600),
-    denial: cacheLimitsOf(input, lines, 'denial', ttl ?? 1800),
-    failSeconds: failSeconds(input, lines('servfail').pop()),
-    keepsTtl: lines('keepttl').length > 0,
+    zones: zonesOrBlock(input, hasTtl ? otherArgs : directive.args),
+    success: cacheLimitsOf(input, linesNamed, 'success', ttl ?? 3600),
+    denial: cacheLimitsOf(input, linesNamed, 'denial', ttl ?? 1800),
+    failSeconds: failSeconds(input, linesNamed('servfail').pop()),
+    keepsTtl: linesNamed('keepttl').length > 0,
     prefersPositive: hasPreferPositive,
     ...(prefetch === undefined ? {} : { prefetch: prefetchOf(input, prefetch) }),
     ...(stale === undefined ? {} : { stale: staleOf(input, stale) }),
@@ -131,14 +133,14 @@ function parsePositiveTtl(input: ConfigureInput, token: DirectiveToken | undefin
 
 function cacheLimitsOf(
   input: ConfigureInput,
-  lines: (property: string) => readonly Directive[],
+  linesNamed: (property: string) => readonly Directive[],
   cacheType: 'success' | 'denial',
   defaultMaxTtl: number,
 ): CacheLimits {
-  const except = lines('disable')
+  const except = linesNamed('disable')
     .filter((line) => line.args[0]?.text === cacheType)
     .flatMap((line) => zonesOrBlock(input, line.args.slice(1)))
-  const [capacity, max, min] = lines(cacheType).at(-1)?.args ?? []
+  const [capacity, max, min] = linesNamed(cacheType).at(-1)?.args ?? []
   const minTtl = integerArgument(input, min) ?? 5
   if (min !== undefined && minTtl < 0) input.fail(`cache min TTL can not be negative: ${minTtl}`, min)
   return {
@@ -150,6 +152,7 @@ function cacheLimitsOf(
   }
 }
 
+/** Parses the `servfail` line into seconds. The default is 5. */
 function failSeconds(input: ConfigureInput, line: Directive | undefined): number {
   const ms = durationArgument(input, line?.args[0])
   if (ms === undefined || line === undefined) return 5
@@ -187,7 +190,10 @@ function percentOf(input: ConfigureInput, token: DirectiveToken): number {
   return typeof parsed === 'string' ? Number.NaN : parsed
 }
 
-/** Parses a non-negative duration of `serve_stale`. The labels name the argument in the two possible error messages. */
+/**
+ * Parses a non-negative duration of `serve_stale` into milliseconds, or returns 0 if the argument is absent. The labels
+ * name the argument in the two possible error messages.
+ */
 function staleDuration(
   input: ConfigureInput,
   token: DirectiveToken | undefined,

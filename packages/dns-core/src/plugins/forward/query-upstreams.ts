@@ -11,6 +11,7 @@ import type { UpstreamHealth } from './upstream-health.ts'
 /** The upstreams of one directive. */
 export interface UpstreamGroup {
   readonly config: ForwardConfig
+  /** The interface to I/O, used here for the clock, random numbers and metrics. */
   readonly ports: Ports
   readonly upstreams: readonly UpstreamHealth[]
   roundRobinCount: number
@@ -25,13 +26,14 @@ export interface Attempt {
   readonly upstream: UpstreamHealth | undefined
 }
 
-/** The deadline for starting another attempt. An attempt that has started still gets its full `read_timeout`. */
+/** The time after which no further attempt starts. An attempt that has started still gets its full `read_timeout`. */
 export const queryDeadlineMs = 5000
 /** The number of retries after a reused connection turns out to be closed. These do not count as attempts. */
 const maxStaleConnections = 3
 
-/** Estimated memory of a query that waits for an upstream, its socket included, and of each of its EDNS options. */
+/** The estimated fixed memory of a query that waits for an upstream, including its socket. */
 const pendingQueryBytes = 8192
+/** The estimated extra memory for each EDNS option of that query. */
 const optionBytes = 256
 
 /** The result for a query that did not fit in the memory budget. */
@@ -70,6 +72,7 @@ export async function queryUpstreams(
   // These two are reset for each round, which is one pass over all upstreams.
   let downCount = 0
   let outOfMemoryCount = 0
+  // The amount that the query takes from the memory budget while it waits.
   const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let lastAttempt = noAttempt
   for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxAttempts; i++) {
@@ -83,7 +86,8 @@ export async function queryUpstreams(
     let upstream = upstreams[i % upstreams.length]
     if (upstream === undefined) break
     if (upstream.isDown()) {
-      // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless `failsFast` is set.
+      // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless the directive has
+      // `failfast_all_unhealthy_upstreams`.
       downCount++
       if (downCount < upstreams.length) continue
       ports.metrics.add('coredns_forward_healthcheck_broken_total', [])
@@ -123,7 +127,7 @@ export async function queryUpstreams(
     }
     if (!isSameQuestion(query, result.question)) return { result: { kind: 'mismatch' }, upstream }
     if (!config.failoverRcodes.includes(result.reply.rcode)) break
-    // A `failover` code moves on to the next upstream, until each has been tried.
+    // A `failover` code moves on to the next upstream, until there have been as many such replies as upstreams.
     failovers++
     if (failovers >= upstreams.length) break
   }

@@ -1,5 +1,7 @@
-// The *sources* of the k8s_gateway plugin, one for each kind. A source indexes the kind's objects by hostname, and
-// returns the addresses, load balancer hostnames or TXT values that a hostname resolves to.
+// The k8s_gateway plugin answers DNS queries for the hostnames that Ingresses, Services, Gateway API routes,
+// DNSEndpoints and Nodes declare. This file has one *source* for each of these kinds: a function that returns the
+// addresses, load balancer hostnames or TXT values that a hostname resolves to.
+//
 // `cluster.index(kind, keysOf)` indexes the watched objects of a kind, and returns a function that finds them by key.
 
 import {
@@ -35,6 +37,7 @@ interface Gateway extends GatewayWithoutStatus {
   readonly status?: { readonly addresses?: readonly { readonly type?: string; readonly value?: string }[] }
 }
 
+/** The DNSEndpoint custom resource of external-dns, which lists DNS records directly. */
 interface DnsEndpoint extends KubeObject {
   readonly spec?: {
     readonly endpoints?: readonly {
@@ -45,7 +48,7 @@ interface DnsEndpoint extends KubeObject {
   }
 }
 
-/** The constructor of each kind's source, by the name used in `resources`. */
+/** The constructor of each kind's source, by the kind's name in the plugin's `resources` setting. */
 export const sourceKinds: ReadonlyMap<string, CreateSource> = new Map([
   ['Ingress', ingressSource],
   ['Service', serviceSource],
@@ -59,10 +62,11 @@ function ingressSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
     matchesClass(config.ingressClasses, spec?.ingressClassName) ? (spec?.rules ?? []).map(({ host }) => host) : [],
   )
   const controllerIps = createControllerIpLookup(cluster, config, kind)
-  // With `controllerService`, that Service's cluster IPs replace the addresses in the object's status.
+  // If the `controllerService` setting names a Service, its cluster IPs replace the addresses in the Ingress's status.
   return (hostname) => find(hostname).flatMap((ingress) => controllerIps() ?? loadBalancerTargets(ingress, config))
 }
 
+/** Resolves a route's hostnames to the addresses of its parent Gateways, or to those of the `controllerService`. */
 function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
   const find = indexHostnames<GatewayRoute>(cluster, kind, ({ spec }) => spec?.hostnames ?? [])
   const findGateways = cluster.index<Gateway>('Gateway', (gateway) =>
@@ -95,6 +99,7 @@ function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: stri
     objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
   ])
   const targetsOf = (service: Service): readonly HostnameTarget[] => {
+    // The annotation `k8s-gateway.dns/resolve-endpoints: "true"` makes a Service resolve to its ready endpoints.
     if (usesEndpoints(service)) {
       const endpoints = findSlices(keyOf(service)).flatMap((slice) => slice.endpoints ?? [])
       const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false)
@@ -174,6 +179,7 @@ function toTargets(kind: HostnameTarget['kind'], values: readonly (string | unde
   return values.flatMap((value) => (value ? [{ kind, value }] : []))
 }
 
+/** Reports whether an IngressClass or GatewayClass is among the configured `classes`. An empty list allows all. */
 function matchesClass(classes: readonly string[], name = ''): boolean {
   return classes.length === 0 || classes.includes(name)
 }

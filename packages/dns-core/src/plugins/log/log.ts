@@ -1,8 +1,8 @@
 // The `log` plugin: writes one line for each matching query after it has been answered (CoreDNS plugin/log).
 //
-// Queries reach it in two ways. Normally `handle` wraps the later plugins. But the server may also store the bytes of a
-// response ("pre-encode" it), and resend them without running any plugin. It then calls `loggerFor` once, and the
-// function that this returns for each query that gets the stored response.
+// A query is logged in one of two ways. Normally, `handle` calls the later plugins and logs their result. But the
+// server may also store the bytes of a response ("pre-encode" it), and resend them without running any plugin. It calls
+// `loggerFor` when it stores the response, and calls the returned logger each time it resends that response.
 
 import type { Context, QueryLogger } from '../../chain/plugin.ts'
 import { type ConfigureInput, definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -46,13 +46,13 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       })
     },
     // Reports whether pre-encoded responses may bypass this plugin, in which case `loggerFor` logs them. They may not
-    // if the format has metadata (`{/label}`), which exists only while the chain runs.
+    // if the format has a label of the `metadata` plugin (`{/label}`), whose value exists only while the plugins run.
     ignores: (query) => !ruleFor(rules, query)?.format.includes('{/'),
     // `handle` always calls the later plugins, and accepts records in wire format from them.
     isWrapper: true,
     acceptsEncoded: true,
-    // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a log rule applies to
-    // only some of them.
+    // Reports whether one pre-encoded NXDOMAIN may answer all names below `suffix`. It may not if a rule's zone is at
+    // or below `suffix`, because that rule might apply to only some of those names.
     treatsAlike: (suffix) => !rules.some(({ zones }) => hasZoneUnder(suffix, zones)),
     loggerFor(query, reply) {
       const rule = ruleFor(rules, query)
@@ -67,7 +67,7 @@ export const log: PluginDefinition<readonly LogRule[]> = definePlugin({
       return preEncodedLogger(rule, replyHeader, bytesWithoutName, ports)
     },
     metadata(_query, labels) {
-      // Placeholders, which `writeLine` replaces once the reply is known.
+      // The `metadata` plugin calls this before the query is answered. `writeLine` sets the real values afterwards.
       for (const label of ['log/type', 'log/class']) labels.set(label, () => '')
     },
   }),
@@ -123,12 +123,13 @@ function preEncodedLogger(rule: LogRule, reply: Reply, bytesWithoutName: number,
   }
 }
 
-/** Writes the line. A program that supplies `logQuery` also gets its fields, for a JSON log. */
+/** Outputs a log line. If the host program supplies `ports.logQuery`, it also gets the fields, for a JSON log. */
 function emit(rule: LogRule, entry: LogEntry, ports: Ports): void {
   if (ports.logQuery === undefined) ports.log('info', rule.print(entry))
   else ports.logQuery(rule.print(entry), logFields(entry))
 }
 
+/** Classifies the later plugins' outcome, and logs the query if the rule selects that class. */
 function writeLine(
   rule: LogRule,
   query: Query,
@@ -147,6 +148,7 @@ function writeLine(
   if (!logsClass(rule, logClass)) return
   const replies = repliesOf(outcome).map(withDecodedRecords)
   const last = replies.at(-1)
+  // The `rewrite` plugin records here the query that it passed on, if it changed it.
   const rewrittenQuery = context.answeredBy.rewritten ?? query
   const entry = {
     // COMPAT: log the rewritten query, but with its original name.
@@ -176,8 +178,9 @@ function repliesOf(outcome: Outcome): readonly Reply[] {
 }
 
 /**
- * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS reuses the query's for
- * it and strips the options that are not echoed, which shrinks the query (request.SizeAndDo).
+ * Returns the query size that CoreDNS would log. COMPAT: if the reply has no OPT record, CoreDNS attaches the query's
+ * OPT record to it, and removes from that shared record the options that it does not echo (request.SizeAndDo). The
+ * query is measured afterwards, so those options do not count.
  */
 function loggedQueryBytes(query: Query, rewrittenQuery: Query, outcome: Outcome): number {
   // The bytes of the query apart from its header, question and OPT record.

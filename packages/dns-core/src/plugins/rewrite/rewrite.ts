@@ -2,10 +2,8 @@
 // original name. rewrite-config.ts parses the rules. A rule that matches returns the changed query, and the edits for
 // the reply (`replyRules`). The mode of a rule, `stop` or `continue`, says whether later rules still run.
 //
-// An `edns0` rule changes the query's EDNS options. Those that an `edns0 local` rule names are then *echoed*: copied
-// into the reply, through its `repeatedOptions`. With `revert`, the rule's change is undone before they are copied.
-// Later plugins return an `Outcome`: a `reply`, a `stream` of them (a zone transfer), `fail` (only an rcode), `drop`,
-// or `next` (none answered). `whenReady` is `then` for a value that may not be a promise.
+// An `edns0` rule changes the query's EDNS options. The options that an `edns0 local` rule names are then *echoed*,
+// which means copied into the reply. If the rule has the `revert` flag, its change is undone before they are copied.
 
 import type { Context } from '../../chain/plugin.ts'
 import { definePlugin, type PluginDefinition } from '../../chain/plugin-definition.ts'
@@ -35,7 +33,7 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
     // rule can match the query for any client.
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
     // `treatsAlike` lets one stored NXDOMAIN answer all names below `suffix`. That is safe if no rule can match any of
-    // those names. `nameEnding` is how every name that a rule matches ends; a rule without it may match any name.
+    // those names. A rule matches only names that end in its `nameEnding`, or any name if it has none.
     treatsAlike: (suffix) =>
       rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
   }),
@@ -56,7 +54,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     rewrittenQuery = effect.query
     replyRules.push(...effect.replyRules)
     if (effect.revertedOption !== undefined) optionsToRevert.unshift(effect.revertedOption)
-    // `isNonMatch` marks an `edns0 … replace` rule that found no option to replace.
+    // An `edns0 … replace` rule that found no option to replace (`isNonMatch`) does not stop the later rules.
     hasStopped = rule.mode === 'stop' && !effect.isNonMatch
     if (hasStopped) break
   }
@@ -69,9 +67,11 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     context.answeredBy.rewritten = rewrittenQuery
   }
   const echoedOptions = optionsToEcho(rules, query, rewrittenQuery, optionsToRevert)
-  // COMPAT: after a `stop` rule has matched, the reply is processed even if there is nothing to edit.
+  // COMPAT: a matching `stop` rule counts as an edit, so a failure becomes a reply below even if nothing is changed.
   const editsReply = replyRules.length > 0 || optionsToRevert.length > 0 || hasStopped
   if (!editsReply && echoedOptions === undefined) return context.next(rewrittenQuery)
+  // `whenReady` waits for the later plugins if they return a promise. Their outcome is a `reply`, a `stream` of replies
+  // (a zone transfer), `fail` (only an rcode), `drop` (send nothing), or `next` (no plugin answered).
   return whenReady(context.next(rewrittenQuery), (outcome) => {
     if (outcome.kind === 'drop' || outcome.kind === 'next') return outcome
     if (outcome.kind === 'stream') {
@@ -129,8 +129,8 @@ function withEchoedOptions(
 }
 
 /**
- * Converts a failure to a reply. COMPAT: that reply gets the query's OPT record immediately, instead of when it is
- * sent.
+ * Converts a failure to a reply, and records its error in `context.answeredBy` for earlier plugins. COMPAT: the reply
+ * gets the query's OPT record now, instead of when it is sent, and the recorded query keeps only the echoed options.
  */
 function failureToReply(
   outcome: Outcome & { readonly kind: 'fail' },
