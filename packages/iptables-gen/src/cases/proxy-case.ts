@@ -96,7 +96,7 @@ export type NftTables = Readonly<Record<string, Readonly<Record<string, Readonly
  */
 export interface CaseSync {
   readonly mode?: string
-  /** The chains in the sync's input to iptables-restore. `chainsWrittenCount` checks only their number. */
+  /** The chains that the sync wrote and did not delete, sorted. `chainsWrittenCount` checks only their number. */
   readonly chainsWritten?: readonly string[]
   readonly chainsWrittenCount?: number
   readonly chainsDeleted?: readonly string[]
