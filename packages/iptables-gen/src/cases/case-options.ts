@@ -1,5 +1,6 @@
-// Derives the node, its addresses and the KubeProxyConfiguration from the `config` section of a test scenario. Used by
-// the drivers that run scenarios, which convert the configuration to `ProxyOptions` themselves.
+// Helpers for running a kube-proxy test scenario (a "case"): a file with Kubernetes objects and the expected results of
+// connections ("flows"). The file's `config` section mixes KubeProxyConfiguration fields with a description of the node
+// under test. These functions extract each of the two, and name flows in test reports.
 
 import { type Cidr, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import type { Machine } from '../packet.ts'
@@ -23,19 +24,19 @@ export function familiesOf(config: CaseConfig): readonly (4 | 6)[] {
   return texts.some((text) => text.includes(':')) ? [4, 6] : [4]
 }
 
-/** Returns the node's local addresses, including loopback. */
+/** Returns the node's local addresses, including loopback. Addresses that cannot be parsed are skipped. */
 export function localAddressesOf(config: CaseConfig): readonly Ip[] {
   const texts = [...(config.nodeIPs ?? []), ...(config.localAddresses ?? []), '127.0.0.1', '::1']
   return texts.flatMap((text) => parseIp(text) ?? [])
 }
 
-/** Returns the host on which the simulator traces the scenario's packets. */
+/** Describes the node for the packet simulator: its local addresses as CIDRs, including all of 127.0.0.0/8. */
 export function machineOf(config: CaseConfig): Machine {
   const prefixes = localAddressesOf(config).map((ip) => `${ip.text}/${ip.family === 4 ? 32 : 128}`)
   return { localAddresses: [...prefixes, '127.0.0.0/8'].map((text) => parseCidr(text) as Cidr) }
 }
 
-/** Returns the scenario's Node object, or builds one from `nodeName` and `nodeIPs` if the cluster has none. */
+/** Returns the Node in `cluster` that is named `config.nodeName`, or else builds one from `nodeName` and `nodeIPs`. */
 export function nodeOf(config: CaseConfig, cluster: readonly Manifest[]): Manifest {
   const given = cluster.find((object) => object.kind === 'Node' && object.metadata.name === config.nodeName)
   if (given !== undefined) return given

@@ -3,10 +3,10 @@
 // kube-proxy. Expectations that need a method which the driver lacks are not checked.
 //
 // Each check is called a probe, and is named after its path in the scenario file, such as `steps[1].flows[0]`. A probe
-// returns `undefined` if it passes, and otherwise a message, as `differ(expected, found)` does.
+// returns `undefined` if it passes, and otherwise a message. `differ(expected, found)` compares two values that way.
 //
-// In a scenario, `saved` is rules in the form that iptables-save prints, `tables` is the nftables equivalent, and
-// `flows` are new connections with their expected results.
+// In a scenario, `saved` lists the expected rules as iptables-save prints them, `tables` is the nftables equivalent,
+// and `flows` are new connections with their expected results. A "sync" is one update of the rules by the proxy.
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
@@ -58,7 +58,7 @@ export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Pro
   try {
     await driver.begin(scenario.config, scenario.cluster ?? [])
     await checkInitialState(driver, scenario, probes)
-    // Each step's changes apply to the result of the previous step.
+    // `savedChanges` and `tableChanges` list only what differs from the previous expectation, so they accumulate.
     let expectedRules = scenario.saved
     let expectedTables = scenario.tables
     for (const [i, step] of (scenario.steps ?? []).entries()) {
@@ -81,7 +81,10 @@ async function checkInitialState(driver: CaseDriver, scenario: ProxyCase, probes
   await checkHealth(driver, scenario, '', probes)
 }
 
-/** Checks the health check node ports and the counts of Services without local endpoints. */
+/**
+ * Checks the health check node ports, and the counts of Service ports with a Local traffic policy but no local
+ * endpoint. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`.
+ */
 async function checkHealth(
   driver: CaseDriver,
   scenario: Pick<CaseStep, 'requests' | 'openPorts' | 'healthCounts' | 'noLocalEndpoints'>,
@@ -99,6 +102,7 @@ async function checkHealth(
     })
   if (scenario.noLocalEndpoints !== undefined)
     await probes.check(`${prefix}noLocalEndpoints`, async () =>
+      // Scenarios state these counts for IPv4 only.
       differ(scenario.noLocalEndpoints, await driver.noLocalEndpoints(4)),
     )
 }
@@ -112,6 +116,7 @@ interface StepContext {
   readonly probes: Probes
 }
 
+/** Creates the step's conntrack entries, applies its changes to the cluster, and then checks its expectations. */
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
   const { name, expectedRules, expectedTables, probes } = context
   // Scenario files have two formats for the conntrack entries that exist before a step.
@@ -176,7 +181,10 @@ async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { name, pro
     await probes.check(`${name}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
 }
 
-/** Checks single chains and rules. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`. */
+/**
+ * Checks the installed iptables rules against whole `chains`, single `rules`, chains or text that must be `absent`, and
+ * a complete `ruleset`. `prefix` is as in `checkHealth`.
+ */
 async function checkRules(
   driver: CaseDriver,
   scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
@@ -225,7 +233,7 @@ function rulesetDifference(expected: SavedTables, found: SavedTables): string | 
       // `isListedChain` excludes KUBE-PROXY-CANARY and the kubelet's chains.
       if (!chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])) continue
       const expectedRules = expected.get(table)?.get(chain)
-      // An empty KUBE-FIREWALL may be absent from `ruleset`, because it is created separately, with the jumps to it.
+      // kube-proxy creates KUBE-FIREWALL outside the iptables-restore input, so `ruleset` may lack it if it is empty.
       const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
       if (isEmptyFirewall && expectedRules === undefined) continue
       const difference = chainDifference(table, chain, expectedRules, rules)
@@ -235,7 +243,10 @@ function rulesetDifference(expected: SavedTables, found: SavedTables): string | 
   return differences.length === 0 ? undefined : differences.join('\n')
 }
 
-/** Compares the expected chains with the installed ones, both in the form that iptables-save prints. */
+/**
+ * Compares the expected chains with the installed ones, both in the form that iptables-save prints. It ignores
+ * KUBE-PROXY-CANARY, the kubelet's chains, and empty chains other than KUBE-* among those installed (`isListedChain`).
+ */
 async function checkSaved(driver: CaseDriver, expectedRules: SavedState, name: string, probes: Probes): Promise<void> {
   for (const [family, tables] of Object.entries(expectedRules)) {
     const found = await driver.saved(parseFamily(family))
@@ -278,6 +289,10 @@ async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probe
   })
 }
 
+/**
+ * Lists how a connection differed from the expectation. `targets` maps each observed DNAT target (`ip:port`) to whether
+ * it was masqueraded. `expect.masquerade` is either one boolean for all targets, or one for each target.
+ */
 function flowMismatches(expect: CaseFlow['expect'], { verdict, targets }: FlowResult): readonly string[] {
   const { dnat, masquerade } = expect
   const mismatches: string[] = []
@@ -317,6 +332,10 @@ async function checkRequest(
   })
 }
 
+/**
+ * Checks which conntrack entries survived the step. `step.remaining` lists the IDs of all survivors, and
+ * `step.conntrack` says of single entries whether they must be kept (`op: keep`) or deleted.
+ */
 async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, probes: Probes): Promise<void> {
   const remaining = new Set(await driver.remaining())
   if (step.remaining !== undefined)
@@ -324,7 +343,7 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
       differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
     )
   for (const [i, expected] of (step.conntrack ?? []).entries()) {
-    // An entry without an ID refers to a `seed` entry.
+    // Without an ID, the expectation identifies a `seed` entry by its protocol, addresses and ports.
     const id = expected['id'] === undefined ? fromSeedEntry(expected).id : String(expected['id'])
     await probes.check(`${name}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
       const isKept = remaining.has(id)
@@ -334,7 +353,7 @@ async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, 
   }
 }
 
-// Converts a `seed` entry. These entries have no ID, so the client's side of the connection serves as one.
+// Converts a `seed` entry. These entries have no ID, so the protocol, source and original destination serve as one.
 function fromSeedEntry(entry: Readonly<Record<string, unknown>>): CaseTracked {
   const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry
   return {

@@ -16,7 +16,8 @@ export interface IpvsChange {
 /**
  * Returns what changes on a node that leaves IPVS mode with this configuration.
  *
- * @param configuration - the configuration with the new mode, and every other field unchanged
+ * @param configuration - the configuration with the new mode, and every other field unchanged. Its `values` has the
+ * value of each field by path, such as `ipvs.scheduler`, with defaults applied.
  * @param asIpvs - the same file loaded in IPVS mode; if given, the result includes settings that the new mode reads
  * from a different field
  */
@@ -44,6 +45,7 @@ function movedFields(before: ProxyConfiguration, after: ProxyConfiguration): rea
       action: `Set ${after.mode}.${name} to keep it.`,
     })
   }
+  // The `ipvs` section has no masquerade settings, so IPVS mode reads them from the `iptables` section.
   compare('iptables', 'masqueradeAll', String(before.masqueradeAll), String(after.masqueradeAll))
   compare('iptables', 'masqueradeBit', String(before.masqueradeBit), String(after.masqueradeBit))
   compare('ipvs', 'syncPeriod', printGoDuration(before.syncPeriodMs), printGoDuration(after.syncPeriodMs))
@@ -70,6 +72,8 @@ function localhostChanges({
   localhostNodePorts,
   nodePortAddresses: list,
 }: ProxyConfiguration): readonly IpvsChange[] {
+  // An empty list selects all addresses. An entry may cover 127.0.0.1 if it is the keyword `all` or `localhost`, or a
+  // CIDR that starts with `127.` or `0.0.0.0/`.
   const mayIncludeLoopback =
     list.length === 0 || list.some((entry) => /^(?:all$|localhost$|127\.|0\.0\.0\.0\/)/.test(entry))
   if (mode !== 'iptables' || !localhostNodePorts || !mayIncludeLoopback) return []
@@ -111,6 +115,7 @@ function strictArpChanges({ values }: ProxyConfiguration): readonly IpvsChange[]
   ]
 }
 
+/** For each IPVS timeout, the closest setting in the other modes. */
 const timeoutSuccessors = {
   'ipvs.tcpTimeout': 'conntrack.tcpEstablishedTimeout',
   'ipvs.tcpFinTimeout': 'conntrack.tcpCloseWaitTimeout',
@@ -120,12 +125,14 @@ const timeoutSuccessors = {
 function timeoutChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   return Object.entries(timeoutSuccessors).flatMap(([field, successor]) => {
     const ms = Number(values.get(field))
+    // Zero means that the timeout is not configured.
     if (ms === 0) return []
     const change = `The timeout of ${printGoDuration(ms)} no longer applies.`
     return [{ field, change, action: `The closest setting is ${successor}.` }]
   })
 }
 
+/** Reports that `ipvs.excludeCIDRs` still protects virtual servers when the leftover IPVS state is deleted. */
 function excludeCidrChanges({ values }: ProxyConfiguration): readonly IpvsChange[] {
   const cidrs = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   if (cidrs.length === 0) return []

@@ -1,4 +1,5 @@
-// Checks the configuration against the node's IP families and Pod CIDRs when the daemon starts. Source: kube-proxy 1.37
+// Checks at startup that the proxy mode is supported, and that the configuration fits the node's IP families and Pod
+// CIDRs. As in kube-proxy, the "sloppy" parsers accept leading zeros in IPv4 addresses. Source: kube-proxy 1.37
 // cmd/kube-proxy/app/server.go, checkBadConfig and checkBadIPConfig.
 
 import { type IpFamily, parseCidrSloppy, parseIpSloppy } from '@kubewire/kube-model'
@@ -9,6 +10,7 @@ import { splitHostPort } from './split-host-port.ts'
 export interface StartCheckInput {
   readonly configuration: ProxyConfiguration
   readonly podCidrs: readonly string[]
+  /** The IP families that the proxy serves: both if it is dual-stack, and otherwise only `primaryFamily`. */
   readonly families: readonly IpFamily[]
   readonly primaryFamily: IpFamily
 }
@@ -48,6 +50,7 @@ export function checkStart(input: StartCheckInput): StartFindings {
   }
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
+    // A server bound to 0.0.0.0 or :: listens on both families, so neither address is a mismatch.
     const isWildcard = ip?.value === 0n
     if (ip === undefined || isWildcard) continue
     if (!isDualStack && ip.family !== primaryFamily)
@@ -56,14 +59,15 @@ export function checkStart(input: StartCheckInput): StartFindings {
   return { warnings, fatal }
 }
 
-// If `nodePortAddresses` lists CIDRs of only one family, NodePorts are served on all addresses of the other family.
+// Warns if NodePorts are served on all addresses of a family that the cluster uses. That happens if `nodePortAddresses`
+// is empty, or lists only CIDRs of the other family.
 function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheckInput): readonly string[] {
   const { nodePortAddresses, clusterCidrs } = configuration
   if (nodePortAddresses.length === 0)
     return [
       'nodePortAddresses is unset; NodePort connections will be accepted on all local IPs. Consider using `--nodeport-addresses primary`',
     ]
-  // A keyword such as `primary` covers both families.
+  // An entry that is not a CIDR is a keyword such as `primary`, which covers both families.
   if (nodePortAddresses.some((entry) => parseCidrSloppy(entry) === undefined)) return []
   const families = familiesOf(nodePortAddresses)
   const otherFamily = primaryFamily === 4 ? 6 : 4

@@ -16,17 +16,18 @@ export interface StateMatch extends Omit<ConntrackStateMatch, 'kind'> {
   readonly kind: 'state'
 }
 
-const plainStates = ['NEW', 'ESTABLISHED', 'RELATED', 'INVALID', 'UNTRACKED']
+const commonStates = ['NEW', 'ESTABLISHED', 'RELATED', 'INVALID', 'UNTRACKED']
 
 export const conntrackState: MatchDefinition<ConntrackStateMatch> = defineStateMatch(
   'conntrack-state',
   'conntrack',
   '--ctstate',
-  [...plainStates, 'SNAT', 'DNAT'],
+  [...commonStates, 'SNAT', 'DNAT'],
 )
 
-export const state: MatchDefinition<StateMatch> = defineStateMatch('state', 'state', '--state', plainStates)
+export const state: MatchDefinition<StateMatch> = defineStateMatch('state', 'state', '--state', commonStates)
 
+/** Defines how to print, parse and evaluate a match that is true if the connection is in any of the listed states. */
 function defineStateMatch<K extends string>(
   kind: K,
   module: string,
@@ -37,8 +38,10 @@ function defineStateMatch<K extends string>(
     kind,
     syntax: 'module',
     modules: [module],
+    // The option takes one value, a comma-separated list of states.
     options: { [optionName]: 1 },
     print: (match) => `${not(match.negated)}${optionName} ${match.states.join(',')}`,
+    // Only a single option with known states is supported. Anything else gives `undefined`.
     parse: ([option, ...rest]) => {
       const states = option?.values[0]?.split(',') ?? []
       if (option === undefined || rest.length > 0) return undefined

@@ -1,5 +1,5 @@
-// Prints and parses the iptables match `-m physdev`, which tests bridge ports. The simulator does not model bridges, so
-// the result is always `unknown`.
+// Prints and parses the iptables match `-m physdev`, which tests the bridge port on which a packet enters or leaves.
+// The packet simulator, which traces packets through rules, does not model bridges, so `evaluate` returns `unknown`.
 
 import { quoteArgument } from '../words.ts'
 import { defineMatch, type MatchDefinition, not } from './define.ts'
@@ -14,6 +14,7 @@ export const physdev: MatchDefinition<PhysdevMatch> = defineMatch<PhysdevMatch>(
   kind: 'physdev',
   syntax: 'module',
   modules: ['physdev'],
+  // The number of values that each option takes.
   options: {
     '--physdev-in': 1,
     '--physdev-out': 1,

@@ -1,15 +1,14 @@
-// Builds the table of nftables mode from the Service ports that the iptables ruleset builder has resolved. Called by
-// the daemon and by `generateRules`.
+// Builds the nftables table `kube-proxy` from a list of Service ports with their endpoints. Both proxy modes use the
+// same list, so it is taken from the result of the iptables builder (`BuiltRuleset`).
 //
-// A built table stores only the ports, and creates its chains and elements on first access. The builder also derives
-// the changes since its previous table, in time proportional to the changed Services.
+// A table has two kinds of content, which a `TableLayout` generates according to `--nftables-layout`:
 //
-// A "container" is a set or a map. A table has two kinds of content, which a `TableLayout` generates according to
-// `--nftables-layout`:
-//
-// - The shared part: the static chains, and the containers to which all ports add elements, such as `service-ips`. A
-//   port's elements for one address and port form an `ElementGroup`.
+// - The shared part: the static chains, and the sets and maps ("containers") to which all ports add elements, such as
+//   `service-ips`. The elements for one destination, such as 10.96.0.1 TCP 80, form an `ElementGroup`.
 // - The "own parts" of each port: its chains, such as `service-…`, and its session affinity sets.
+//
+// `buildNftTable` builds one table, whose content is generated on first access. `createNftTableBuilder` builds a series
+// of such tables, and derives the changes from each to the next in time proportional to the changed Services.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -38,8 +37,8 @@ import type { NftChain, NftMap, NftSet, NftTable } from './table.ts'
 /** An nftables table that also exposes its shared and per-port parts, so that it can be loaded incrementally. */
 export interface BuiltNftTable extends NftTable {
   /**
-   * Returns the changes from `before` to this table, if `before` is the previous table of the same builder. Otherwise
-   * returns `undefined`.
+   * Returns the changes from `before` to this table, if `before` is the previous table of the same builder and was
+   * built with the same options. Otherwise returns `undefined`.
    */
   changesSince(before: NftTable): NftChanges | undefined
   /** The part that all Service ports share: the static chains, and the shared sets and maps with their elements. */
@@ -58,7 +57,10 @@ export interface NftTableBuilder {
    * @param built - must come from the same `RulesetBuilder` in every call
    */
   build(built: BuiltRuleset, options: NftOptions): BuiltNftTable
-  /** Builds the index that the next `build` needs, ahead of time. Call it while waiting for the kernel. */
+  /**
+   * Indexes the last table's set and map elements, which the next `build` would otherwise do first. It is optional, and
+   * best called while waiting for the kernel to load that table.
+   */
   prepare(): void
 }
 
@@ -119,7 +121,8 @@ export function buildNftTable(ports: readonly PortView[], options: ProxyOptions 
 }
 
 /**
- * Returns a function that builds complete tables, and caches the chains and elements of each port object between calls.
+ * Returns a function that generates a whole table at once, without tracking changes. It caches the chains and elements
+ * of each port by object identity, so a caller that passes unchanged port objects again avoids regenerating them.
  */
 export function createCachingTableBuilder(options: NftOptions): (ports: readonly PortView[]) => NftTable {
   const baseLayout = layoutOf(options)
@@ -141,7 +144,8 @@ function createLazyTable(
   // These are computed on first access and held weakly, so they can be garbage-collected when no caller uses them.
   const sharedPart = weakMemo(() => buildSharedPart(portsOf(), options))
   const fullTable = weakMemo(() => withOwnParts(sharedPart(), portsOf(), options))
-  // No closure may capture `predecessor`, or each table would keep all earlier tables alive.
+  // The previous table is referenced weakly, and the functions here must not mention `predecessor`. Otherwise each
+  // table would keep all earlier tables in memory.
   const previousTable = predecessor && new WeakRef(predecessor.table)
   const changes = predecessor?.changes
   return {
@@ -198,9 +202,11 @@ function buildSharedPart(
   for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
   const elementsByContainer = new Map<string, AnyElement[]>()
   for (const group of groups.values()) groupByContainer(group.entries(), elementsByContainer)
-  // The members of the sets `cluster-ips` and `hairpin-connections`. Ports may repeat them, so sets are deduplicated.
+  // The members of the sets `cluster-ips` and `hairpin-connections` belong to no group, because several ports may add
+  // the same one. The duplicates are removed below.
   for (const port of ports) groupByContainer(membersOf(port), elementsByContainer)
   const containers = layout.containers(options).map((container) => {
+    // A container to which no port adds anything keeps the elements that the layout gave it.
     const elements = elementsByContainer.get(container.name) ?? container.elements
     return {
       ...container,
@@ -270,6 +276,7 @@ function computeTableChanges(
   // A new Service has nothing to compare with, so its chains and sets are generated only when they are printed.
   const newServiceParts: (() => NewParts)[] = []
   const draft: OwnPartChanges = { containers: new Map(), chains: [], removedChains: [], removedSets: [] }
+  // `before` and `after` are the old and new ports of one Service.
   for (const { before, after } of services) {
     if (before.length > 0) diffOwnParts(buildOwnParts(before, options), buildOwnParts(after, options), draft)
     else if (after.some(layoutOf(options).hasOwnParts)) newServiceParts.push(lazyOwnParts(after, options))
@@ -309,8 +316,8 @@ function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges):
     hasChangedChain = true
   }
   for (const set of after.sets) {
-    // A transaction also declares the sets that its rules refer to. So if a chain has changed, all the Service's sets
-    // are included, even unchanged ones.
+    // The nft transaction that writes a chain also declares the sets that its rules refer to. So if a chain has
+    // changed, all the Service's sets are included, even unchanged ones.
     if (hasChangedChain || !deepEqual(oldSets.get(set.name), set)) draft.containers.set(set.name, set)
     oldSets.delete(set.name)
   }
@@ -319,6 +326,7 @@ function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges):
   draft.removedSets.push(...oldSets.keys())
 }
 
+/** Turns the old and new versions of the affected elements into deletions and additions for each shared container. */
 function elementChanges(change: ContentChange, options: NftOptions): readonly ElementChange[] {
   const [before, after] = [groupByContainer(change.before), groupByContainer(change.after)]
   return layoutOf(options)

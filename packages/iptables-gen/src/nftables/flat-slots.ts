@@ -1,11 +1,14 @@
-// Assigns endpoints to the numbered map slots from which the flat nftables layout picks at random. Called by
-// flat-layout.ts. The assignment depends only on the endpoints, so a restart does not change it. In a long list of N
-// endpoints, adding or removing one moves only about 2 ln N of the others.
+// Orders a Service port's endpoints for `--nftables-layout flat`. That layout stores N endpoints in an nftables map
+// under the numbers 0 to N-1 ("slots"), and a rule picks a slot at random.
+//
+// An endpoint that changes its slot needs its map element rewritten. In plain list order, removing the first endpoint
+// would move all others. Long lists are therefore ordered by consistent hashing, where adding or removing one endpoint
+// moves only about 2 ln N others. The order depends only on the list, so a restart does not change it.
 
 import type { EndpointInfo } from '../proxy/endpoint.ts'
 import { exactSlots } from './flat-ladder.ts'
 
-// Caches the order, because all destinations of a Service port share one endpoint list.
+// Caches the order, because the addresses of a Service port, such as its cluster IP and external IPs, can share a list.
 const slotOrderCache = new WeakMap<readonly EndpointInfo[], readonly EndpointInfo[]>()
 
 /**
@@ -37,9 +40,10 @@ export function inSlotOrder(endpoints: readonly EndpointInfo[]): readonly Endpoi
  */
 function consistentSlot(key: number, count: number): number {
   const seed = mix(key)
-  // Start with the smallest power of two that covers `count`, such as 32 for 20. Draw from 0 to 31 until the slot is
-  // below 20, and keep it if it is at least 16. Otherwise repeat with 0 to 15, exactly as for a `count` of 16, so that
-  // the key gets the slot that it had then.
+  // Each iteration decides whether the key belongs in the upper half of a range of 2^bits slots, starting with the
+  // smallest range that covers `count`. For a `count` of 20, it draws from 0 to 31 until the result is below 20. A
+  // result from 16 to 19 is the slot. A lower one is discarded, and the next iteration proceeds exactly as for a
+  // `count` of 16. So a key that is not in the upper half has the same slot for both counts.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
     let slot = count
     for (let round = 0; slot >= count; round++) slot = drawSlot(seed, bits, round)
@@ -54,14 +58,14 @@ function drawSlot(seed: number, bits: number, round: number): number {
   return mix(seed + bits + round * 32) >>> (32 - bits)
 }
 
-// FNV-1a.
+// The 32-bit FNV-1a hash.
 function hashText(text: string): number {
   let hash = 0x811c9dc5 | 0
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
   return hash
 }
 
-// The finalizer of MurmurHash3.
+// Scrambles the bits, so that similar inputs give unrelated outputs. This is the finalizer of MurmurHash3.
 function mix(value: number): number {
   const a = Math.imul(value ^ (value >>> 16), 0x85ebca6b)
   const b = Math.imul(a ^ (a >>> 13), 0xc2b2ae35)

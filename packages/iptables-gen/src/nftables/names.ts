@@ -1,12 +1,14 @@
-// Names the chains and sets of a Service port in nftables mode, for service-chains.ts. Each name starts with a hash
-// that makes it unique, and the rest is for readability. Source: kube-proxy 1.36 pkg/proxy/nftables.
+// Builds the names of a Service port's chains and sets in nftables mode, without the prefix that the caller adds, such
+// as `service-` or `endpoint-`. Each name starts with a hash that keeps it unique even if it is truncated, and the rest
+// is for readability. Source: kube-proxy 1.36 pkg/proxy/nftables.
 
 import { hashName } from '../proxy/hash.ts'
 import type { ServicePortInfo } from '../proxy/service-port.ts'
 
+// Leaves room for the caller's prefix within the kernel's limit of 256 bytes for a name.
 const maxLength = 240
 
-// Hashing is slow, and all chains and elements of a port need the same name.
+// Caches `nftServiceName`, because hashing is slow and a port's name is needed many times.
 const names = new WeakMap<ServicePortInfo, string>()
 
 /** Returns `HASH-namespace/service/protocol/portName`. */

@@ -1,6 +1,6 @@
-// Prints nftables rules, elements and set types. The planner uses the `load` form, which `nft -f` reads, and
-// comparisons use the `list` form, which `nft -s -y list` prints. The two differ because nft 1.0.6 cannot read all of
-// its own output.
+// Prints nftables rules, elements and set types. A rule has two forms, because nft 1.0.6 cannot read all of its own
+// output. The `load` form is input for `nft -f`. The `list` form is what `nft -s -y list` prints, and serves to compare
+// generated rules with those in the kernel.
 
 import { type Cidr, joinHostPort } from '@kubewire/kube-model'
 import { type AnyElement, isEndpointMap, type NftContainer } from './changes.ts'
@@ -32,7 +32,10 @@ export function printNftElement(element: AnyElement): string {
   return `${key}${note} : ${printVerdict(verdict)}`
 }
 
-/** Prints packet fields as a key expression, such as `ip daddr . meta l4proto . th dport`. */
+/**
+ * Prints packet fields as a key expression, such as `ip daddr . meta l4proto . th dport`. `transportHeader` is a
+ * protocol such as `tcp`, or `th`, which is nft's name for the header of any transport protocol.
+ */
 function printFields(fields: readonly PacketField[], family: NftTable['family'], transportHeader = 'th'): string {
   const ip = family === 4 ? 'ip' : 'ip6'
   const names = {
@@ -45,8 +48,10 @@ function printFields(fields: readonly PacketField[], family: NftTable['family'],
 }
 
 /**
- * Prints the type in a set or map definition. An endpoint map leads from packet fields and a random slot number to an
- * endpoint. It is declared with `typeof` and expressions, because nft has no name for the type of that number.
+ * Prints the type in the definition of a set or map (a "container"), without the keyword `type` or `typeof`.
+ *
+ * Sets and verdict maps get data types. An endpoint map is keyed by packet fields and a random number, and gives an
+ * endpoint's address and port. nft has no name for that number's type, so such a map gets expressions for `typeof`.
  */
 export function printContainerType(container: NftContainer, family: NftTable['family']): string {
   if (!isEndpointMap(container))
@@ -69,6 +74,7 @@ function printCondition(condition: NftCondition, family: NftTable['family'], for
   switch (condition.kind) {
     case 'new-connection':
       return 'ct state new'
+    // DNAT has been applied to the connection.
     case 'translated':
       return 'ct status dnat'
     case 'address':
@@ -79,6 +85,7 @@ function printCondition(condition: NftCondition, family: NftTable['family'], for
     }
     case 'in-set':
       return `${printFields(condition.fields, family)} @${condition.set}`
+    // Unlike `source-not-among`, this looks up a named set, whose elements are `address . port . allowed source range`.
     case 'source-not-in':
       return `${printFields(['daddr', 'dport', 'saddr'], family, condition.protocol)} != @${condition.set}`
     case 'local-address':
@@ -100,17 +107,19 @@ function printStatement(statement: NftStatement, family: NftTable['family'], for
       return 'reject'
     case 'vmap':
       return `${printFields(statement.fields, family)} vmap @${statement.map}`
+    // Goes to a random chain.
     case 'pick': {
       const chains = statement.chains.map((chain, i) => `${i} : goto ${chain}`)
       return `numgen random mod ${chains.length} vmap { ${chains.join(', ')} }`
     }
+    // DNATs to one of the endpoints listed in the rule, at random if there are several.
     case 'translate': {
       const [only, ...others] = statement.to
       if (only !== undefined && others.length === 0) return `dnat to ${joinHostPort(only.address, only.port)}`
       const targets = statement.to.map(({ address, port }, i) => `${i} : ${address} . ${port}`)
       return `${printDnat(family, form)} numgen random mod ${targets.length} map { ${targets.join(', ')} }`
     }
-    // DNAT to a random endpoint from a named map. `translate` has its endpoints in the rule instead.
+    // DNATs to the endpoint that a named map stores under a random number below `slots`.
     case 'draw': {
       const key = printFields(statement.fields, family, statement.protocol)
       return `${printDnat(family, form)} ${key} . numgen random mod ${statement.slots} map @${statement.map}`
@@ -118,6 +127,7 @@ function printStatement(statement: NftStatement, family: NftTable['family'], for
     case 'mark':
       return `meta mark set meta mark | ${hex(statement.mark)}`
     case 'masquerade': {
+      // `clears` has the bits to remove from the packet mark first. XOR does that provided that they are set.
       const clear = statement.clears === undefined ? '' : `meta mark set meta mark ^ ${hex(statement.clears)} `
       return `${clear}masquerade fully-random`
     }
@@ -135,12 +145,13 @@ function printVerdict(verdict: NftVerdict): string {
   return verdict.kind === 'drop' ? 'drop' : `${verdict.kind} ${verdict.chain}`
 }
 
-// Every element keeps its prefix length. Otherwise nft would create a set of plain addresses, in which nothing may
-// overlap.
+// Prints CIDRs as an anonymous set in the `load` form. Even a single address keeps its /32 or /128. Otherwise nft would
+// create a set of plain addresses instead of an interval set, and nothing may overlap in such a set.
 function loadRanges(cidrs: readonly Cidr[]): string {
   return `{ ${cidrs.map((cidr) => cidr.text).join(', ')} }`
 }
 
+/** Prints a CIDR, or only its address if it is a /32 or /128. */
 function printCidr(cidr: { readonly family: 4 | 6; readonly bits: number; readonly text: string }): string {
   return cidr.bits === (cidr.family === 4 ? 32 : 128) ? cidr.text.slice(0, cidr.text.indexOf('/')) : cidr.text
 }

@@ -3,7 +3,10 @@
 // continues under an assumption, which is recorded as text for the user.
 //
 // An `NftBranch` is one path so far. Each of its `steps` describes a rule: `where` is its position, such as
-// `services rule 2`, and `what` its text.
+// `services rule 2`, `what` is its text, and `why` is the verdict map element that matched, if any.
+//
+// With `--nftables-layout flat`, a Service's endpoints are stored in an "endpoint map" under consecutive numbers
+// ("slots"). A `draw` statement picks a random slot and DNATs to its endpoint. If it is empty, the next rule runs.
 
 import { type Explanation, groupBy, joinHostPort, parseIp } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -43,6 +46,7 @@ export interface Result {
   readonly slot?: NftSlot
 }
 
+// These limits bound the simulator's stack, time and memory. Exceeding one throws a `LimitError`.
 const maxDepth = 500
 const maxChainsOnPath = 100_000
 const maxPaths = 200_000
@@ -104,15 +108,16 @@ function runRule(
 ): readonly Result[] {
   const { table } = walk
   const { packet } = start
+  // An unknown input interface is assumed to match no name. At the OUTPUT hook, a packet has no input interface, so
+  // there is nothing to assume.
   const isInterfaceUnknown = packet.inInterface === undefined && packet.hook !== 'OUTPUT'
-  // An unknown input interface is assumed to match no name.
   let branch = start
   for (const condition of rule.when) {
     if (condition.kind === 'in-interface' && isInterfaceUnknown)
       branch = assuming(branch, `the input interface is not ${condition.name}`)
     if (!matchesCondition(table, condition, packet)) return [fallThrough(branch)]
   }
-  // A rule that was parsed from a listing has its original text.
+  // A rule that was parsed from the output of `nft list` has its original text. A generated rule must be printed.
   const what = 'text' in rule ? rule.text : printNftRule(rule, table.family, 'list')
   const results = runAction(rule.action, { where, what }, branch, walk)
   // Omit the steps of a rule that neither changed the packet nor ended the path, such as a jump to a chain where
@@ -126,8 +131,8 @@ function runRule(
 
 /** Applies a rule's action to the path `before`. `step` describes the rule. */
 function runAction(action: TraceableStatement, step: Explanation, before: NftBranch, walk: Walk): readonly Result[] {
-  // The path with the rule recorded. An action continues from `before` instead if it records a more detailed step or
-  // has no effect.
+  // Most actions continue from `recorded`, which has this rule as its last step. Those that have no effect, or that add
+  // a more detailed step of their own, continue from `before`.
   const recorded = withStep(before, step)
   const { packet } = recorded
   const changed = (changes: Partial<PacketState>): NftBranch => ({ ...recorded, packet: { ...packet, ...changes } })
@@ -158,6 +163,7 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
       return [fallThrough(changed({ mark: (packet.mark | action.mark) >>> 0 }))]
     case 'toggle-mark':
       return [fallThrough(changed({ mark: (packet.mark ^ action.mark) >>> 0 }))]
+    // `clears` has the mark bits that the rule toggles with XOR before it masquerades.
     case 'masquerade':
       return [{ branch: changed({ mark: (packet.mark ^ (action.clears ?? 0)) >>> 0, isSnat: true }), end: 'accept' }]
     // `unread` stands for a part of the rule that the parser does not support.
@@ -172,6 +178,7 @@ function runAction(action: TraceableStatement, step: Explanation, before: NftBra
 
 const elementsByKey = oncePer((elements: readonly NftElement[]) => groupBy(elements, ({ key }) => key))
 
+/** Applies a `drop`, `jump` or `goto`. A target chain that is missing or already on the stack counts as empty. */
 function follow(verdict: NftVerdict, branch: NftBranch, { table, callers }: Walk): readonly Result[] {
   if (verdict.kind === 'drop') return [{ branch, end: 'drop' }]
   const chain = table.chains.get(verdict.chain)
@@ -193,8 +200,8 @@ function translate({ address, port }: DnatAddress, choices: number, where: strin
 }
 
 /**
- * Simulates a `draw` statement, which picks a random slot of an endpoint map and DNATs to the endpoint in it. Returns
- * one path for each filled slot, and one that continues to the next rule if some slots are empty.
+ * Simulates a `draw` statement that picks among the slots 0 to `slots - 1`. Returns one path for each filled slot, and
+ * one that continues to the next rule if some slots are empty.
  */
 function draw(
   { protocol, fields, slots, map }: Extract<NftStatement, { readonly kind: 'draw' }>,
@@ -211,8 +218,9 @@ function draw(
   return probability > 0 ? [...hits, fallThrough({ ...branch, probability })] : hits
 }
 
-// Merges the paths on which different `draw` rules of a chain selected the same slot, and adds up their probabilities.
-// Paths whose marks or assumptions differ stay separate.
+// A chain may have several `draw` rules, each of which retries after the previous one hit an empty slot. One endpoint
+// can then be reached on several paths. This merges them into the first, and adds up their probabilities. Paths whose
+// marks or assumptions differ stay separate.
 function mergeDraws(results: readonly Result[]): readonly Result[] {
   const merged = new Map<string | Result, Result>()
   for (const result of results) {

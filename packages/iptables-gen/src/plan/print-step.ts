@@ -1,5 +1,5 @@
-// Prints a transaction from `planRestore` as input for `iptables-restore --noflush`, either whole or in chunks for
-// streaming.
+// Prints the input for one run of `iptables-restore --noflush`, either whole or in chunks for streaming. Such a run is
+// called a transaction or `RestoreStep`, and has one `TableEdit` for each table that it changes.
 
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { TableName } from '../ruleset/ruleset.ts'
@@ -22,8 +22,9 @@ export function printStep(step: RestoreStep): string {
 /**
  * Prints a transaction lazily in chunks, so that iptables-restore can read one chunk while the next is generated.
  *
- * @param partRules - the approximate number of rules in a chunk. Chain declarations are sorted only within a chunk, so
- * many chunks make iptables-nft about 10% slower. Legacy iptables is not affected.
+ * @param partRules - the approximate number of rules in a chunk. iptables-nft is fastest if chains are declared in
+ * order of name, but they are sorted only within a chunk, so many chunks make it about 10% slower. Legacy iptables is
+ * not affected.
  */
 export function* printStepParts(
   { edits, family }: RestoreStep,
@@ -32,7 +33,10 @@ export function* printStepParts(
   for (const edit of edits) yield* printEdit(edit, family, partRules)
 }
 
-/** Prints one table's section of a transaction, from `*table` to `COMMIT`, in chunks. */
+/**
+ * Prints one table's section of a transaction, from `*table` to `COMMIT`, in chunks of about `partRules` rules. The
+ * chains in `creates` and `rewrites` come in groups, and a group's `make` generates its chains only when it is printed.
+ */
 export function* printEdit(
   edit: TableEdit,
   family: IpFamily,
@@ -41,15 +45,16 @@ export function* printEdit(
 ): Generator<StepPart> {
   const { table, creates, rewrites, ensures, inserts, deletes, removes } = edit
   let tableHeader = `*${table}\n`
-  // Declaring a chain creates or flushes it. The first chunk declares the chains that must exist (`ensures`) and those
-  // to delete or rewrite, because the new chains (`creates`) may jump to them.
+  // The chains to declare in the current chunk. A declaration (`:NAME - [0:0]`) creates a chain, or flushes an existing
+  // one. The first chunk declares missing chains that get no rules (`ensures`), chains that must be empty to be deleted
+  // (`removes`), and chains to refill (`rewrites`), to which the new chains (`creates`) may jump.
   let declared = [...ensures, ...removes, ...rewrites.flatMap(({ names }) => names)]
   let lines: string[] = []
   let ruleCount = 0
   const flushChunk = (): string => {
-    // The default sort gives the same order as `compareText`, in a third of the time.
+    // Sorting without a comparator gives the same order as `compareText`, in a third of the time.
     const declarations = declared.length === 0 ? '' : `:${declared.sort().join(' - [0:0]\n:')} - [0:0]\n`
-    // Join each chunk separately, because a string built by appending retains all its pieces in memory.
+    // The lines are joined rather than appended one by one, because V8 would keep every appended piece in memory.
     const text = tableHeader + declarations + lines.join('')
     tableHeader = ''
     declared = []
@@ -66,7 +71,7 @@ export function* printEdit(
     yield { table, text: flushChunk(), rules: ruleCount }
     ruleCount = 0
   }
-  // All chains have been declared by now, so the remaining chunks consist only of commands.
+  // This `flushChunk` prints the last declarations. Everything after it is a command, such as `-A` or `-X`.
   let commands = [flushChunk()]
   for (const { make } of rewrites)
     for (const chain of make()) {

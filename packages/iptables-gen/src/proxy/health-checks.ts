@@ -10,8 +10,8 @@ export interface HealthCheck {
   readonly name: string
   readonly port: number
   /**
-   * The number of distinct addresses of ready endpoints on this node. COMPAT: it covers all ports of the
-   * EndpointSlices, even those that the Service does not have.
+   * The number of distinct addresses of ready endpoints on this node. COMPAT: as in kube-proxy, an endpoint counts even
+   * if its EndpointSlice has only ports that the Service does not have.
    */
   readonly localEndpoints: number
 }
@@ -28,6 +28,7 @@ export interface HealthCheckAnswer {
  */
 export function healthChecks(ports: readonly PortView[]): ReadonlyMap<string, HealthCheck> {
   const checks = new Map<string, HealthCheck>()
+  // `localReady` is already the count for the whole Service, so all ports of a Service produce the same entry.
   for (const { facts: portInfo, localReady = 0 } of ports) {
     const { namespace, serviceName: name, healthCheckNodePort: port } = portInfo
     if (port !== undefined) checks.set(`${namespace}/${name}`, { namespace, name, port, localEndpoints: localReady })
@@ -44,6 +45,7 @@ export function healthCheckAnswer(
   localEndpoints: number,
   isProxyHealthy: boolean,
 ): HealthCheckAnswer {
+  // The JSON is written by hand to match the layout of kube-proxy's response.
   const body = [
     '{',
     '\t"service": {',

@@ -1,6 +1,7 @@
-// Tracks which Services have changed EndpointSlices since the last successful sync, so that the daemon rebuilds only
-// those. Whole objects are compared, so any difference counts, even if it does not affect rules. Source: kube-proxy
-// 1.36 pkg/proxy/endpointslicecache.go.
+// Tracks which Services have changed EndpointSlices, so that the proxy rebuilds only their rules. `update` records a
+// change as pending, and `accept` takes over all pending changes when the proxy syncs its rules. Whole objects are
+// compared, so any difference counts, even if it does not affect rules. Source: kube-proxy 1.36
+// pkg/proxy/endpointslicecache.go.
 
 import { deepEqual, type EndpointSlice, type IpFamily, keyOf } from '@kubewire/kube-model'
 import { sliceServiceKey } from './merge-slices.ts'
@@ -16,21 +17,27 @@ export interface AcceptedSlices {
 export interface SliceChanges {
   /** Reports whether the slice is of this IP family and belongs to a Service that is not headless. */
   concerns(slice: EndpointSlice): boolean
-  /** Records a slice's current state, or its deletion with `isDeleted`. Returns whether that changed anything. */
+  /**
+   * Records a slice's current state, or its deletion with `isDeleted`. Returns whether that changed anything. A slice
+   * for which `concerns` is false is ignored.
+   */
   update(slice: EndpointSlice, isDeleted?: boolean): boolean
   /** The number of Services with pending slice changes. */
   readonly pending: number
   /** Returns the slices of a Service (`namespace/name`) as of the last `accept`. */
   slicesOf(service: string): readonly EndpointSlice[]
-  /** Marks the pending changes as applied. If the caller then fails to install them, it needs a full sync. */
+  /**
+   * Marks the pending changes as applied. They are not reported again, so a caller that then fails to install the rules
+   * must rebuild those of all Services.
+   */
   accept(): AcceptedSlices
 }
 
 /** Creates a tracker in which no EndpointSlice has been applied yet. */
 export function createSliceChanges(family: IpFamily): SliceChanges {
-  // Most Services have one slice, for which an array takes less memory than a map.
+  // The accepted slices by Service. Most Services have one slice, for which an array takes less memory than a map.
   const applied = new Map<string, readonly EndpointSlice[]>()
-  /** Changed slices by Service and then by name. `undefined` marks a deleted slice. */
+  /** Changed slices by Service and then by the slice's `namespace/name`. `undefined` marks a deleted slice. */
   const pending = new Map<string, Map<string, EndpointSlice | undefined>>()
   return {
     concerns: (slice) => sliceServiceKey(slice, family) !== undefined,
@@ -57,7 +64,7 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
       for (const [service, changes] of pending) {
         const before = applied.get(service) ?? none
         touchesUdp ||= before.some(hasUdpEndpoints) || [...changes.values()].some(hasUdpEndpoints)
-        const after = changedSlices(before, changes)
+        const after = applyChanges(before, changes)
         if (after.length === 0) applied.delete(service)
         else applied.set(service, after)
       }
@@ -69,7 +76,7 @@ export function createSliceChanges(family: IpFamily): SliceChanges {
 
 const none: readonly EndpointSlice[] = []
 
-function changedSlices(
+function applyChanges(
   before: readonly EndpointSlice[],
   changes: ReadonlyMap<string, EndpointSlice | undefined>,
 ): readonly EndpointSlice[] {

@@ -1,5 +1,5 @@
-// The data model of all iptables tables in one IP family. The builder and the parser produce it, and the printer,
-// planner and simulator read it.
+// The data model of all iptables tables in one IP family. A `Ruleset` is generated from Services or parsed from
+// iptables-save output. It can then be printed, compared with another one, or used to trace a packet.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Chain } from './chain.ts'
@@ -27,9 +27,10 @@ export function emptyRuleset(family: IpFamily): Ruleset {
 
 /** Counts the rules of a table, excluding those in built-in chains. */
 export function countRules(table: Table | undefined): number {
-  // A `PartTable` generates its rules on demand, so use its own count instead of generating them all.
+  // A `PartTable` is a `Table` that generates each Service's rules on demand. Iterating over it would be expensive.
   if (table instanceof PartTable) return table.ruleCount
   let count = 0
+  // Only built-in chains, such as INPUT, have a policy.
   for (const chain of table?.values() ?? []) if (chain.policy === undefined) count += chain.rules.length
   return count
 }

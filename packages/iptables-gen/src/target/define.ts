@@ -4,7 +4,7 @@
 import type { PrintStyle, RuleOption } from '../match/define.ts'
 import type { PacketState } from '../packet.ts'
 
-/** The effect of a target on a simulated packet. */
+/** The effect of a target on a simulated packet. With `continue`, the next rule gets the possibly changed packet. */
 export type TargetEffect =
   | { readonly kind: 'continue'; readonly packet: PacketState }
   /** `returns` is false for a goto (`-g`), after which the packet does not return to the current chain. */
@@ -17,7 +17,7 @@ export type TargetEffect =
   | { readonly kind: 'accept'; readonly packet: PacketState; readonly assumes?: string }
   | { readonly kind: 'drop' }
   | { readonly kind: 'reject'; readonly with: string }
-  /** The target is not modelled, so the simulator follows both continuing and accepting. */
+  /** The target is not modelled, so the simulator traces two paths: the packet continues, or it is accepted. */
   | { readonly kind: 'unknown' }
 
 /** The printer, parser and simulation of one kind of target. */
@@ -27,9 +27,12 @@ export interface TargetDefinition<T extends { readonly kind: string }> {
   readonly names: readonly string[]
   /** The number of values that each option takes, by option name. */
   readonly options: { readonly [name: string]: number }
-  /** Prints the text after `-j`, including the target's name and quoted where necessary. */
+  /**
+   * Prints the text after `-j`: the target's name and its options, with values quoted where necessary. `style` selects
+   * the IP family, and either iptables-restore or iptables-save syntax.
+   */
   print(target: T, style: PrintStyle): string
-  /** Builds the target from its options. Returns `undefined` if an option or value is not supported. */
+  /** Builds the target from the options after `-j name`. Returns `undefined` if an option or value is not supported. */
   parse(options: readonly RuleOption[], name: string): T | undefined
   simulate(target: T, packet: PacketState): TargetEffect
   /** Describes what happens to the packet, such as "is dropped", for traces. */

@@ -1,9 +1,13 @@
-// Test packets that exercise each kind of generated rule. They run against the simulator in unit tests, and against a
-// real kernel in `test/proxy/packets.kernel.ts`. If the two disagree, the simulator is wrong.
+// Test packets for the rules of common Service configurations. They run against the packet simulator in unit tests, and
+// against a real kernel in `test/proxy/packets.kernel.ts`. If the two disagree, the simulator is wrong.
 //
-// A row is `[client, destination, expected result, whether the source is masqueraded, test name]`. The client `node` is
-// the node under test, 192.0.2.11, and Pods are in 10.244.0.0/16. The result lists every endpoint that the packet may
-// reach, or is `dropped`, `rejected` or `untouched` (no DNAT). Unless stated, port 80 leads to port 8080.
+// A row is `[client, destination, expected result, whether the source is masqueraded, test name]`:
+//
+// - The client is a source address; Pods are in 10.244.0.0/16. `node` is the node under test, 192.0.2.11, and
+//   `node 127.0.0.1` is that node with the given source address.
+// - The result lists every endpoint that the packet may reach, or is `dropped`, `rejected` or `untouched` (no DNAT).
+//
+// The `service` and `endpointSlice` helpers default to Service port 80 and endpoint port 8080.
 
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import type { PacketRow, PacketSetup } from './describe-packets.ts'
@@ -11,6 +15,7 @@ import type { PacketRow, PacketSetup } from './describe-packets.ts'
 /** A group of test packets that share one set of objects. */
 export interface PacketTable {
   readonly title: string
+  /** The Kubernetes objects, and the name of the node whose rules are tested. */
   readonly setup: PacketSetup
   /**
    * Each row has the client, the destination, the expected endpoints or outcome, whether the source is masqueraded, and

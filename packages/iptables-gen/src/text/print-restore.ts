@@ -1,18 +1,20 @@
 // Prints chains and rulesets as iptables-restore input or iptables-save output. User-defined chains are declared in
 // order of name, because iptables-nft keeps them in a sorted list, and any other order makes a large restore take
-// quadratic time.
+// quadratic time. Only built-in chains, such as INPUT, have a `policy`, which is how this file recognizes them.
 
 import { compareText, type IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
 import { type Ruleset, tableNames } from '../ruleset/ruleset.ts'
 import { printRestoreArguments, printSaveRule } from './print-rule.ts'
 
+// The order in which iptables-save prints the built-in chains.
 const hookOrder = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 
 /** Prints the rules of a chain as iptables-restore lines, each ending with a newline. */
 export function printRestoreChain(chain: Chain, family: IpFamily): string {
   const start = `-A ${chain.name}`
   let text = ''
+  // `printRestoreArguments` puts a space before each argument, including the first.
   for (const rule of chain.rules) text += `${start}${printRestoreArguments(rule, family)}\n`
   return text
 }
@@ -25,16 +27,17 @@ export function printSaveChain(chain: Chain, family: IpFamily): string {
 }
 
 /**
- * Prints a ruleset as input for `iptables-restore --noflush` that flushes and refills each chain. It omits the built-in
- * chains, and so the jumps from them. It also omits an empty KUBE-FIREWALL, because other programs share that chain.
- * For text that includes the jumps, use `generateRules`.
+ * Prints a ruleset as input for `iptables-restore --noflush`, which flushes and refills the chains that the input
+ * declares, and leaves all others alone. The built-in chains are omitted, and with them the jumps to the KUBE-* chains;
+ * `generateRules` returns text that includes those jumps. An empty KUBE-FIREWALL is omitted too, because declaring it
+ * would flush the rules that other programs keep there.
  *
  * @example
  * printRestore(buildRuleset(snapshot, proxyOptions({ family: 4, nodeName: 'node-a' })).ruleset)
  */
 export function printRestore(ruleset: Ruleset): string {
   const parts: string[] = []
-  // The reverse order puts the filter table before nat, as kube-proxy does.
+  // `tableNames` has nat before filter, but kube-proxy writes filter first.
   for (const name of [...tableNames].reverse()) {
     const table = ruleset.tables[name]
     if (table === undefined) continue

@@ -1,6 +1,9 @@
 // Generates the KUBE-SVC and KUBE-SVL chains, which pick an endpoint, and the KUBE-SEP chains, which DNAT to it. These
-// make up most of a cluster's rules. An `OwnSection` generates chains that belong to a single Service port. registry.ts
-// lists the generators in order.
+// make up most of a cluster's rules.
+//
+// Each exported function (an `OwnSection`) returns chains of a single Service port. `port.facts` has the port's
+// settings from the Service, and each rule's `origin` records that Service. In a large cluster (by default, more than
+// 1,000 endpoints), these rules have no comments.
 
 import type { Match } from '../../match/registry.ts'
 import type { Rule } from '../../ruleset/rule.ts'
@@ -34,7 +37,7 @@ export const localDispatchSection: OwnSection = (port, context) =>
     ? ownChain(localChain(port.hash), dispatchRules(port, port.endpoints.local, context))
     : []
 
-/** Generates a KUBE-SEP chain for each endpoint in use. */
+/** Generates a KUBE-SEP chain for each endpoint that KUBE-SVC or KUBE-SVL can pick (`endpoints.reachable`). */
 export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   const { facts: portInfo, endpoints } = port
   const origin = originOf(port)
@@ -45,6 +48,7 @@ export const endpointChainsSection: OwnSection = (port, { isLargeCluster }) => {
   const names = port.chainsOf(endpoints.reachable)
   return endpoints.reachable.map((endpoint, i) => {
     const name = names[i] as string
+    // With session affinity, the DNAT rule also records the client in this endpoint's `-m recent` list.
     const matches =
       portInfo.affinitySeconds === undefined
         ? matchesWithoutAffinity
@@ -85,15 +89,15 @@ function dispatchRules(
   return [...affinityRules, ...randomChoiceRules]
 }
 
-// The precomputed results of `randomMatchFor`, indexed by the number of remaining endpoints. Matches are immutable, so
-// all Services share them.
+// The results of `randomMatchFor` for 0 to 32 remaining endpoints, which all Services share. Matches for larger numbers
+// are built on demand.
 const randomMatches: readonly (readonly Match[])[] = Array.from({ length: 33 }, (_, remaining) =>
   makeRandomMatch(remaining),
 )
 
 /**
- * Returns the match that selects one of the `remaining` endpoints with equal probability. The last endpoint needs
- * no match.
+ * Returns the match that succeeds with probability 1/`remaining`, or no match for the last endpoint. The rules for
+ * three endpoints thus match with 1/3, 1/2 and always, which gives each endpoint an equal share.
  */
 function randomMatchFor(remaining: number): readonly Match[] {
   return randomMatches[remaining] ?? makeRandomMatch(remaining)

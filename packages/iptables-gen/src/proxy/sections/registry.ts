@@ -1,5 +1,6 @@
-// Lists the "sections", the functions that each generate one kind of iptables rule. Their order here is the order of
-// the rules in each chain. static-chains.ts calls the static sections, and service-rules.ts the per-Service ones.
+// Lists the "sections", the functions that each generate one kind of kube-proxy's iptables rules. If several sections
+// add rules to the same chain, their order here is the order of those rules. A `StaticSection` generates rules that do
+// not depend on any Service. The other sections run once for each Service port.
 
 import { clusterIpSection } from './cluster-ip.ts'
 import { clusterDispatchSection, endpointChainsSection, localDispatchSection } from './endpoint-chains.ts'
@@ -18,16 +19,16 @@ import { externalPolicySection, internalMasqueradeSection } from './traffic-poli
 /** Static rules that precede the rules of Services. */
 export const firstSections: readonly StaticSection[] = [masqueradeSection, localnetGuardSection]
 
-/** A Service port's rules in the chains that all Services share, by table. */
+/** A Service port's rules in the chains that all Services share, such as KUBE-SERVICES, by table. */
 export const sharedSections: { readonly [table in 'filter' | 'nat']: readonly PortSection[] } = {
   nat: [clusterIpSection, externalIpSection, loadBalancerSection, nodePortSection],
-  // In the filter table, `loadBalancerSection` drops traffic from outside the source ranges.
+  // `loadBalancerSection` generates rules for both tables. In this one, they enforce `loadBalancerSourceRanges`.
   filter: [loadBalancerSection, noEndpointsSection, healthCheckSection],
 }
 
 /**
- * A Service port's rules in its own KUBE-SVC, KUBE-SVL, KUBE-EXT and KUBE-FW chains. Several sections may add to one
- * chain.
+ * A Service port's rules in its own chains: KUBE-SVC and KUBE-SVL (pick any endpoint, or a local one), KUBE-EXT
+ * (external traffic) and KUBE-FW (source ranges). Several sections may add to one chain.
  */
 export const ownSections: readonly OwnSection[] = [
   // The masquerade rule must precede the rules that pick an endpoint in the same chain.
@@ -38,12 +39,12 @@ export const ownSections: readonly OwnSection[] = [
   localDispatchSection,
 ]
 
-/** A Service port's KUBE-SEP chains, to which no other section adds rules. */
+/** A Service port's KUBE-SEP chains, each of which DNATs to one endpoint. No other section adds rules to them. */
 export const endpointSections: readonly OwnSection[] = [endpointChainsSection]
 
 /** Static rules that follow the rules of Services. */
 export const lastSections: readonly StaticSection[] = [
   forwardSection,
-  // The NodePort jumps must be last in KUBE-SERVICES.
+  // The jumps to KUBE-NODEPORTS must be last in KUBE-SERVICES, so that rules for Service addresses take precedence.
   nodePortJumpSection,
 ]
