@@ -1,5 +1,6 @@
-// Defines every DNS metric (CoreDNS plugin/metrics and each plugin's metrics.go). A plugin records a metric by its
-// name, with label values in the order given here. The daemon stores and exports the values.
+// Defines the Prometheus metrics of the DNS server. Those named `coredns_*` follow CoreDNS (plugin/metrics and each
+// plugin's metrics.go), and those named `kubewire_*` are additions. Code that records a metric passes its name, and
+// label values in the order given here.
 
 /** The definition of a Prometheus metric. Histogram buckets are upper bounds, in the unit that the name states. */
 export interface MetricDefinition {
@@ -11,7 +12,7 @@ export interface MetricDefinition {
 }
 
 const requestBuckets = exponentialBuckets(0.00025, 2, 16)
-// The buckets of CoreDNS, including its 8291 (not 8191).
+// COMPAT: 8291 looks like a typo for 8191, but it is the bound that CoreDNS uses.
 const sizeBuckets = [0, 100, 200, 300, 400, 511, 1023, 2047, 4095, 8291, 16e3, 32e3, 48e3, 64e3]
 const zoneLabels = ['server', 'zone', 'view'] as const
 const cacheLabels = ['server', 'zones', 'view'] as const
@@ -96,6 +97,7 @@ function histogram(
   return { name, kind: 'histogram', help, labels, buckets }
 }
 
+/** Returns `count` upper bounds. The first is `start`, and each later one is `factor` times the previous one. */
 function exponentialBuckets(start: number, factor: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => start * factor ** i)
 }

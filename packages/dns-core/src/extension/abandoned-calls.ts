@@ -1,12 +1,13 @@
-// Limits a custom plugin's abandoned calls: calls of `handle` that are still pending after the server gave up on their
-// queries. Only the plugin can free their memory, so guard-handle.ts stops calling it, first for the name that hangs
-// and then for ever larger parent domains.
+// Limits the memory that a hanging custom plugin can hold. A call of the plugin's `handle` method is "abandoned" if its
+// promise is still pending after the server gave up on the query. The server cannot free such a call, so it stops
+// calling the plugin: first for the name that hangs, then for its parent domains, and finally for all names.
 
 import { foldName, labelsOf, type Name } from '../message/name.ts'
 
 /**
- * Calls are counted in four groups, by the last `labelCount` labels of the query name: the whole name, its last two
- * labels, its top-level domain, and all names together. Each group may use `share` of the limit.
+ * Each call is counted in four groups, named by the last `labelCount` labels of its query name. A call for
+ * `www.example.com` counts for that name, for `example.com`, for `com`, and for all names together. A group is full
+ * when it holds `share` of the limit.
  */
 const groups = [
   { labelCount: Number.POSITIVE_INFINITY, share: 1 / 8 },
@@ -15,15 +16,13 @@ const groups = [
   { labelCount: 0, share: 1 },
 ]
 
-/**
- * A cap on the constructor's `limit`. The caller derives that from the memory limit, and it exceeds 50,000 calls if the
- * process has none.
- */
+/** Caps the limit passed to the constructor, which grows with the available memory and can be very large. */
 const maxCalls = 4096
 
 /** The abandoned calls of one plugin. */
 export class AbandonedCalls {
   private readonly limit: number
+  /** The number of abandoned calls in each group that has any. */
   private readonly counts = new Map<string, number>()
   /** Stops counting a call once it is garbage-collected. Its promise will never settle, but no longer uses memory. */
   private readonly finalizer = new FinalizationRegistry<Name>((name) => this.adjustCounts(name, -1))
@@ -32,15 +31,19 @@ export class AbandonedCalls {
     this.limit = Math.min(limit, maxCalls)
   }
 
-  /** Reports whether the plugin may still be called for this name. */
+  /** Reports whether the plugin may still be called for this name, which requires that none of its groups is full. */
   admits(name: Name): boolean {
     if (this.counts.size === 0) return true
     return groupsOf(name).every(({ key, share }) => (this.counts.get(key) ?? 0) < this.limit * share)
   }
 
-  /** Counts a call as abandoned. `call` must stay reachable for as long as the plugin's promise does. */
+  /**
+   * Counts a call as abandoned, until `settle` is called or the `call` object is garbage-collected. The caller must
+   * therefore keep `call` reachable from the plugin's promise, for example through a `then` callback.
+   */
   add(call: object, name: Name): void {
     this.adjustCounts(name, 1)
+    // The third argument is the token with which `settle` unregisters the call.
     this.finalizer.register(call, name, call)
   }
 

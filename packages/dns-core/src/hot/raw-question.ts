@@ -1,5 +1,6 @@
-// A minimal query parser that allocates nothing, for looking up pre-encoded responses in `HotAnswers`. It accepts only
-// a standard query with one question and at most an OPT record. Any other message goes to the full decoder.
+// Parses just enough of a DNS query to look up a stored response, so that the server can answer a repeated query
+// without decoding it or allocating memory. The parser accepts only a standard query with one question and at most an
+// OPT (EDNS) record. The caller passes any other message to the full decoder.
 
 import { rrType } from '../message/record-types.ts'
 import {
@@ -33,7 +34,7 @@ export interface RawQuestion {
   /** The advertised UDP size, or 0 without an OPT record. */
   udpSize: number
   dnssecOk: boolean
-  /** The DO (4), AD (2) and CD (1) bits, on which cached responses depend. */
+  /** The query's DNSSEC flags as a bit mask: DO is 4, AD is 2 and CD is 1. Cached responses depend on them. */
   dnssecBits: number
 }
 
@@ -61,6 +62,7 @@ export function readRawQuestion(bytes: Uint8Array, length: number, into: RawQues
   let hash = hashStart
   for (into.labelCount = 0; ; into.labelCount++) {
     const labelLength = bytes[at] as number
+    // The first test also rejects a compression pointer, whose first byte is at least 192.
     if (labelLength > maxLabelBytes || at + 1 + labelLength + typeAndClassBytes > length) return false
     hash = Math.imul(hash ^ labelLength, hashFactor)
     at++
@@ -70,6 +72,7 @@ export function readRawQuestion(bytes: Uint8Array, length: number, into: RawQues
     }
   }
   if (at - headerBytes > maxNameBytes) return false
+  // The two bytes after the name are the query type.
   into.hash = Math.imul(hash ^ readUint16(bytes, at), hashFactor)
   into.end = at + typeAndClassBytes
   into.hasOpt = additionalCount === 1
@@ -88,11 +91,17 @@ export function hashOfQuestion(question: Uint8Array, start: number, end: number)
   return Math.imul(hash ^ readUint16(question, nameEnd), hashFactor)
 }
 
-// FNV-1a, 32 bits.
+// The offset basis and the prime of the 32-bit FNV-1a hash. `| 0` makes the basis signed, like a `Math.imul` result.
 export const hashStart: number = 0x811c9dc5 | 0
 export const hashFactor = 0x01000193
 
-/** Parses the OPT record at `at`. Its options are only validated, because none affects a pre-encoded response. */
+/**
+ * Parses the OPT record at `at`. Returns false if it is malformed, or has a nonzero extended RCODE or EDNS version. Its
+ * options are only validated, because none affects a stored response.
+ *
+ * The offsets of its fields are (RFC 6891 §6.1): 0 root name, 1 type, 3 UDP size, 5 extended RCODE, 6 version, 7 flags,
+ * 9 length of the options.
+ */
 function readOpt(bytes: Uint8Array, at: number, length: number, into: RawQuestion): boolean {
   const optionsStart = at + emptyOptBytes
   if (optionsStart > length) return false

@@ -1,6 +1,9 @@
 // A map with one secondary index. zone-index.ts uses it to find objects by key, and also by Service or address.
 
-/** A map whose values are also indexed under each group name that `groupsOf` returns. */
+/**
+ * A map whose values can also be looked up by group. `groupsOf` returns the names of the groups that a value belongs
+ * to, such as the IP addresses of a Pod. It must return the same names for as long as the value is stored.
+ */
 export class GroupedStore<T> {
   private readonly values = new Map<string, T>()
   private readonly groups = new Map<string, Set<T>>()

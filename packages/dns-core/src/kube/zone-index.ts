@@ -1,7 +1,8 @@
-// The in-memory index of cluster objects from which the kubernetes plugin answers. Watches update it one object at a
-// time, and it reports which names each change affects, so that stored responses can be evicted. The caller passes the
-// time of each change, for the SOA serials. There are three: `internal` for the cluster zones, `external` for the zones
-// of k8s_external, and `multicluster` for those of ServiceImports.
+// The in-memory index of cluster objects from which the kubernetes plugin answers DNS queries. Watches update it one
+// object at a time. It tells listeners which DNS names each change affects, so that they can evict stored responses.
+//
+// The index also keeps three SOA serials, each the Unix time of the last relevant change: `internal` for the cluster's
+// DNS zones, `external` for those of the k8s_external plugin, and `multicluster` for those of ServiceImports.
 
 import type { EndpointSlice, KubeObject, Pod, Service, ServiceImport } from '@kubewire/kube-model'
 import {
@@ -31,19 +32,19 @@ export interface ClusterChange {
   readonly object?: KubeObject
 }
 
-/**
- * The names whose answers a change may affect: those of one Service and the reverse names of some addresses, or all
- * names.
- */
+/** The DNS names whose answers a change may affect. */
 export interface ChangedNames {
   /** The affected Service as `NAMESPACE/NAME`. */
   readonly service?: string
+  /** The IP addresses whose names, such as their reverse (PTR) names, are affected. */
   readonly addresses: readonly string[]
+  /** Whether any name may be affected, regardless of the other fields. */
   readonly isEverything: boolean
 }
 
 /** The cluster's Services, endpoints, Pods and Namespaces, indexed for DNS lookups. */
 export interface ZoneIndex {
+  /** Applies a watch event. `nowMs` is the Unix time in milliseconds, from which the SOA serials are set. */
   apply(change: ClusterChange, nowMs: number): void
   /** Records that all initial lists have been applied. */
   markSynced(): void
@@ -63,10 +64,11 @@ export interface ZoneIndex {
   /** Returns a ServiceImport, which represents a multi-cluster Service. */
   imported(namespace: string, name: string): ClusterService | undefined
   imports(): Iterable<ClusterService>
+  /** Returns the EndpointSlices of a ServiceImport. */
   importedSlices(namespace: string, service: string): Iterable<ClusterSlice>
 }
 
-/** A `GroupedStore` holds objects by `NAMESPACE/NAME`, and also finds them by secondary keys, its *groups*. */
+/** The state of an index. Each `GroupedStore` holds objects by `NAMESPACE/NAME`, and by secondary keys ("groups"). */
 interface Stores {
   readonly namespaces: Set<string>
   readonly services: GroupedStore<ClusterService>
@@ -92,6 +94,7 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
   const stores: Stores = {
     namespaces: new Set(),
     services: new GroupedStore((s) => [
+      // A Service is found by its cluster IPs. `None` marks a headless Service, and is not an address.
       ...s.addresses.filter((a) => a !== '' && a !== 'None'),
       // The prefix keeps external addresses apart from cluster IPs in the same store.
       ...s.externalAddresses.map((a) => `external ${a}`),
@@ -211,8 +214,10 @@ const podRules: KindRules<ClusterPod> = {
 
 /**
  * Stores `after` under `key`, or deletes the key if `after` is `undefined`. Returns the affected names, or `undefined`
- * if nothing changed. An addition or deletion always advances the internal serial, and an update those that the kind's
- * rules name. The new serial is `nowSeconds`, the Unix time.
+ * if nothing changed.
+ *
+ * It also sets SOA serials to `nowSeconds`. Adding or deleting an object of any kind sets only the `internal` serial.
+ * Updating an object sets the serials that `serialsAdvancedBy` returns.
  */
 function updateStore<T extends { readonly version: string }>(
   store: GroupedStore<T>,

@@ -1,5 +1,5 @@
-// The type of resource records, and the constructors that plugins use. Record types that this library does not
-// interpret are `opaque`: their data is passed through as bytes.
+// Defines DNS resource records, and functions to create and read them. The data of a record type that this library
+// does not interpret has the kind `opaque`, and is passed through as bytes.
 
 import type { Name } from './name.ts'
 import { rrClass, rrType } from './record-types.ts'

@@ -1,4 +1,5 @@
-// The `chaos` plugin: answers CH-class TXT queries for the server's version, authors and host name (RFC 4892).
+// The `chaos` plugin: answers TXT queries of class CH (Chaos) for the server's version, authors and host name, such as
+// `dig CH TXT version.bind` (RFC 4892). All other queries go to the next plugin.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import { foldName } from '../message/name.ts'
@@ -27,18 +28,20 @@ export const chaos: PluginDefinition<ChaosConfig> = definePlugin({
       const texts = textsOf(foldName(query.name), version, authors, ports.hostName())
       if (texts === undefined) return next
       const answer = texts.map((text) => {
+        // A string in a TXT record holds at most 255 bytes (RFC 1035 §3.3).
         const data = { kind: 'text', strings: [text.slice(0, 255)] } as const
         return { name: query.name, type: rrType.TXT, class: rrClass.CH, ttlSeconds: 0, data }
       })
       return replied({ ...emptyReply, answer })
     },
-    // Queries of class IN pass unchanged (`isTransparent`) whatever their name (`treatsAlike`), so the server may
-    // bypass this plugin with pre-encoded responses.
+    // The server can answer a repeated query of class IN with stored response bytes, without running the plugins. This
+    // plugin allows that, because it passes such queries on unchanged (`isTransparent`) for every name (`treatsAlike`).
     isTransparent: true,
     treatsAlike: () => true,
   }),
 })
 
+/** Returns the text of each TXT record for a lower-case name, or `undefined` if the plugin does not serve the name. */
 function textsOf(
   name: string,
   version: string,

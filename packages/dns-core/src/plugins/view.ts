@@ -1,5 +1,5 @@
-// The `view` plugin: restricts a server block to the queries that satisfy its expressions. The server calls `admits`
-// when it chooses a block.
+// The `view` plugin: restricts a Corefile server block to the queries that satisfy all of its `expr` lines, such as
+// `expr incidr(client_ip(), '10.0.0.0/8')`.
 
 import { definePlugin, type PluginDefinition } from '../chain/plugin-definition.ts'
 import type { Expression } from '../go/expression/parse-expression.ts'
@@ -23,19 +23,24 @@ export const view: PluginDefinition<ViewConfig> = definePlugin({
       summary: 'A condition on the query; all conditions must be true.',
     },
   },
+  // A server block may contain only one `view` directive.
   isOnce: true,
   configure(input) {
     const conditions = (input.directives[0]?.block ?? []).flatMap((line) => {
       const compiled = compileExpression(line.args.map((arg) => arg.text).join(' '))
       if (!('error' in compiled)) return [compiled.expression]
+      // Reports a configuration error without a file position.
       input.failPlain(compiled.error)
       return []
     })
     return { name: input.directives[0]?.args[0]?.text ?? '', conditions }
   },
   create: ({ name, conditions }) => ({
+    // Offers the view's name to other plugins, such as `log`, as a metadata label. Labels are computed on demand.
     metadata: (_query, labels) => void labels.set('view/name', () => name),
+    // The server calls this while it chooses a server block for a query, and skips this block if it returns false.
     admits: (query, labels) => {
+      // Expressions have no variables. They read the query through functions such as `client_ip()`.
       const scope = { values: {}, functions: queryFunctions(query, labels) }
       return conditions.every((condition) => evaluatesToTrue(condition, scope))
     },

@@ -1,5 +1,5 @@
-// Simulates watches offline: feeds a fixed set of objects to the sink (the receiver of watch events) that a plugin
-// passes to `Ports.watchObjects`. `plainPorts` and the test-case runner use it.
+// Simulates Kubernetes watches, so that plugins can run without an API server, for example in tests. A plugin that
+// watches a resource supplies a "sink", which receives the watch events. This file feeds it objects from memory.
 
 import { type ClusterSnapshot, type KubeObject, keyOf, matchesSelector, parseSelector } from '@kubewire/kube-model'
 import type { ObjectSink } from '../chain/ports.ts'
@@ -7,8 +7,10 @@ import { collectionNameOf } from '../extension/watched-kinds.ts'
 import type { WatchedResource } from '../kube/cluster-view.ts'
 
 /**
- * Feeds a resource's objects to a sink and marks it synced. If `ClusterSnapshot` has no collection for the kind, the
- * objects come from `otherObjects`. If that is `undefined` too, the sink never syncs.
+ * Simulates the initial list of a watch: passes a resource's objects to a sink, and marks the sink as synced.
+ *
+ * The objects come from `snapshot` if the `ClusterSnapshot` type has a field for their kind, such as `services`. Other
+ * kinds come from `otherObjects`. If that is needed but `undefined`, the sink gets nothing and is not marked as synced.
  */
 export function fillSink(
   resource: WatchedResource,
@@ -16,9 +18,9 @@ export function fillSink(
   snapshot: ClusterSnapshot,
   otherObjects: Iterable<KubeObject> | undefined,
 ): void {
-  const name = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
+  const snapshotField = collectionNameOf(resource) as keyof ClusterSnapshot | undefined
   let objects: Iterable<KubeObject>
-  if (name !== undefined) objects = snapshot[name] ?? []
+  if (snapshotField !== undefined) objects = snapshot[snapshotField] ?? []
   else if (otherObjects !== undefined) objects = [...otherObjects].filter((object) => isOfResource(resource, object))
   else return
   for (const object of objects) applyToSink(resource, sink, keyOf(object), object)
@@ -35,11 +37,13 @@ export function isOfResource({ kind, group }: WatchedResource, object: KubeObjec
 }
 
 /**
- * Passes a change to a sink as a watch would: an object outside the namespace or selector is deleted. The sink gets a
- * copy, because it freezes its objects.
+ * Simulates one watch event. The sink sees a deletion if `object` is absent, or does not match the resource's namespace
+ * or label selector. Otherwise it gets a copy, because it freezes its objects. If the resource has a `trim` function,
+ * which drops data that the plugin does not need, the sink gets that function's result instead.
  */
 export function applyToSink(resource: WatchedResource, sink: ObjectSink, key: string, object?: KubeObject): void {
   const { namespace, labels } = object?.metadata ?? {}
+  // An empty `resource.namespace` means all namespaces.
   const isInScope =
     (resource.namespace === '' || resource.namespace === namespace) &&
     matchesSelector(parseSelector(resource.labelSelector) ?? [], labels)

@@ -1,12 +1,12 @@
-// Pools the connections to one upstream over one transport. The daemon uses it to implement `Ports.exchange`, and
-// supplies the sockets.
+// Sends DNS queries to one upstream resolver over reused connections of one transport. The pool does no I/O itself: its
+// caller supplies the sockets and timers through `PoolPorts`.
 //
 // Each connection carries one query at a time, so concurrent UDP queries have different source ports as well as random
 // IDs (RFC 5452 §9.2). A connection is closed at its first timeout or error.
 //
-// An exchange takes an idle connection or dials a new one. If the limits allow neither, it waits in a queue. It has one
-// timer. With `maxHandshakes`, that timer restarts at each stage: in the queue, during the handshake, and while waiting
-// for the response.
+// An "exchange" is one query and the wait for its response. It takes an idle connection or dials a new one. If the
+// limits allow neither, it waits in a queue. By default, one timeout covers the whole exchange. If the caller limits
+// concurrent handshakes (`maxHandshakes`), the queue, the handshake and the response each have their own timeout.
 
 import type { ExchangeOptions, ExchangeResult, Ports } from '../chain/ports.ts'
 import { WaitingList, type WaitingListNode } from '../limits/waiting-list.ts'
@@ -128,7 +128,10 @@ export class ConnectionPool {
     })
   }
 
-  /** Ends the oldest exchange of a query with an error, and closes its connection. */
+  /**
+   * Cancels a query that was passed to `exchange`: resolves its promise with an error and closes its connection. If the
+   * same `query` object is pending more than once, only the oldest exchange is cancelled.
+   */
   abandon(query: Query): void {
     for (const exchange of this.unfinished) {
       if (exchange.query !== query) continue
@@ -154,6 +157,7 @@ export class ConnectionPool {
   private start(exchange: Exchange): void {
     try {
       const message = writeQuery(exchange.query)
+      // The message ID is the first field of the DNS header.
       writeUint16(message, 0, exchange.id)
       const connection = this.takeIdle() ?? this.dial()
       const isReused = connection.uses > 0
@@ -218,6 +222,7 @@ export class ConnectionPool {
     this.openCount++
     if (this.ports.maxHandshakes === undefined) return connection
     this.handshaking.add(connection)
+    // A slow handshake continues, but stops counting against the limit, so that queued exchanges can dial too.
     this.ports.schedule(handshakeSlotMs, () => {
       if (this.handshaking.delete(connection)) this.startQueued()
     })
@@ -286,10 +291,12 @@ export class ConnectionPool {
     if (isClosed || isUsedUp) return false
     const { expireMs, maxAgeMs = 0 } = this.options
     const nowMs = this.ports.nowMs()
+    // `maxAgeMs` limits the time since the connection was opened (0 means no limit), and `expireMs` its idle time.
     const isTooOld = maxAgeMs !== 0 && nowMs - openedMs >= maxAgeMs
     return nowMs - lastUsedMs <= expireMs && !isTooOld
   }
 
+  /** Closes and removes the idle connections that are no longer usable, and repeats while any others remain. */
   private sweep(): void {
     for (const connection of this.idle) if (!this.isUsable(connection)) this.closeConnection(connection)
     this.idle = this.idle.filter(({ isClosed }) => !isClosed)

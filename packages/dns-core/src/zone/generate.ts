@@ -1,11 +1,13 @@
-// Expands the zone-file directive `$GENERATE RANGE TEMPLATE` into record lines, for zone-records.ts. The directive
-// comes from BIND, and is parsed as in miekg/dns.
+// Expands BIND's zone-file directive `$GENERATE RANGE TEMPLATE` into record lines. For example,
+// `$GENERATE 1-2 host$ A 10.0.0.$` gives `host1 A 10.0.0.1` and `host2 A 10.0.0.2`. The directive is parsed as in
+// miekg/dns, the DNS library of CoreDNS.
 
 /** The generated lines, or an error and the token that caused it. */
 export type GeneratedLines = { readonly lines: readonly string[] } | { readonly error: string; readonly token: string }
 
 /** The maximum number of steps in a range. */
 const maxSteps = 65_535
+/** The largest START or STOP: that of a signed 64-bit integer. */
 const maxNumber = 2n ** 63n - 1n
 
 /**
@@ -33,7 +35,10 @@ export function generateLines(range: string, template: string): GeneratedLines {
   return { lines }
 }
 
-/** Estimates how many lines the `$GENERATE` directives of a text produce, without expanding them. */
+/**
+ * Estimates how many lines the `$GENERATE` directives of a zone file produce, so that the caller can reject a huge zone
+ * before expanding it. It counts the steps of each range, which is about one less than its lines.
+ */
 export function countGenerated(text: string): number {
   let count = 0
   for (const [, start, stop, step = '1'] of text.matchAll(/^[ \t]*\$GENERATE[\s("]+(\d+)-(\d+)(?:\/(\d+))?/gm)) {
@@ -43,6 +48,7 @@ export function countGenerated(text: string): number {
   return count
 }
 
+/** Returns the line for one number, or an error for an invalid `${…}` modifier. `\$` and `$$` give a literal `$`. */
 function fillTemplate(template: string, value: bigint): string | { readonly error: string; readonly token: string } {
   let failure: { readonly error: string; readonly token: string } | undefined
   // COMPAT: a backslash before any character but `$` or a backslash is dropped together with that character (miekg/dns
@@ -66,7 +72,10 @@ function fillTemplate(template: string, value: bigint): string | { readonly erro
 
 const radixByBase: ReadonlyMap<string, number> = new Map(Object.entries({ d: 10, o: 8, x: 16, X: 16 }))
 
-/** Formats a number according to `OFFSET[,WIDTH[,BASE]]`. */
+/**
+ * Formats a number according to `OFFSET[,WIDTH[,BASE]]`: adds OFFSET, writes the sum in BASE, and pads it with zeros to
+ * WIDTH. For example, `1,3,x` turns 9 into `00a`. The sum must be a non-negative signed 32-bit integer.
+ */
 function fillModifier(modifier: string, value: number): string | { readonly error: string } {
   const [offset = '', width = '0', base = 'd', extraPart] = modifier.split(',')
   if (extraPart !== undefined) return { error: 'modifier' }

@@ -1,5 +1,6 @@
-// Evaluates parsed expr-lang expressions for the `view` and `template` plugins. An operation that is a runtime error in
-// expr-lang throws here, and the caller must catch it.
+// Evaluates the Corefile expressions of the `view` and `template` plugins, such as `type() in ['A', 'AAAA']`. They are
+// written in expr-lang (github.com/expr-lang/expr), the language that CoreDNS uses. Runtime errors, such as a type
+// mismatch, are thrown, and the caller must catch them.
 
 import { compileGoRegexp } from '../regexp/go-regexp.ts'
 import { builtins, closures, type ExpressionValue, isMap } from './builtins.ts'
@@ -44,8 +45,8 @@ function namesOf(expression: Expression): string[] {
 }
 
 /**
- * Evaluates an expression, and throws on a type mismatch. `element` is the value of `#`, the current list item in a
- * closure such as that of `any(list, # > 1)`.
+ * Evaluates an expression, and throws on a runtime error. An unknown variable evaluates to `null`. `element` is the
+ * value of `#`, which stands for the current list item in a call such as `any(list, # > 1)`.
  */
 export function evaluate(expression: Expression, scope: ExpressionScope, element?: ExpressionValue): ExpressionValue {
   const evaluateChild = (inner: Expression): ExpressionValue => evaluate(inner, scope, element)
@@ -94,12 +95,13 @@ function call(
 ): ExpressionValue {
   const scopeFunction = Object.hasOwn(scope.functions, name) ? scope.functions[name] : undefined
   if (scopeFunction !== undefined) return scopeFunction(...args.map((arg) => evaluate(arg, scope, element)))
-  const closure = closures.get(name)
-  if (closure !== undefined) {
+  // `closures` holds the built-in functions, such as `any`, that evaluate their second argument for each list item.
+  const listFunction = closures.get(name)
+  if (listFunction !== undefined) {
     const [list, body] = args
     const items = list === undefined ? null : evaluate(list, scope, element)
     if (!Array.isArray(items)) throw new Error(`builtin ${name} takes only array`)
-    return closure(items, (item) => (body === undefined ? item : evaluate(body, scope, item)))
+    return listFunction(items, (item) => (body === undefined ? item : evaluate(body, scope, item)))
   }
   const builtin = Object.hasOwn(builtins, name) ? builtins[name] : undefined
   if (builtin === undefined) throw new Error(`unknown name ${name}`)
@@ -173,7 +175,7 @@ function applyToStrings(operator: string, a: string, b: string): boolean | strin
 
 /**
  * Caches compiled patterns, because compiling costs far more than matching. Its size is bounded, because a pattern can
- * be built from a query.
+ * be built from the data of a DNS query.
  */
 const patterns = new Map<string, ReturnType<typeof compileGoRegexp>>()
 const maxPatterns = 64
@@ -185,6 +187,7 @@ function compiledPattern(text: string): ReturnType<typeof compileGoRegexp> {
   return pattern
 }
 
+/** Limits `b - a` in a range `a..b`, because the range is built as an array in memory. */
 const maxRangeLength = 1e6
 
 function applyToNumbers(operator: string, a: number, b: number): ExpressionValue {
@@ -219,6 +222,7 @@ function applyToNumbers(operator: string, a: number, b: number): ExpressionValue
   }
 }
 
+/** Compares two values. Lists and maps are compared as JSON text, so the order of a map's keys matters. */
 function isEqual(a: ExpressionValue, b: ExpressionValue): boolean {
   return a === b || (typeof a === 'object' && typeof b === 'object' && JSON.stringify(a) === JSON.stringify(b))
 }

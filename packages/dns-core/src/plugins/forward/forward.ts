@@ -40,8 +40,8 @@ export const forward: PluginDefinition<readonly ForwardConfig[]> = definePlugin(
         for (const forwarder of forwarders) forwarder.close()
       },
       startError: forwarders.find(({ startError }) => startError !== undefined)?.startError,
-      // `isTransparent` lets the server resend a stored response without calling this plugin. That is safe, because
-      // such responses come only from plugins earlier in the chain.
+      // The server can answer a repeated query with a stored response of the kubernetes or cache plugin, without
+      // running the plugins. `isTransparent` allows that. It is safe because those two plugins run before this one.
       isTransparent: true,
     } satisfies Plugin
   },
@@ -112,6 +112,7 @@ function forwardThrough(
   if (forwarder === undefined) return next
   const { config, ports } = forwarder
   const name = foldName(query.name)
+  // `config.from` is the directive's zone. `except` excludes names below it, but never the zone's own name.
   const isExcepted = name !== config.from && longestZone(config.except, name) !== undefined
   if (!isUnder(config.from, name) || isExcepted) return forwardThrough(forwarders, index + 1, query, context)
   if (config.maxConcurrent > 0 && forwarder.concurrentQueries >= config.maxConcurrent) {
@@ -126,11 +127,11 @@ function forwardThrough(
         ports.metrics.add('kubewire_dns_shed_total', ['query'])
         return failed(rcode.REFUSED, 'too many queries are waiting for these upstreams to fit in the memory limit')
       }
-      if (upstream !== undefined && isCollectingMetadata(context.metadata))
+      if (upstream !== undefined && hasMetadataLabels(context.metadata))
         context.metadata.set('forward/upstream', () => upstream.label)
       // The upstream's response was for a different question.
       if (result.kind === 'mismatch') return replied({ ...emptyReply, rcode: rcode.FORMERR })
-      // `unreached` lets `dns explain` name the upstreams that could not be reached.
+      // `unreached` lets the diagnostic command `dns explain` name the upstreams that could not be reached.
       if (result.kind === 'error')
         return { kind: 'fail', rcode: rcode.SERVFAIL, error: result.error, unreached: config.to }
       if (index + 1 < forwarders.length && passesToNextDirective(config, result.reply)) {
@@ -138,8 +139,9 @@ function forwardThrough(
       }
       // Lets the cache store the received bytes without encoding the reply again.
       context.answeredBy.received = result
-      // `acceptsEncoded` means that the earlier plugins accept records in wire format. Relay them in that format only
-      // if the upstream echoed the name in the client's letter case, because compressed names point into the question.
+      // To save decoding, the records may stay in wire format if the earlier plugins accept that (`acceptsEncoded`).
+      // The upstream's question must also have the client's letter case, because compressed names in the records point
+      // into the question.
       const canRelay = context.acceptsEncoded && result.question?.name === query.name
       return replied(canRelay ? result.reply : withDecodedRecords(result.reply))
     },
@@ -150,12 +152,12 @@ function forwardThrough(
   )
 }
 
-/** Reports whether the metadata plugin is collecting labels for this query. */
-function isCollectingMetadata(labels: Context['metadata']): boolean {
+/** Reports whether the query already has metadata labels, which shows that the `metadata` plugin collects them. */
+function hasMetadataLabels(labels: Context['metadata']): boolean {
   return labels.size > 0
 }
 
-/** Reports whether `next` or `next_on_nodata` passes this reply's query to the next directive. */
+/** Reports whether the Corefile option `next` or `next_on_nodata` says to try the next directive after this reply. */
 function passesToNextDirective(config: ForwardConfig, reply: Reply): boolean {
   const isEmpty = reply.rcode === rcode.NOERROR && !hasAnswers(reply)
   return config.nextRcodes.includes(reply.rcode) || (config.nextOnNodata && isEmpty)

@@ -1,10 +1,12 @@
-// Defines the watches of the k8s_gateway plugin. Each object is trimmed to the fields that the plugin reads, to save
-// memory.
+// Selects the Kubernetes objects that the k8s_gateway plugin watches, and derives the hostnames of a Service. The
+// plugin serves DNS records for objects such as Ingresses, routes and Services, and is compatible with version 1.8 of
+// github.com/k8s-gateway/k8s_gateway. To save memory, each object is trimmed to the fields that the plugin reads.
 
 import { type EndpointSlice, type KubeObject, keyOf, type Service, serviceNameLabel } from '@kubewire/kube-model'
 import type { PluginWatch } from '../../extension/watched-kinds.ts'
 import { type GatewayConfig, routeKinds } from './gateway-config.ts'
 
+/** The plugin does not serve the hostnames of an object that has this label with the value `true`. */
 export const ignoreLabel = 'k8s-gateway.dns/ignore'
 const endpointsAnnotation = 'k8s-gateway.dns/resolve-endpoints'
 const corednsHostnameAnnotation = 'coredns.io/hostname'
@@ -14,48 +16,49 @@ const stableHostnameAnnotation = 'external-dns.kubernetes.io/hostname'
 /** A tree of the fields to keep. `true` keeps the whole value, and the fields of a list apply to each item. */
 type Fields = true | { readonly [name: string]: Fields }
 
-const only = (...names: readonly string[]): { readonly [name: string]: Fields } =>
+const keepFields = (...names: readonly string[]): { readonly [name: string]: Fields } =>
   Object.fromEntries(names.map((name) => [name, true]))
-const metadataFields = { ...only('name', 'namespace'), labels: only(ignoreLabel, serviceNameLabel) }
-const loadBalancerFields = { loadBalancer: { ingress: only('ip', 'hostname') } }
+const metadataFields = { ...keepFields('name', 'namespace'), labels: keepFields(ignoreLabel, serviceNameLabel) }
+const loadBalancerFields = { loadBalancer: { ingress: keepFields('ip', 'hostname') } }
 
 const fieldsByKind: { readonly [kind: string]: Fields } = {
   Ingress: {
     metadata: metadataFields,
-    spec: { ingressClassName: true, rules: only('host') },
+    spec: { ingressClassName: true, rules: keepFields('host') },
     status: loadBalancerFields,
   },
   ...Object.fromEntries(
-    routeKinds.map((kind) => [kind, { metadata: metadataFields, spec: only('hostnames', 'parentRefs') }]),
+    routeKinds.map((kind) => [kind, { metadata: metadataFields, spec: keepFields('hostnames', 'parentRefs') }]),
   ),
-  Gateway: { metadata: metadataFields, spec: only('gatewayClassName'), status: only('addresses') },
-  DNSEndpoint: { metadata: metadataFields, spec: { endpoints: only('dnsName', 'recordType', 'targets') } },
-  Node: { metadata: metadataFields, status: only('addresses') },
+  Gateway: { metadata: metadataFields, spec: keepFields('gatewayClassName'), status: keepFields('addresses') },
+  DNSEndpoint: { metadata: metadataFields, spec: { endpoints: keepFields('dnsName', 'recordType', 'targets') } },
+  Node: { metadata: metadataFields, status: keepFields('addresses') },
 }
 const serviceFields: Fields = {
   metadata: {
     ...metadataFields,
-    // `serviceLabelSelectors` may test any label.
+    // All labels are kept, because the Corefile setting `serviceLabelSelectors` may test any of them.
     labels: true,
-    annotations: only(
+    annotations: keepFields(
       endpointsAnnotation,
       corednsHostnameAnnotation,
       alphaHostnameAnnotation,
       stableHostnameAnnotation,
     ),
   },
-  spec: only('type', 'externalIPs', 'clusterIP', 'clusterIPs'),
+  spec: keepFields('type', 'externalIPs', 'clusterIP', 'clusterIPs'),
   status: loadBalancerFields,
 }
+/** DNSEndpoint is a custom resource of ExternalDNS, so its watch must state where the API server serves it. */
 const dnsEndpointResource = { apiVersion: 'externaldns.k8s.io/v1alpha1', plural: 'dnsendpoints' }
 
 /**
- * The RBAC rules of k8s_gateway 1.8 do not cover EndpointSlices, so they are watched only while a Service has the
- * `resolve-endpoints` annotation.
+ * EndpointSlices are watched only while some Service has the `resolve-endpoints` annotation, because an installation
+ * with the RBAC rules of k8s_gateway 1.8 is not allowed to read them.
  */
 const endpointSlices: PluginWatch = {
   kind: 'EndpointSlice',
-  // `trim` reduces each object before it is stored. Watches with the same `id` are shared.
+  // `trim` reduces each object before it is stored. Watches of the same objects with the same `id` are shared.
   trim: { id: 'k8s_gateway', apply: readyAddresses },
   onlyFor: { kind: 'Service', when: usesEndpoints },
 }
@@ -63,6 +66,7 @@ const endpointSlices: PluginWatch = {
 /** Returns the watches that a server block's directives need. */
 export function gatewayWatches(configs: readonly GatewayConfig[]): readonly PluginWatch[] {
   const configuredKinds = configs.flatMap(({ resources }) => resources)
+  // A route resolves to the addresses of its parent Gateways, so Gateways are watched if any kind of route is.
   const isWanted = (kind: string): boolean =>
     kind === 'Gateway' ? routeKinds.some((route) => configuredKinds.includes(route)) : configuredKinds.includes(kind)
   const watches = Object.entries(fieldsByKind)
@@ -74,6 +78,8 @@ export function gatewayWatches(configs: readonly GatewayConfig[]): readonly Plug
         trim: { id: 'k8s_gateway', apply: (object) => pick(object, fields) },
       }),
     )
+  // The setting `controllerService NAMESPACE/NAME` makes the hostnames of Ingresses or routes resolve to that Service's
+  // cluster IPs. That Service must be watched even if Services are not among the configured kinds.
   const controllerServiceKeys = configs.flatMap(({ controller }) => controller?.key ?? [])
   if (isWanted('Service')) return [...watches, serviceWatch(controllerServiceKeys), endpointSlices]
   return controllerServiceKeys.length > 0 ? [...watches, serviceWatch(controllerServiceKeys)] : watches
@@ -89,9 +95,9 @@ export function serviceHostnames(service: Service): readonly string[] {
   if (service.spec?.type !== 'LoadBalancer' && !usesEndpoints(service)) return []
   const { name, namespace, annotations = {} } = service.metadata ?? {}
   const listed = (key: string): readonly string[] | undefined => annotations[key]?.replaceAll(' ', '').split(',')
-  // `coredns.io/hostname` replaces all other names. Otherwise the alpha annotation replaces the default
-  // `NAME.NAMESPACE`. The stable annotation only adds names: k8s_gateway 1.8 ignores that annotation, and the names
-  // that 1.8 serves must keep working.
+  // `coredns.io/hostname` replaces all other names. Without it, the alpha ExternalDNS annotation replaces the default
+  // name `NAME.NAMESPACE`. The stable ExternalDNS annotation only adds names, because k8s_gateway 1.8 ignores it, and
+  // every name that 1.8 serves must keep resolving.
   return (
     listed(corednsHostnameAnnotation) ?? [
       ...(listed(alphaHostnameAnnotation) ?? [`${name}.${namespace}`]),
@@ -112,6 +118,7 @@ function serviceWatch(controllerServiceKeys: readonly string[]): PluginWatch {
 
 /** Trims a slice to its metadata and one endpoint that lists all ready addresses. */
 function readyAddresses(slice: EndpointSlice): EndpointSlice {
+  // In the EndpointSlice API, an unset `ready` condition counts as ready.
   const ready = (slice.endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
   return {
     ...pick(slice, { metadata: metadataFields }),

@@ -42,7 +42,7 @@ export function compileLogFormat(format: string): (entry: LogEntry) => string {
   }
 }
 
-/** Returns the fields of a query for a JSON log (CoreDNS plugin/log). */
+/** Returns the fields that describe a query and its response when the log is written as JSON (CoreDNS plugin/log). */
 export function logFields(entry: LogEntry): { readonly [name: string]: string | number | boolean | null } {
   const { query, reply } = entry
   return {
@@ -64,12 +64,13 @@ export function logFields(entry: LogEntry): { readonly [name: string]: string | 
   }
 }
 
+/** The placeholders, by name. A leading `>` is part of the name: CoreDNS marks DNS header and EDNS fields with it. */
 const fields = {
   remote: ({ query }) => bracketed(query.client.address),
   port: ({ query }) => query.client.port,
   local: ({ query }) => bracketed(query.local.address),
   type: ({ query }) => typeName(query.type),
-  // COMPAT: class ANY prints as a number, because ANY is also the name of a type (miekg/dns Class.String).
+  // COMPAT: CoreDNS prints class ANY as `CLASS255`, because ANY is also the name of a type (miekg/dns Class.String).
   class: ({ query }) => (query.class === rrClass.ANY ? 'CLASS255' : className(query.class)),
   name: ({ query }) => foldName(query.name),
   proto: ({ query }) => (query.transport === 'udp' ? 'udp' : 'tcp'),
@@ -84,12 +85,13 @@ const fields = {
   '>rflags': ({ query, reply }) => (reply === undefined ? '-' : flagsOf(query, reply)),
 } satisfies { readonly [placeholder: string]: Field }
 
-/** COMPAT: codes without a name print as numbers. */
+/** Returns the name of a response code. COMPAT: CoreDNS prints a code without a name as `12`, not as `RCODE12`. */
 function rcodeText(code: number): string {
   const name = rcodeName(code)
   return name.startsWith('RCODE') ? String(code) : name
 }
 
+/** Lists the response's header flags. It copies CD from the query, and RD too unless a plugin has overridden it. */
 function flagsOf(query: Query, reply: Reply): string {
   let flags = 'qr'
   if (reply.authoritative) flags += ',aa'
@@ -105,6 +107,7 @@ function bracketed(address: string): string {
   return address.includes(':') ? `[${address}]` : address
 }
 
+/** Formats seconds with up to nine decimals and no trailing zeros. */
 function formatSeconds(seconds: number): string {
   return seconds.toFixed(9).replace(/\.?0+$/, '')
 }

@@ -1,4 +1,5 @@
-// The types of parsed `rewrite` rules, and `revertReply`, with which rewrite.ts applies their edits to a reply.
+// Defines the parsed rules of the `rewrite` plugin. A rule changes a query, and may also ask for edits to the reply,
+// for example to restore the name that the client asked for. `revertReply` applies those edits.
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
 import type { Name } from '../../message/name.ts'
@@ -7,8 +8,12 @@ import type { DnsRecord } from '../../message/record.ts'
 import type { Reply } from '../../message/reply.ts'
 
 /**
- * An edit of a reply. `owner` rewrites a record's name, and `value` the name in its data, such as an SRV target. These
- * two and `ttl` apply to every record in every section.
+ * An edit of a reply. The first three kinds apply to every record in every section.
+ * - `owner` rewrites the record's name.
+ * - `value` rewrites the name in the record's data, such as an SRV target or the primary server of an SOA record.
+ * - `ttl` clamps the record's TTL.
+ * - `rcode` replaces one response code with another.
+ * - `cname` replaces the target of a CNAME in the answer. Its function returns `undefined` to keep the target.
  */
 export type ReplyRule =
   | { readonly kind: 'owner'; readonly rewrite: (name: Name) => Name }
@@ -17,7 +22,7 @@ export type ReplyRule =
   | { readonly kind: 'rcode'; readonly from: number; readonly to: number }
   | { readonly kind: 'cname'; readonly rewrite: (target: Name) => Name | undefined }
 
-/** An EDNS option that a rule with `revert` set in the query, and that the reply must not echo. */
+/** An EDNS option that a rule put into the query. The rule has the `revert` flag, so the reply must not echo it. */
 export interface RevertedOption {
   readonly code: number
   /** The client's option that the rule replaced, or `undefined` if the rule added the option. */
@@ -29,14 +34,14 @@ export interface RuleEffect {
   readonly query: Query
   readonly replyRules: readonly ReplyRule[]
   /**
-   * Set if the rule does not count as a match, so that later rules run even in `stop` mode. This happens when an
-   * `edns0` rule with `replace` finds no option to replace. The rule still adds an OPT record to a query without one.
+   * Set if `query` must be used although the rule did not match. Later rules then run even if its `mode` is `stop`.
+   * This happens when an `edns0 … replace` rule finds no option to replace, but may still have added an OPT record.
    */
   readonly isNonMatch?: boolean
   readonly revertedOption?: RevertedOption
 }
 
-/** Thrown while parsing an invalid rule. `rewriteRule` catches it and reports its message. */
+/** Thrown while parsing an invalid rule. The parser catches it and reports its message. */
 export class RuleError extends Error {}
 
 /** A parsed `rewrite` directive. */
@@ -57,8 +62,9 @@ export interface RewriteRule {
 }
 
 /**
- * Applies reply rules in reverse order (CoreDNS plugin/rewrite/reverter.go). CNAME rules are skipped, because
- * rewrite.ts handles them.
+ * Applies the edits to a reply, last rule first, so that successive rewrites of a query are undone in turn (CoreDNS
+ * plugin/rewrite/reverter.go). It skips `cname` edits. The caller applies those, because the new target must be
+ * resolved.
  */
 export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
   const reversed = [...rules].reverse()
@@ -80,8 +86,8 @@ export function revertReply(reply: Reply, rules: readonly ReplyRule[]): Reply {
 }
 
 /**
- * COMPAT: the DO bit is part of the OPT record's TTL field, so CoreDNS's TTL rules clamp it too. For example, a
- * maximum TTL of 30 clears it.
+ * Returns the DO bit after a rule. COMPAT: the bit is stored in the OPT record's TTL field, which CoreDNS's TTL rules
+ * clamp like any other TTL. For example, a maximum TTL of 30 lowers the field from 0x8000 to 30, which clears the bit.
  */
 function clampDnssecOk(dnssecOk: boolean | undefined, rule: ReplyRule): boolean | undefined {
   if (rule.kind !== 'ttl' || dnssecOk === undefined) return dnssecOk
@@ -96,7 +102,7 @@ function applyToRecord(record: DnsRecord, rule: ReplyRule): DnsRecord {
     case 'owner':
       return { ...record, name: rule.rewrite(record.name) }
     case 'value':
-      return withValue(record, rule.rewrite)
+      return rewriteNameInData(record, rule.rewrite)
     case 'ttl':
       return { ...record, ttlSeconds: Math.min(rule.max, Math.max(rule.min, record.ttlSeconds)) }
     case 'rcode':
@@ -105,7 +111,7 @@ function applyToRecord(record: DnsRecord, rule: ReplyRule): DnsRecord {
   }
 }
 
-function withValue(record: DnsRecord, rewrite: (name: Name) => Name): DnsRecord {
+function rewriteNameInData(record: DnsRecord, rewrite: (name: Name) => Name): DnsRecord {
   const { data } = record
   if (data.kind === 'soa') return { ...record, data: { ...data, mname: rewrite(data.mname) } }
   if (!('target' in data)) return record
