@@ -1,5 +1,5 @@
-// The entry point `@kubewire/nginx-gen/internal`, for ingress-ts and the offline tools. These exports may change in any
-// release.
+// The entry point `@kubewire/nginx-gen/internal`, for this repository's Ingress controller (ingress-ts) and for its
+// tools that analyse manifests without a cluster. These exports may change in any release.
 
 export { admitAmong, strictPathError } from './control/admission/admit-ingress.ts'
 export { admitRoute } from './control/admission/admit-route.ts'

@@ -55,12 +55,14 @@ export function checkConfigFacts(text: string, spec: ConfigSpec, isField: boolea
 
 type BlockAssertions = NonNullable<ConfigSpec['blocks']>[number]
 
-// Checks the assertions about one server or location block. As nginx inherits directives, `contains` also accepts a
-// line of an enclosing block if no block further in has a directive of that name.
+// Checks the assertions about one server or location block, including the blocks nested in it. As nginx inherits
+// directives, `contains` also accepts a line of an enclosing block if no block further in has a directive of that name.
+// `absent` ignores the enclosing blocks.
 function checkBlock(tree: readonly PlainNode[], block: BlockAssertions): CheckedFact[] {
   const where = block.location === undefined ? block.server : `${block.server} location ${block.location}`
   const http = tree.find((node) => node.name === 'http')?.children ?? []
-  // `firstName` is empty for a server without a name, which must not match.
+  // A server is identified by its first `server_name`. The `includes` test keeps an empty `block.server` from matching
+  // a server without names, whose `firstName` is empty too.
   const server = serversOf(tree).find(
     (node) => namesOf(node).includes(block.server) && firstName(node) === block.server,
   )

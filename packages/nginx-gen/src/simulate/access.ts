@@ -1,5 +1,5 @@
-// Simulates nginx's access phase for run.ts: `allow` and `deny`, basic authentication, and auth subrequests. With
-// `satisfy any`, passing one check is enough.
+// Simulates nginx's access phase for one request: `allow` and `deny`, basic authentication, and auth subrequests. With
+// `satisfy any`, passing one check is enough. The result goes into the trace, the list of steps that the request took.
 // Source: nginx ngx_http_access_module, ngx_http_auth_basic_module, ngx_http_auth_request_module, satisfy.
 
 import { covers } from './address.ts'
@@ -7,14 +7,17 @@ import { effectiveDirectives, type SourceNode } from './source-tree.ts'
 import type { TraceStep } from './trace.ts'
 import { expand, type RequestState, variable } from './variables.ts'
 
-/** The result of one access check. It is `unknown` if it depends on a password file or an auth service. */
+/**
+ * The result of one access check. It is `unknown` if it depends on a password file or an auth service, which the
+ * simulator cannot consult. The request then continues.
+ */
 export interface AccessCheck {
   readonly node: SourceNode
   readonly result: 'allowed' | 'refused' | 'unknown'
   /** The status of the response if this check denies the request. */
   readonly status: number
   readonly description: string
-  /** The machine-readable tag for the trace, such as `address-denied`. It is used if this check decides the request. */
+  /** The machine-readable tag for the trace, such as `address-denied`. It is ignored if the check allows access. */
   readonly tag: NonNullable<TraceStep['fact']>
 }
 
@@ -23,7 +26,7 @@ interface AccessResult {
   readonly checks: readonly AccessCheck[]
   /** The status of a denial, or `undefined` if the request continues. */
   readonly status: number | undefined
-  /** The trace tag of the deciding check. */
+  /** The tag of a check that denied the request or had an `unknown` result, if access was not clearly allowed. */
   readonly tag: TraceStep['fact']
 }
 
@@ -58,8 +61,8 @@ function decideAny(checks: readonly AccessCheck[]): AccessResult {
   return { checks, status: denial?.status, tag }
 }
 
-// `allow` and `deny` form one list, which comes from the innermost block that has either directive. The rules that Lua
-// applies from its routing table (`routeRules`) follow it. The first rule that matches decides.
+// `allow` and `deny` form one list, which comes from the innermost block that has either directive. It is followed by
+// `routeRules`, the source ranges that Lua enforces and nginx.conf does not list. The first rule that matches decides.
 function addressCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
   const level = levels.findLast((nodes) => nodes.some(isRule))
   const unmatchedRules: SourceNode[] = []
@@ -96,7 +99,8 @@ function passwordCheck(levels: readonly (readonly SourceNode[])[], state: Reques
 }
 
 function subrequestCheck(levels: readonly (readonly SourceNode[])[], state: RequestState): AccessCheck | undefined {
-  // With `auth-keepalive`, Lua sends the auth subrequest instead of `auth_request`.
+  // With the `auth-keepalive` annotation, the Lua function `kubewire.ask()` replaces `auth_request`. It sends the
+  // subrequest to the URI in `$auth_path`.
   const luaAuthHook = effectiveDirectives(levels, 'access_by_lua_block').find(
     ({ code }) => code?.trim() === 'kubewire.ask()',
   )

@@ -1,5 +1,5 @@
-// Finds the regexes in a server that the simulator cannot evaluate. The trace lists them, because in a real nginx they
-// may change the outcome.
+// Finds the regexes in an nginx `server` block that the request simulator cannot evaluate. The trace (the list of steps
+// that a simulated request took) mentions them, because in a real nginx they may change the outcome.
 
 import { compilePattern, mayHitMatchLimit } from '../language/values/pattern.ts'
 import { oncePerObject } from '../read/model/once-per-object.ts'
@@ -9,10 +9,14 @@ import type { TraceStep } from './trace.ts'
 interface UsedPattern {
   readonly node: SourceNode
   readonly pattern: string
+  /** Whether the PCRE pattern has a JavaScript equivalent. */
   readonly isCompiled: boolean
 }
 
-/** Returns a trace step for each regex in a block that cannot be evaluated for this request target. */
+/**
+ * Returns a trace step for each regex in a block that has no JavaScript equivalent, or that may backtrack too much on
+ * `target`, the request's path. The path is used for every regex, even for an `if` that tests another variable.
+ */
 export function unknownPatternSteps(block: SourceNode, target: string): readonly TraceStep[] {
   return patternsOf(block)
     .filter(({ pattern, isCompiled }) => !isCompiled || mayHitMatchLimit(pattern, target))
@@ -35,6 +39,7 @@ const patternsOf: (block: SourceNode) => readonly UsedPattern[] = oncePerObject(
   }),
 )
 
+/** Extracts the regex from `rewrite REGEX …`, `location ~ REGEX` or `if ($x ~ REGEX)`. `~*` and `!~` count too. */
 function regexOf({ name, args }: SourceNode): { readonly pattern: string; readonly ignoresCase: boolean } | undefined {
   const pattern = name === 'rewrite' ? args[0] : args.at(-1)
   if (pattern === undefined) return undefined

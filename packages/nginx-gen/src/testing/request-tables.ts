@@ -4,7 +4,13 @@
 
 import type { RequestRow } from './request-row.ts'
 
-/** A test table: its title, the contents of an `http` block, and requests with their expected results. */
+/**
+ * A test table. `what` is its title, and `servers` is the contents of an `http` block.
+ *
+ * Each row is `[request, expected result, test name]`. A request is an object or `HOST/PATH`; the host `h` is
+ * arbitrary. A result is a status, a redirect such as `301 URL`, or `backend UPSTREAM`, optionally with the path that
+ * the upstream receives. `refused` means that nothing listens on the port.
+ */
 export interface RequestTable {
   readonly what: string
   readonly servers: string

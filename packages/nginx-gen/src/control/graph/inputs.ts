@@ -1,6 +1,6 @@
-// Gives the pipeline's cells access to the cluster. A cell is one run of a pipeline stage for one key, such as one
-// Ingress. Every lookup is recorded in the dependency graph (graph.ts), so that a change to an object recomputes the
-// cells that read it.
+// Gives the pipeline, which incrementally translates Kubernetes objects into nginx configuration, access to the
+// cluster. The pipeline consists of cells: a cell is one run of one stage for one key, such as one Ingress. Lookups are
+// recorded in the dependency graph (graph.ts), so that a change to an object recomputes the cells that read it.
 
 import {
   compareObjects,
@@ -25,6 +25,7 @@ export interface ClusterView {
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Returns the Secrets that were looked up but have not been fetched from the API server yet. */
   unreadSecrets(): ReadonlySet<ObjectKey>
+  /** Returns the addresses of a DNS name. */
   readonly resolve: ResolveName
   /**
    * Reports whether nginx cannot open a port, such as `TCP 5432`. When the answer changes, the daemon must send the
@@ -42,7 +43,7 @@ export interface PipelineChange {
   readonly key: string
 }
 
-/** The lookups that cells use. Each call records a dependency. */
+/** The lookups that cells use. Each records a dependency, except for reading the `size` of a collection. */
 export interface Inputs {
   readonly snapshot: GatewaySnapshot
   readonly slicesOf: SlicesOf
@@ -55,8 +56,8 @@ export function inputName({ kind, key }: PipelineChange): string {
 }
 
 /**
- * Wraps the view so that every lookup is recorded in the graph. It covers only the kinds that the view has at the time
- * of the call.
+ * Wraps the view so that its lookups are recorded in the graph. The result covers only the kinds of object that the
+ * view has at the time of the call.
  */
 export function recordedInputs(view: ClusterView, graph: Graph): Inputs {
   const withRecording = (

@@ -1,5 +1,6 @@
-// Finds the Ingresses that nginx rejects by running `nginx -t` on small batches, guided by its error message. The cost
-// grows with the number of invalid Ingresses, not with the size of the cluster. ../sync/find-rejected.ts calls it.
+// Finds the Ingresses that nginx rejects by running `nginx -t` on batches of them, guided by its error message. The
+// usual cause is a snippet: raw nginx configuration in an annotation such as `configuration-snippet`.
+// ../sync/find-rejected.ts calls it.
 
 import type { Ingress } from '@kubewire/kube-model'
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -50,6 +51,8 @@ export async function isolateInvalid<R extends Rejection>(
     for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
     failedBatchCount++
 
+    // This is an estimate: each failed test indicates at least one invalid Ingress. The margin of 2 keeps the first two
+    // failures from deciding it.
     const areMostInvalid = failedBatchCount > validIngressCount + 2
     const isSmallBatch = batch.length > 1 && batch.length <= batchSize
     if (areMostInvalid && isSmallBatch) {
@@ -86,7 +89,7 @@ function splitBatch(batch: readonly Ingress[], mentioned: readonly Ingress[]): r
   return [batch.slice(0, middle), batch.slice(middle)]
 }
 
-/** Reports whether the error refers to exactly one Ingress, and proves that this one is invalid. */
+/** Reports whether the error refers to exactly one Ingress, and the rejected line is in a snippet of that Ingress. */
 function identifiesOneIngress(rejection: Rejection, mentioned: readonly Ingress[]): boolean {
   const [ingress] = mentioned
   if (ingress === undefined || mentioned.length > 1) return false

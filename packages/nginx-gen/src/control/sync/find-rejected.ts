@@ -1,5 +1,5 @@
-// Finds out what to quarantine (leave out of the configuration) after `nginx -t` has rejected it. The synchronizer
-// calls it.
+// Finds out what to quarantine (leave out of the configuration) after `nginx -t` has rejected a new nginx.conf, so
+// that the rest of the cluster can still be served.
 //
 // It tests configurations rendered from parts of the cluster, and looks for the cause in this order:
 //
@@ -13,7 +13,7 @@
 // `retest`, which releases it from the quarantine once it passes.
 //
 // An object is *served* if the running nginx has it in this version. Its *last good* version is the last one that nginx
-// accepted. `findGuilty` bisects a list, and returns each `item` that makes a test fail, with its error as `refusal`.
+// accepted. The *pipeline* is the part of the controller that translates Kubernetes objects into the configuration.
 
 import { groupBy, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -35,6 +35,7 @@ import type { ConfigTest } from './sync-port.ts'
 
 /** The configuration that nginx is serving. */
 export interface ServedConfig {
+  /** Runs `nginx -t` on this configuration again. */
   readonly test: ConfigCheck
   /** The keys of the Gateway contents that it uses. */
   readonly contents: readonly string[]
@@ -70,8 +71,9 @@ export function findRejected(
 }
 
 /**
- * Checks whether the current `--extension` module causes the failure, by comparing it with the last one that nginx
- * accepted. If so, returns the test that fails because of it.
+ * Checks whether the failure is caused by the operator's extension, a module that the `--extension` flag loads. It
+ * compares the current version with the last one that nginx accepted, and returns the test that only the current
+ * version fails, if there is one.
  */
 export async function findExtensionFailure(pipeline: Pipeline, test: ConfigTest): Promise<ConfigCheck | undefined> {
   const renderer = new SubsetRenderer(pipeline)
@@ -191,6 +193,7 @@ class Search {
   ) {
     const test = (kept: readonly T[]): Promise<Rejection | undefined> => this.#test(subsetOf(kept))
     const rejection = items.length === 0 ? undefined : await test(items)
+    // `findGuilty` bisects the list, and returns each `item` that makes the test fail, with its error as `refusal`.
     const culprits = rejection === undefined ? [] : (await findGuilty(items, rejection, test)).guilty
     const culpritItems = new Set(culprits.map(({ item }) => item))
     const suspects = culprits.map(({ item, refusal: { message } }) => {
@@ -229,6 +232,7 @@ class Search {
       settings,
     })
     const test: SettingsTest = (settings) => this.#test(subsetOf(settings))
+    // Each key is tested with the keys before it, so it must follow those that it may depend on, like `http-snippet`.
     const allKeys = keysByDependency(applied)
     // First search all keys, starting from the defaults. If the key found is not confirmed, search only the changed
     // keys, starting from the last good settings.
@@ -249,7 +253,8 @@ class Search {
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
       // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
       if (isAlreadyQuarantined && !lastGood[key]) continue
-      // An unedited key that configures a listener or a protection is not newly quarantined.
+      // Dropping a vital key, such as `use-proxy-protocol` or `global-auth-url`, could lock clients out or let them in.
+      // So such a key is not newly quarantined unless it has been edited.
       const isUneditedVitalSetting = inCluster[key] === lastGood[key] && isVitalSetting(key)
       if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
 
@@ -280,7 +285,8 @@ class Search {
   }
 
   /**
-   * Tests the only new Ingress without a search. The test of the sample that has just passed is the first control test.
+   * Tests the only new Ingress without a search. It is confirmed if it fails while `#sample` alone passes both before
+   * and after. The caller must have just run the earlier of those two control tests.
    */
   async #testAlone(ingress: Ingress): Promise<readonly RetestableEntry[]> {
     const rejection = await this.#test({ ingresses: [...this.#sample, ingress] })

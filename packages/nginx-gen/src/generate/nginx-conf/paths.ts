@@ -1,12 +1,12 @@
-// The file and socket paths that the generated nginx.conf refers to. ingress-ts passes its own; the defaults suit
-// Debian's nginx package.
+// The file and socket paths that the generated nginx.conf refers to. The Ingress controller (ingress-ts) passes its
+// own; the defaults suit Debian's nginx package.
 
 /**
  * The paths of the files and sockets that nginx.conf refers to, and other details of the machine that runs nginx. Paths
  * should be absolute.
  */
 export interface ConfigPaths {
-  /** The directory that contains the files of `Model.files`. */
+  /** The directory for the files that are generated along with nginx.conf, such as htpasswd files. */
   readonly filesDir: string
   readonly luaDir: string
   readonly modulesDir: string
@@ -24,8 +24,8 @@ export interface ConfigPaths {
   /** The directory for the Unix sockets that connect the stream servers of SSL passthrough. */
   readonly streamDir: string
   /**
-   * The controller's njs script, and the directory of the files from which it reads endpoints. Set only while SSL
-   * passthrough needs the script: for a headless Service, or to record sessions.
+   * The controller's njs (nginx JavaScript) script in `file`, and in `tables` the directory from which it reads
+   * endpoints. Set only while SSL passthrough needs the script: for a headless Service, or to record open connections.
    */
   readonly streamScript?: { readonly file: string; readonly tables: string }
   /** `accessLog` and `errorLog` replace the default log files. They are not used if the ConfigMap names other files. */

@@ -1,6 +1,6 @@
 // Defines the `ssl-client-*` request headers for a Gateway API route with client certificate validation. They are
-// stored in the routing table, and lua/kubewire/request_headers.lua writes them into the request. Backends, mirrors and
-// authentication services therefore all get the same values.
+// stored with the route in nginx's shared memory, and lua/kubewire/request_headers.lua writes them into the request.
+// Backends, mirrors and authentication services therefore all get the same values.
 
 import { isSetExplicitly, passCertificateKey } from '../../read/model/gateway.ts'
 import type { FeatureValues } from '../../read/model/location.ts'
@@ -16,6 +16,8 @@ export type IdentityHeaders = Readonly<Record<string, string>>
  *
  * @param isValidated - whether this listener validates client certificates. If it does not, the connection may have
  * been verified against another host's CA, so the headers are removed.
+ * @param features - the route's settings. The certificate itself is sent only if they explicitly enable
+ * `auth-tls-pass-certificate-to-upstream`.
  */
 export function identityHeaders(isValidated: boolean, features: FeatureValues): IdentityHeaders {
   const ifValidated = (variable: string): string => (isValidated ? variable : '')

@@ -1,5 +1,6 @@
-// Indexes the routes of one host by path, for the routing table. Ingresses and Gateway API routes use the same index.
-// `candidateRoutes` is a TypeScript copy of the lookup in lua/kubewire/match.lua.
+// Indexes the routes of one host by path, for the routing table in which nginx's Lua code looks up each request.
+// Ingresses and Gateway API routes use the same index. `candidateRoutes` is a TypeScript copy of the lookup in
+// lua/kubewire/match.lua.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
@@ -10,13 +11,17 @@ import type { HostRoutes, PathPattern } from './route.ts'
 export interface IndexedRoute {
   /** The redirect target for a URI that lacks only the trailing slash. Absent if the route does not redirect. */
   readonly slash?: string
-  /** The index of the next route to try if this route's conditions are not met. */
+  /** The position of the next route to try if the request fails this route's other conditions, such as its method. */
   readonly next?: number | undefined
 }
 
 /**
- * The lookup tables. `prefix` has the prefixes that end in a slash, and `longest` is the length of its longest key.
- * `odd` has the other prefixes, such as `/healthz`, longest first.
+ * The lookup tables, which lead from a path to the position of its first route.
+ *
+ * - `exact`: the exact paths.
+ * - `prefix`: the prefixes that end in a slash. `longest` is the byte length of the longest, and bounds Lua's search.
+ * - `odd`: the prefixes that do not end in a slash, such as `/healthz`, as `[path, position]` pairs, longest first.
+ * - `patterns`: the regexes, in the order in which they are tried.
  */
 type Paths = Pick<HostRoutes, 'exact' | 'prefix' | 'longest' | 'odd' | 'patterns'>
 
@@ -66,8 +71,8 @@ export interface RouteCandidate<R> {
 }
 
 /**
- * Yields the routes whose path matches a URI, in order of precedence: exact paths, then regexes, then prefixes from
- * longest to shortest.
+ * Yields the routes whose path matches a URI, in order of precedence: exact paths, then the redirect from `/a` to
+ * `/a/`, then regexes, then prefixes from longest to shortest.
  */
 export function* candidateRoutes<R extends IndexedRoute>(
   index: PathIndex<R>,

@@ -1,6 +1,6 @@
-// Evaluates nginx's PCRE patterns in bounded time, for the simulators and the controller. A match runs on JavaScript's
-// engine if its work is known to be small, and otherwise on RE2, which takes linear time. If neither engine can give a
-// reliable result, callers are told so through `mayHitMatchLimit` or an `undefined` pattern.
+// Evaluates nginx's PCRE patterns in bounded time, so that a regex from an Ingress or route cannot block the process.
+// A match runs on JavaScript's engine if its work is known to be small, and otherwise on RE2, which takes linear time.
+// If neither can give a reliable result, `mayHitMatchLimit` returns true or `compilePattern` returns `undefined`.
 
 import { RE2JS } from 're2js'
 import { type NativePattern, nativePattern } from './native-pattern.ts'
@@ -18,16 +18,16 @@ export interface Pattern {
   test(subject: string): boolean
 }
 
-/** Up to this bound on its steps, a match runs on JavaScript's engine. */
+/** A match runs on JavaScript's engine if it takes at most this many backtracking steps in the worst case. */
 const maxNativeSteps = 1e8
-/** Above this bound the work is probably exponential, and PCRE would stop at its match limit. */
+/** Above this many steps the work is probably exponential, and PCRE may give up at its match limit. */
 const maxPcreSteps = 1e13
 /** On a subject up to this length, even exponential work stays below PCRE's match limit. */
 const maxShortSubjectLength = 20
 
 /**
  * Reports whether the result for this subject is unknown, because PCRE may stop at its match limit or because neither
- * engine can compute it in bounded time.
+ * engine can compute it in bounded time. Returns false for a pattern that `compilePattern` cannot compile at all.
  */
 export function mayHitMatchLimit(pattern: string, subject: string): boolean {
   const native = nativePattern(pattern, false)
@@ -58,7 +58,10 @@ export function capturesOf(match: PatternMatch): ReadonlyMap<string, string> {
   return captures
 }
 
-/** Chooses the engine for a subject: JavaScript's, RE2, or `undefined` if neither gives a reliable result. */
+/**
+ * Chooses the engine for a subject: JavaScript's, RE2, or `undefined` if neither gives a reliable result. RE2 is not
+ * used where PCRE may give up, because its result could then differ from nginx's.
+ */
 function engineOf({ regex, steps }: NativePattern, { length }: string): Pick<Pattern, 'exec'> | undefined {
   if (regex === undefined || steps(length) <= maxNativeSteps) return regex
   return steps(length) <= maxPcreSteps || length <= maxShortSubjectLength ? linearEngine(regex) : undefined

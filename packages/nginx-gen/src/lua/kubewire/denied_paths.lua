@@ -1,6 +1,10 @@
 -- Identifies the paths that must answer 503 while reloads are failing. These paths have gained an access check that
--- needs a reload, so the running configuration would serve them unprotected. The controller lists them in the routing
--- table entry "Denied" (control/access/denied-paths.ts), which is absent at all other times.
+-- needs a reload, so the running configuration would serve them unprotected. The controller lists them in the entry
+-- "Denied" of the routing table in shared memory (control/access/denied-paths.ts), which is absent at all other times.
+--
+-- The entry has an index of paths for each affected Ingress host (`hosts`) and Gateway route hostname (`rules`). Each
+-- route in an index has the field `denies`: "all", "https" or nil. Below, `var` is ngx.var, and `version` is the
+-- version of the routing table.
 
 local find_route = require("kubewire.match").find
 local hostnames = require("kubewire.hostnames")
@@ -51,15 +55,18 @@ function _M.denies_location()
   if (var.route_host or "") ~= "" then
     return false
   end
-  -- A wildcard host's server name is a regex that starts with a group. Convert it back to `*.domain`.
+  -- A wildcard host's server name is a regex that starts with a group. Convert it back: the name
+  -- `~^(...)\.example\.org$` becomes `*.example.org`.
   local domain = var.server_name:match("^~%^%(.-%)(.*)%$$")
   local name = domain and "*" .. domain:gsub("\\", "") or var.server_name
-  -- $kubewire_session ends with "?$args" and the path before any rewrite.
+  -- Rewrites may have changed $uri. $kubewire_session, a tab-separated record of the request, ends with the fields
+  -- "?$args" and the original path, so take the path from there if the variable is set.
   local uri = (var.kubewire_session or ""):match("\t%?[^\t]*\t(.*)$") or var.uri
   return _M.denies_host(var, name, uri, version)
 end
 
--- Returns the rules that nginx is running for a hostname. A `site` lists the entries that may match a request's host.
+-- Returns the index of paths that nginx is running for a route hostname. A `site` is the list of such indexes for the
+-- hostnames that cover a request's host. It also has that `host`, and the hostname of its Gateway `listener`, if any.
 local function running_entry(site, name)
   for i = 1, #site do
     if site[i].name == name then
@@ -68,8 +75,9 @@ local function running_entry(site, name)
   end
 end
 
--- Reports whether to deny a request to a Gateway. The first hostname with a match decides, as in gateway_match.find.
--- ACME solver routes are exempt, because they serve an Ingress's host, which no other route can take.
+-- Reports whether to deny a request to a Gateway. As in normal routing, the most specific hostname with a matching
+-- route decides. `socket` names the socket that received the request. Routes that answer ACME challenges (`is_solver`)
+-- are exempt, because they serve an Ingress's host, which no other route can take.
 function _M.denies_route(var, socket, site, uri, version)
   if not load_entry(version) then
     return false
@@ -77,6 +85,8 @@ function _M.denies_route(var, socket, site, uri, version)
     return false
   end
   for _, name in ipairs(hostnames.covering(site.host)) do
+    -- The controller builds the same key in `rulesKey`. A hostname that "Denied" does not list keeps its running
+    -- routes, whose match ends the search without a denial.
     local rules_key = "R" .. socket .. " " .. site.listener .. " " .. name
     local index = entry.rules[rules_key] or running_entry(site, name)
     local route = index and find_route(index, uri)

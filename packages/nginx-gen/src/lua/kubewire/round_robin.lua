@@ -3,11 +3,13 @@
 local _M = {}
 _M.__index = _M
 
+-- `peers` must be a non-empty list of endpoints, each with its "address:port" as `key`.
 function _M.new(peers)
   return setmetatable({ peers = peers, at = math.random(#peers) }, _M)
 end
 
--- Returns the next endpoint. Those that have failed for this request are skipped, unless all have.
+-- Returns the next endpoint. `failed` is nil, or the set of keys of the endpoints that have failed for this request.
+-- Those are skipped, unless all have failed.
 function _M:pick(failed)
   local peers = self.peers
   local count = #peers

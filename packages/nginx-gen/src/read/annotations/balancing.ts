@@ -15,9 +15,12 @@ export interface BalancingSettings {
   readonly usesClusterIp: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+//
+// - `invalid` is the effect of a malformed value: `ignore` the value, or `refuse` the whole Ingress.
+// - `access: 'harmless'` says that a change cannot affect which requests are allowed.
+// - `scope` and `risk` are ingress-nginx's classification. `risk` is checked against `annotations-risk-level`.
+// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
 const loadBalance = defineAnnotation({
   names: ['load-balance'],
   access: 'harmless',
@@ -89,7 +92,10 @@ const serviceUpstream = defineAnnotation({
   tier: 1,
 })
 
-/** The annotation family for load balancing. `upstream-hash-by` takes precedence over `load-balance`. */
+/**
+ * Combines the annotations above into one Ingress's settings. `upstream-hash-by` takes precedence over `load-balance`.
+ * They have no Gateway API equivalent, and add no `protections` (access controls or limits).
+ */
 export const balancing: BuiltInFamily<BalancingSettings> = {
   name: 'balancing',
   annotations: [loadBalance, upstreamHashBy, hashSubset, hashSubsetSize, serviceUpstream],
@@ -98,7 +104,8 @@ export const balancing: BuiltInFamily<BalancingSettings> = {
   protections: () => ({}),
   resolve: (read, context) => {
     const { settings } = context
-    // Lua treats an unknown variable as empty. Only nginx's `hash` directive, used without Lua, rejects it.
+    // The Lua balancer treats an unknown variable in the key as empty. A configuration without Lua uses nginx's `hash`
+    // directive, which rejects such a variable, so in that case `withKnownVariables` rejects the Ingress first.
     const key = hasLua(context.options)
       ? read(upstreamHashBy)
       : withKnownVariables(upstreamHashBy, read(upstreamHashBy), context)

@@ -1,5 +1,5 @@
-// Defines the keys of the main ConfigMap that concern request and response headers and how the client's address is
-// determined. registry.ts merges them with the other keys.
+// Defines the keys of the controller's ConfigMap that concern request and response headers and how the client's address
+// is determined. registry.ts merges them with the other keys.
 
 import { directive, literal } from '../../language/syntax/node.ts'
 import { cidr, flag, nginxTime } from '../../language/values/values.ts'
@@ -28,10 +28,14 @@ export interface HeaderSettings {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect which requests are allowed. `notSimulated` marks one that can, although `kubewire diff` cannot show the
- * effect. A `protective` key restricts access, so if it gets an invalid value, a running controller keeps the last good
- * one instead of using the default. `render` gives the key's directives, and `place` their nginx context.
+ * The definition of each key, mostly as `plain(parser, default, description)`. Other code applies such a key. A key
+ * with `render` produces its own directives, in the nginx context `place`; `flagAs` does so for an on/off directive.
+ *
+ * - `harmless` marks a key that cannot affect which requests are allowed.
+ * - `notSimulated` marks one that can, but whose effect the request simulator of `kubewire diff` cannot show.
+ * - `protective` marks one that restricts access. If it gets an invalid value, a running controller keeps the last good
+ *   one instead of using the default.
+ * - `lenientList` drops the invalid items of a comma-separated list. `allowList` does too, and is protective.
  */
 export const headerSettings: SettingTable<HeaderSettings> = {
   'add-headers': notSimulated(plain(reference, '', 'ConfigMap of headers for every response')),

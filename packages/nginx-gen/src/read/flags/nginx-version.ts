@@ -24,12 +24,12 @@ export function hasSafeThreads(options: Versioned): boolean {
   return isAtLeast(options, '1.25.4')
 }
 
-/** Reports whether an exiting worker sends GOAWAY by itself on an HTTP/2 connection whose handshake completes late. */
+/** Reports whether nginx sends GOAWAY on an HTTP/2 connection whose handshake ends after the worker began to exit. */
 export function sendsLateGoaway(options: Versioned): boolean {
   return isAtLeast(options, '1.27.1')
 }
 
-/** Reports whether nginx has already selected the server by SNI when Lua receives the ClientHello. */
+/** Reports whether nginx has already selected the server by SNI when Lua's TLS ClientHello handler runs. */
 export function choosesServerByHello(options: Versioned): boolean {
   return isAtLeast(options, '1.29.2')
 }

@@ -1,5 +1,5 @@
-// The intermediate types that the steps of translation in this directory pass to each other. A "draft" is a mutable
-// server or backend that later becomes part of the `Model`.
+// The intermediate types used while Ingresses are translated into the `Model`, from which nginx.conf is generated. A
+// "draft" is a mutable server (one host) or backend (one upstream) that later becomes part of that model.
 
 import type { ClusterSnapshot, Ingress, ObjectRef, Problem, Secret } from '@kubewire/kube-model'
 import type { Settings } from '../config-map/registry.ts'
@@ -22,6 +22,7 @@ export interface ParsedIngress extends RuleParts, BackendScope {
   readonly problems: readonly Problem[]
   /** Whether the Ingress was rejected, so that none of it is served. */
   readonly isRefused: boolean
+  /** The files that the annotations need, such as an htpasswd file. */
   readonly files: readonly ConfigFile[]
   /** Whether the Ingress is a canary. Its rules then create no servers or locations. */
   readonly isCanary: boolean
@@ -35,13 +36,13 @@ export interface ReadContext {
   /** The access-restricting ConfigMap keys that could not be applied. The paths that they would protect are denied. */
   readonly unapplied?: readonly string[]
   /**
-   * Returns the error with which nginx rejected a Secret, ConfigMap or regex. If set, this function replaces the table
-   * `GatewayOptions.rejected`, and takes the same keys.
+   * Returns the error with which nginx rejected a Secret, ConfigMap or route regex. `key` is the `versionKey` of the
+   * object, or the anchored regex. If set, this function is used instead of the table `GatewayOptions.rejected`.
    */
   readonly rejectionOf?: (key: string) => string | undefined
   /**
-   * If the snapshot has the Secret's last good certificate and key instead of its latest version, returns the error in
-   * that latest version.
+   * When a TLS Secret is updated with invalid data, the snapshot may keep its previous certificate and key. For such a
+   * Secret, this returns what is wrong with the update.
    */
   readonly renewalErrorOf?: (secret: Secret) => string | undefined
 }
@@ -52,6 +53,7 @@ export interface ServerDraft {
   readonly locations: LocationDraft[]
   /** The non-canary Ingresses that have a rule for this host, oldest first. */
   readonly ingresses: readonly ParsedIngress[]
+  /** Whether the same name with or without `www.` redirects to this host (`from-to-www-redirect`). */
   redirectsFromWww: boolean
 }
 
@@ -59,7 +61,8 @@ export interface ServerDraft {
 export interface BackendDraft extends Backend {
   affinity: CookieAffinity | undefined
   /**
-   * The affinity mode. It is kept separately because the first Ingress sets the mode, while the last sets the cookie.
+   * The value of the `affinity-mode` annotation. It is kept apart from `affinity`, because among the Ingresses that use
+   * this backend, the first sets the mode, while the last sets the cookie.
    */
   affinityMode: CookieAffinity['mode'] | undefined
   canary: CanaryPolicy | undefined
