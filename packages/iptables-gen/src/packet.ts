@@ -1,9 +1,11 @@
-// The packet and host model that the iptables and nftables simulators share.
+// The packet and host model of the simulators that trace a packet through iptables or nftables rules. If a match
+// depends on something that the model leaves unknown, a simulator "follows both branches": it traces the packet once
+// as matching and once as not matching.
 
 import { type Cidr, contains, type Ip, type IpFamily } from '@kubewire/kube-model'
 import type { Presumption } from './presumptions.ts'
 
-/** The first packet of a connection, before any rule has processed it. */
+/** The packet to simulate, before any rule has processed it. By default, it is the first of its connection. */
 export interface Packet {
   /** `local` if a process on this host sends it (OUTPUT), or `arriving` if it comes in on an interface (PREROUTING). */
   readonly entry: 'local' | 'arriving'
@@ -33,7 +35,10 @@ export interface Machine {
   readonly recentLists?: ReadonlySet<string>
   /** The members of ipsets, by set name. For any other set, the simulator follows both branches of a match. */
   readonly ipSets?: ReadonlyMap<string, readonly IpSetMember[]>
-  /** Conditions that the simulator assumes to be true, instead of following both branches. */
+  /**
+   * Conditions that the simulator assumes to be true, instead of following both branches. For example,
+   * `ephemeral-port` assumes that an unspecified source port is in the kernel's ephemeral range.
+   */
   readonly presumes?: readonly Presumption[]
 }
 
@@ -60,7 +65,7 @@ export interface PacketState {
   readonly snatSource?: string
   /** True if REDIRECT sent the packet to this host. */
   readonly isRedirected?: boolean
-  /** True if REDIRECT chose one of several local addresses. `destination` then still has the old address. */
+  /** True if it is unknown which local address REDIRECT chose. `destination` then still has the old address. */
   readonly isDestinationUnknown?: boolean
   /** The local port to which TPROXY delivers the unchanged packet. */
   readonly proxyPort?: number
@@ -123,6 +128,7 @@ const ephemeralPorts = { first: 32768, last: 60999 }
 /** Reports whether the source port is in the inclusive range, or returns `undefined` if that is unknown. */
 export function hasSourcePortIn(packet: PacketState, first: number, last: number): boolean | undefined {
   if (packet.sourcePort !== undefined) return packet.sourcePort >= first && packet.sourcePort <= last
+  // An unspecified port may be assumed to be ephemeral. That decides only a range with all ephemeral ports or none.
   const excludesEphemeralPorts = last < ephemeralPorts.first || first > ephemeralPorts.last
   if (excludesEphemeralPorts) return presuming(packet, 'ephemeral-port', false)
   const coversEphemeralPorts = first <= ephemeralPorts.first && last >= ephemeralPorts.last

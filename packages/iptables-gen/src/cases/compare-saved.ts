@@ -1,5 +1,5 @@
-// Compares expected and installed rules in iptables-save form, for the scenario runner. Rule order matters except in
-// the dispatch chains (such as KUBE-SERVICES), which are compared as sets with the NodePort jumps last.
+// Compares the iptables rules that a test scenario expects with those that a proxy installed, in iptables-save form.
+// Rule order matters, except in the `dispatchChains`, where only the jumps to KUBE-NODEPORTS must come last.
 
 import { parseSave } from '../text/parse-save.ts'
 import { printSave } from '../text/print-restore.ts'
@@ -7,6 +7,7 @@ import { printSave } from '../text/print-restore.ts'
 /** The `-A` lines of iptables-save output, by table and chain. */
 export type SavedTables = ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>
 
+/** The chains that hold rules of many Services, in no guaranteed order. Each entry is `TABLE CHAIN`. */
 const dispatchChains = new Set([
   'nat KUBE-SERVICES',
   'nat KUBE-NODEPORTS',
@@ -93,15 +94,16 @@ function hasNodePortJumpsLast(rules: readonly string[]): boolean {
   return firstJump < 0 || rules.slice(firstJump).every(isNodePortJump)
 }
 
-/** Sorts the NodePort jumps and the other rules separately. In a report, the line `(then)` separates the groups. */
+/** Returns the other rules, the separator line `(then)`, and the NodePort jumps, with each group sorted. */
 function sortDispatchRules(rules: readonly string[]): readonly string[] {
   const others = rules.filter((rule) => !isNodePortJump(rule))
   return [...others.sort(), '(then)', ...rules.filter(isNodePortJump).sort()]
 }
 
 /**
- * Reports whether a chain belongs in a scenario's recorded state: any KUBE-* chain except the canary and kubelet's
- * chains, and any other chain that has rules.
+ * Reports whether an installed chain is one that a scenario lists in its expected rules. Those are the KUBE-* chains,
+ * and any other chain that has rules. The kubelet's chains are left out, and so is KUBE-PROXY-CANARY, an empty chain
+ * with which kube-proxy detects that the tables were flushed.
  */
 export function isListedChain(name: string, rules: readonly string[]): boolean {
   if (name === 'KUBE-PROXY-CANARY' || name.startsWith('KUBE-KUBELET-') || name === 'KUBE-IPTABLES-HINT') return false

@@ -1,5 +1,6 @@
-// Validates a KubeProxyConfiguration after defaulting, for `loadConfiguration`. All errors are reported, with the field
-// paths and messages of kube-proxy 1.37 (pkg/proxy/apis/config/validation).
+// Validates a KubeProxyConfiguration after defaulting. Errors have the field paths and the exact messages, typos
+// included, of kube-proxy 1.37 (pkg/proxy/apis/config/validation). Like kube-proxy, the "sloppy" parsers accept IP
+// addresses with leading zeros.
 
 import { type Problem, parseCidrSloppy, parseIpSloppy, printGoDuration } from '@kubewire/kube-model'
 import type { ProxyConfiguration } from './defaults.ts'
@@ -45,7 +46,8 @@ type AddError = (
   errorType?: 'Invalid' | 'Duplicate' | 'Unsupported',
 ) => void
 
-// `values` has every field by its path in the configuration file, including those that the active mode does not use.
+// `values` maps each path in the configuration file, such as `iptables.masqueradeBit`, to its value. It includes the
+// sections of the inactive proxy modes.
 function checkNumbers({ oomScoreAdj, burst, mode, values }: ProxyConfiguration, addError: AddError): void {
   // `iptables.masqueradeBit` is validated in every mode, and `nftables.masqueradeBit` only in nftables mode.
   const checkMasqueradeBit = (section: string, structName: string): void => {
@@ -121,6 +123,7 @@ function checkHostPort(path: string, text: string, addError: AddError): void {
   const [, bracketed, plain, port = ''] = match
   const host = bracketed ?? plain ?? ''
   if (parseIpSloppy(host) === undefined) addError(path, JSON.stringify(host), 'must be a valid IP')
+  // A malformed port counts as 0, so that it fails the range check.
   const number = /^[0-9]{1,6}$/.test(port) ? Number(port) : 0
   if (number < 1 || number > 65_535) addError(path, JSON.stringify(port), 'must be a valid port')
 }
@@ -164,6 +167,7 @@ function checkDetectLocalMode(configuration: ProxyConfiguration, addError: AddEr
 /** The minor version before 1.37, the kube-proxy release that this validation mirrors. */
 const previousMinor = '1.36'
 
+/** Validates `showHiddenMetricsForVersion`, which must be empty or name the previous minor version. */
 function checkHiddenMetrics({ values }: ProxyConfiguration, addError: AddError): void {
   const version = String(values.get('showHiddenMetricsForVersion') ?? '')
   if (version === '' || version === previousMinor) return

@@ -1,6 +1,7 @@
-// Loads the daemon's configuration from flags or from a file, and validates it. With `--config`, flags that set
-// configuration fields are ignored, except `--hostname-override` and the logging flags. Source: kube-proxy 1.37
-// cmd/kube-proxy/app/options.go.
+// Loads the proxy's KubeProxyConfiguration from flags or from a file, and validates it. With `--config`, flags that set
+// configuration fields are ignored, except `--hostname-override`, `--proxy-mode-override` and the logging flags.
+//
+// Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go.
 
 import { type ObjectRef, type Problem, printGoDuration } from '@kubewire/kube-model'
 import { checkConfiguration } from './check.ts'
@@ -23,8 +24,9 @@ export async function loadConfiguration(
 ): Promise<LoadedConfiguration> {
   if (flags.problems.length > 0) return { configuration: undefined, problems: flags.problems }
   if (flags.config === '') {
+    // Defaulting differs for values from flags. For example, a sync period of zero stays zero.
     const fromFlags = withDefaults(withModeOverride(flags.values, flags), { isOfFlags: true })
-    return validateConfiguration(withFlags(fromFlags, flags), [], flags)
+    return validateConfiguration(withHostnameLoggingAndPortFlags(fromFlags, flags), [], flags)
   }
   let text: string
   try {
@@ -35,19 +37,21 @@ export async function loadConfiguration(
   const { values, problems } = parseConfiguration(text, flags.config)
   if (values === undefined) return { configuration: undefined, problems }
   const fromFile = withDefaults(withModeOverride(values, flags))
-  return validateConfiguration(withFlags(fromFile, flags), problems, flags)
+  return validateConfiguration(withHostnameLoggingAndPortFlags(fromFile, flags), problems, flags)
 }
 
-// Applies `--proxy-mode-override`. This must precede defaulting, because the defaults depend on the mode.
+// Applies `--proxy-mode-override`, which upstream kube-proxy does not have. `values` maps field paths, such as `mode`
+// or `logging.format`, to their values. This must precede defaulting, because the defaults depend on the mode.
 function withModeOverride(values: GivenValues, { modeOverride }: ProxyFlags): GivenValues {
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
-// Applies the hostname and logging flags, and the deprecated port flags, for which port 0 disables the server. The port
-// flags are skipped with `--config`.
+// Applies `--hostname-override`, the logging flags, and the deprecated `--healthz-port` and `--metrics-port`. A port
+// flag completes a bind address that has no port, and port 0 disables the server. With `--config`, the port flags are
+// skipped.
 //
-// COMPAT: they are also skipped with `--write-config-to`, so a bind address without a port then fails validation.
-function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
+// COMPAT: the port flags are also skipped with `--write-config-to`, so a bind address without a port fails validation.
+function withHostnameLoggingAndPortFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
   const { config, hostnameOverride, logging, writeConfigTo, healthzPort, metricsPort } = flags
   const values = new Map([...configuration.values, ...logging])
   if (hostnameOverride !== undefined && hostnameOverride !== '')
@@ -56,6 +60,7 @@ function withFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyC
   if (config === '' && writeConfigTo === '')
     for (const [path, port] of Object.entries(portByField))
       values.set(path, port === 0 ? '' : withPort(String(values.get(path) ?? ''), port))
+  // The typed properties duplicate entries of `values`, so they must be updated too.
   return {
     ...configuration,
     hostnameOverride: String(values.get('hostnameOverride') ?? '')

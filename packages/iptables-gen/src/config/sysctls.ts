@@ -1,4 +1,5 @@
-// Computes the sysctls that a configuration requires. The daemon writes them.
+// Computes the kernel settings that a kube-proxy configuration requires: the conntrack sysctls, the conntrack hash
+// table size, and `route_localnet`. The caller writes them.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { ConntrackConfiguration, ProxyConfiguration } from './defaults.ts'
@@ -8,7 +9,10 @@ import type { NodeIps } from './node-ips.ts'
 /** Caps the table size that is computed from the number of CPUs. `conntrack.min` may still exceed it. */
 const maxEntries = 1_048_576
 
-/** Returns the conntrack sysctls by their names under `net/netfilter/`, in the order in which to write them. */
+/**
+ * Returns the conntrack sysctls by their names under `net/netfilter/`, in the order in which to write them. A timeout
+ * or `maxPerCore` of zero leaves its sysctl unchanged.
+ */
 export function conntrackSettings(
   configuration: ConntrackConfiguration,
   cpus: number,
@@ -30,8 +34,8 @@ export function conntrackSettings(
 }
 
 /**
- * Returns the sysctl paths and values to write. `nf_conntrack_max` is never lowered, because an administrator may have
- * raised it.
+ * Converts the result of `conntrackSettings` to the sysctl paths and values to write. `currentMax` is the kernel's
+ * current `nf_conntrack_max`, which is never lowered, because an administrator may have raised it.
  */
 export function planSysctls(
   settings: Readonly<Record<string, number>>,
@@ -52,7 +56,8 @@ export function needsRouteLocalnet(
   families: readonly IpFamily[],
 ): boolean {
   if (configuration.mode !== 'iptables' || !families.includes(4)) return false
-  // Of the node's state, only `nodeIps` affects `localhostNodePorts`, so the other fields are placeholders.
+  // `familyOptions` derives the rule options for IPv4. Its `localhostNodePorts` is true if that setting is enabled and
+  // `nodePortAddresses` includes loopback. Only `nodeIps` affects that, so the other fields here are placeholders.
   const nodeState = {
     nodeName: '',
     node: undefined,
@@ -77,8 +82,8 @@ export function countCpus(list: string): number | undefined {
 }
 
 /**
- * Returns the conntrack hash table size to set (a quarter of `maximum`), or `undefined` if the current size is
- * sufficient.
+ * Returns the conntrack hash table size to set, or `undefined` if `currentSize` is sufficient. As in kube-proxy, the
+ * size is a quarter of `maximum`, the value of `nf_conntrack_max`.
  */
 export function wantedHashSize(maximum: number, currentSize: number): number | undefined {
   return currentSize < maximum / 4 ? Math.floor(maximum / 4) : undefined

@@ -21,8 +21,8 @@ export interface RuleOption {
 }
 
 /**
- * Whether a packet matches: true, false, a probability between 0 and 1, or `unknown` if the simulator cannot determine
- * it.
+ * Whether a packet matches. A number is the probability of a random match (`-m statistic`), between 0 and 1. `unknown`
+ * means that the simulator cannot tell.
  */
 export type MatchEvaluation = boolean | number | 'unknown'
 

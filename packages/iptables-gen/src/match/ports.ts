@@ -1,5 +1,6 @@
 // Prints, parses and simulates the iptables matches `-m tcp`, `-m udp` and `-m sctp`, which test port ranges.
-// kube-proxy also writes them without any port.
+// kube-proxy also writes them without any port. In a simulation, a match is `unknown` if it depends on a port that the
+// simulated packet does not specify.
 
 import { hasSourcePortIn, type PacketState } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not, type RuleOption } from './define.ts'
@@ -24,6 +25,7 @@ export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
   kind: 'ports',
   syntax: 'module',
   modules: ['tcp', 'udp', 'sctp'],
+  // The number of values that each option takes.
   options: { '--sport': 1, '--dport': 1, '--source-port': 1, '--destination-port': 1 },
   print: ({ source, destination }) => {
     const from = source ? printRange('--sport ', source) : ''
@@ -58,6 +60,7 @@ export const ports: MatchDefinition<PortsMatch> = defineMatch<PortsMatch>({
 
 function evaluateSourcePort(range: PortRange | undefined, packet: PacketState): boolean | 'unknown' {
   if (range === undefined) return true
+  // Unlike a destination port, an unspecified source port may be assumed to be in the kernel's ephemeral range.
   const isInRange = hasSourcePortIn(packet, range.first, range.last)
   if (isInRange === undefined) return 'unknown'
   return range.negated ? !isInRange : isInRange
@@ -71,6 +74,7 @@ function evaluatePortRange(range: PortRange | undefined, port: number | undefine
 }
 
 function printRange(option: string, { negated, first, last }: PortRange): string {
+  // `not` returns the `! ` of a negated option.
   return `${not(negated)}${option}${first === last ? first : `${first}:${last}`}`
 }
 

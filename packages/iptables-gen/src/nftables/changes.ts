@@ -1,5 +1,5 @@
-// The data model of a change to the nftables table. Changes come from comparing two tables, from comparing a table with
-// the kernel's listing, or from the incremental builder. plan-load.ts turns them into transactions.
+// The data model of a change to kube-proxy's nftables table: the chains, sets, maps and elements to add, replace or
+// delete. `planNft` (plan-load.ts) turns a change into nft transactions.
 
 import type { NftChain, NftEndpointMap, NftMap, NftSet, NftTable } from './table.ts'
 
@@ -9,7 +9,10 @@ export type NftContainer = NftSet | NftMap | NftEndpointMap
 /** An element of a set or a map. */
 export type AnyElement = NftContainer['elements'][number]
 
-/** Reports whether a container is a map from slot numbers to endpoints, which only the `flat` layout has. */
+/**
+ * Reports whether a container is a map whose values are endpoints instead of verdicts. Such maps exist only with
+ * `--nftables-layout flat`, and no other container has a `protocol`.
+ */
 export function isEndpointMap(container: NftContainer): container is NftEndpointMap {
   return 'protocol' in container
 }
@@ -50,7 +53,7 @@ export interface NftChanges {
   readonly isNewTable: boolean
   /** The sets and maps that are new, have a different timeout, or are referenced by changed rules. */
   readonly containers: readonly NftContainer[]
-  /** Groups of new chains. Each group is generated only when its transaction is printed. */
+  /** Groups of new chains and sets. Each is a function, which is called only when its transaction is printed. */
   readonly fresh: readonly (() => NewParts)[]
   readonly chains: readonly ChainChange[]
   readonly elements: readonly ElementChange[]

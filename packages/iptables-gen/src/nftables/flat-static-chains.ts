@@ -1,12 +1,13 @@
-// The static chains, sets and maps of the flat nftables layout, in which a Service port without session affinity has no
-// chains of its own, only set and map elements. flat-layout.ts generates those elements.
+// The chains, sets and maps that all Services share with `--nftables-layout flat`. In this layout, a Service port
+// without session affinity has no chains of its own, only set and map elements, which flat-layout.ts generates.
 //
-// A destination is an address and port, or a NodePort. Its N endpoints occupy the slots 0 to N-1 of a shared map. A
-// static rule does not know N, so a sequence of rules (a "ladder") draws random slots until it hits a filled one. For
-// example, the ladder [4, 3, 2, 1] draws from 4 slots, after a miss from 3, and so on. To keep misses rare, each range
-// of N (a "size class") has its own ladder: class 0 is 5 to 16 endpoints, and each further class doubles the limit.
+// A destination is a Service IP and port, or a NodePort. Its N endpoints occupy the slots 0 to N-1 of a shared map. The
+// shared rules do not know N, so a sequence of rules (a "ladder") draws random slots until it hits a filled one. For
+// example, the ladder [4, 3, 2, 1] draws from 4 slots, after a miss from 3, and so on. That ladder, `smallLadder`,
+// serves up to 4 endpoints. To keep misses rare, each larger range of N (a "size class") has its own ladder: class 0 is
+// 5 to 16 endpoints, and each further class doubles the limit.
 //
-// A packet passes through these chains:
+// A packet passes through these chains, in which POOL and ADDRESSING are values of the types below:
 //
 //   services ─▶ flat/cluster-policy-… or flat/local-policy-… (external traffic only)
 //            ─▶ flat/pick-POOL-ADDRESSING ─▶ …-PROTOCOL ─▶ …-PROTOCOL-CLASS (only with more than 4 endpoints)
@@ -129,9 +130,11 @@ export function flatChains(options: NftOptions): readonly NftChain[] {
 }
 
 /**
- * For a rule that looks up one of kube-proxy's verdict maps, returns the rules that do the same job with sets. Sets are
- * used because adding a `goto` element to a map makes the kernel validate the whole table, and adding to a set does
- * not. These rules are placed after the original rule, which remains for the ports that still use the map.
+ * For a rule that looks up one of kube-proxy's verdict maps, returns the rules that do the same job with sets. For any
+ * other rule, it returns none. The original rule stays, for the ports that still use the map.
+ *
+ * Sets are cheaper to update: adding a `goto` element to a map makes the kernel validate the whole table, and adding to
+ * a set does not.
  */
 function setLookups({ when, action }: NftRule): readonly NftRule[] {
   const external = (addressing: Addressing): readonly NftRule[] => [
@@ -143,6 +146,7 @@ function setLookups({ when, action }: NftRule): readonly NftRule[] {
     case 'service-ips':
       return [
         ...external('ips'),
+        // This is a jump instead of a goto, so that a packet for which no endpoint is found returns to the next rule.
         jump(pickChainName('endpoints', 'ips'), { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }),
       ]
     case 'service-nodeports':

@@ -1,4 +1,4 @@
-// Parses one set or map from the output of `nft list`, for parse-ruleset.ts. The lines of a body look like this:
+// Parses one set or map (a "container") from the output of `nft list`. The lines of its body look like this:
 //
 //   type ipv4_addr . inet_proto . inet_service : verdict
 //   elements = { 10.96.0.1 . tcp . 443 : goto service-X, 10.96.0.10 . udp . 53 : goto service-Y }
@@ -12,8 +12,10 @@ import { splitElements } from './parse-listing.ts'
 import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName } from './parse-rule.ts'
 
 /**
- * Parses the body of a set or map, or returns `undefined` if any line or element is unsupported. A `type` line does not
- * name packet fields, so `fields` is then empty and the rules that use the set supply them.
+ * Parses the body of a set or map, or returns `undefined` if any line or element is unsupported.
+ *
+ * The result's `fields` are the packet fields that the key is declared with, such as `daddr` for `typeof ip daddr`. A
+ * declaration such as `type ipv4_addr` names no packet field, so `fields` is then empty.
  */
 export function parseContainer(name: string, lines: readonly string[]): NftContainer | undefined {
   if (!lines.every((line) => supportedLine.test(line))) return undefined
@@ -42,6 +44,7 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
     return elements && { kind: 'map', name, fields, elements }
   }
   // Any other map is taken to be an endpoint map of `--nftables-layout=flat`, whose values are DNAT targets.
+  // Such a map serves one protocol, which appears in its key declaration, as in `tcp dport`.
   const elements = allDefined(
     items.map(({ key, value }) => {
       const target = parseTranslation(value)
@@ -87,5 +90,6 @@ function keyPart(text: string, type: string, mayBeRange: boolean): string | unde
     return parseRange(text) === undefined ? undefined : text
   }
   if (type.endsWith('proto')) return /^\w+$/.test(text) ? protocolName(text) : undefined
+  // Any other field, such as a port, must be a plain number.
   return /^\d+$/.test(text) ? text : undefined
 }

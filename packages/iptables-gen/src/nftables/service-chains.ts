@@ -1,10 +1,13 @@
 // Generates what one Service port adds to the nftables table: its own chains and affinity sets, and its elements in the
-// shared sets and verdict maps. Used by both values of `--nftables-layout`: `kube-proxy` and `flat`.
+// shared sets and verdict maps. A verdict map sends a packet to a chain, or drops it, by its destination.
 //
-// `port.facts` are the port's settings from its Service, in which `vips` are the load balancer IPs. `port.endpoints`
-// has the endpoints for the Cluster policy (`cluster`), for the Local policy (`local`), and their union (`reachable`).
-// Its `hasInternal` and `hasExternal` say whether this node has an endpoint for traffic to the cluster IP, and for
-// external traffic. The actions `translate` and `pick` choose a random DNAT target and a random chain.
+// The input is a `PortView`, which has two parts:
+// - `facts` (here also `portInfo`): the port's settings from its Service. `vips` are the load balancer IPs.
+// - `endpoints`: those for the Cluster traffic policy (`cluster`), for the Local policy (`local`), and their union
+//   (`reachable`). `hasEndpoints` is true if any node has a usable endpoint. `hasInternal` and `hasExternal` are true
+//   if the internal or external traffic policy leaves this node an endpoint to send to.
+//
+// In a rule, the action `translate` DNATs to a random address, and `pick` goes to a random chain.
 
 import { type Cidr, cidrOf, contains, familyBits, type Ip } from '@kubewire/kube-model'
 import { isExternallyAccessible, usesClusterEndpoints, usesLocalEndpoints } from '../proxy/categorize-endpoints.ts'
@@ -152,7 +155,8 @@ export function gotoRule(chain: string, ...when: readonly NftCondition[]): NftRu
 
 /**
  * Returns the source ranges that may use the load balancer IPs (`vips`), or an empty list if there is no restriction.
- * If the node's IP is allowed, the load balancer IPs are allowed as sources too.
+ * If the node's IP is allowed, the load balancer IPs are allowed as sources too, because a node that has a load
+ * balancer IP as a local address uses it as the source of its own connections to that IP.
  */
 export function allowedSources({ facts: portInfo }: PortView, { nodeIp }: NftOptions): readonly Cidr[] {
   if (portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
@@ -176,7 +180,8 @@ export function firewallChain(port: PortView, options: NftOptions): readonly Nft
 }
 
 /**
- * Returns a chain for each endpoint that records the client and then DNATs. Only session affinity needs these chains.
+ * Returns a chain for each endpoint, which adds the client's IP to the endpoint's affinity set and then DNATs. Only
+ * session affinity needs these chains.
  */
 function endpointChains(port: PortView): readonly NftChain[] {
   if (port.facts.affinitySeconds === undefined) return []
@@ -193,6 +198,7 @@ function endpointChains(port: PortView): readonly NftChain[] {
   })
 }
 
+/** Returns a set for each endpoint, with the client IPs that session affinity keeps on that endpoint. */
 function affinitySets({ facts: portInfo, endpoints }: PortView): readonly NftSet[] {
   const { affinitySeconds } = portInfo
   if (affinitySeconds === undefined) return []

@@ -1,12 +1,12 @@
 // Extracts the UDP Service addresses and NodePorts ("front ends") from the rules that a previous run left in the
 // kernel. Their Services may have been deleted since, in which case these rules are the only record of which conntrack
-// entries to delete. Called by the UDP flow tracker.
+// entries to delete.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import type { FrontEnds } from './stale-flows.ts'
 
-// Patterns for iptables and for kube-proxy's nftables layout. `flatMaps` covers the other nftables layout
-// (`--nftables-layout flat`), which stores endpoints in numbered slots of maps that are named after the protocol.
+// In each of these two lists, the first pattern matches an iptables rule, and the second an element of an nftables
+// verdict map, such as `10.96.0.10 . udp . 53 : goto service-…` or `udp . 30053 : goto external-…`.
 const addressPatterns = [
   /^-A KUBE-SERVICES -d (\S+)\/\d+ -p udp .*--dport (\d+) -j KUBE-/gm,
   /\s([\da-f.:]+) \. udp \. (\d+) : goto (?:service|external)-/g,
@@ -15,6 +15,10 @@ const nodePortPatterns = [
   /^-A KUBE-NODEPORTS -p udp .*--dport (\d+) -j KUBE-/gm,
   /[{,]\s+udp \. (\d+) : goto external-/g,
 ]
+/**
+ * A UDP map of `--nftables-layout flat`, such as `flat/endpoints-ips-udp`. That layout has one map element for each
+ * endpoint of a front end, and tells them apart by a number, the "slot".
+ */
 const flatMaps = /map flat\/\w+-\w+-udp \{[^}]*/g
 /** An element of a flat map, whose key is `address . port . slot`, or `port . slot` for a NodePort. */
 const flatElements = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
@@ -24,8 +28,9 @@ const flatElements = /[{,]\s+(?:(\S+) \. )?(\d+) \. \d+ : /g
 const endpointPattern = /(?:--to-destination|dnat to|\d :) \[?([\da-f.:]+?)\]?(?::| \. )(\d+)(?=[\s,])/g
 
 /**
- * Parses the output of `iptables-save` or `nft list table`. It does not work out which endpoint belongs to which
- * destination, so all destinations share one set of endpoints.
+ * Returns the UDP front ends in the output of `iptables-save` or `nft list table`. It does not work out which endpoint
+ * belongs to which front end. All share one `serving` set, which has every DNAT target in the listing if there is a UDP
+ * NodePort, and is otherwise empty.
  */
 export function listedFrontEnds(listing: string): FrontEnds {
   // A key is `address:port`, or the number of a NodePort.
@@ -35,8 +40,8 @@ export function listedFrontEnds(listing: string): FrontEnds {
   for (const [map] of listing.matchAll(flatMaps))
     for (const [, address, port] of map.matchAll(flatElements))
       keys.push(address === undefined ? Number(port) : joinHostPort(address, Number(port)))
-  // Another program may DNAT the same port number as a NodePort, so the tracker recognizes a NodePort's conntrack
-  // entries by their endpoints. Endpoints are parsed only for that, and most clusters have no UDP NodePort.
+  // Another program may DNAT the same port number as a NodePort, so the caller needs the endpoints to recognize a
+  // NodePort's conntrack entries. It does not need them for Service addresses, and most clusters have no UDP NodePort.
   const endpoints = keys.some((key) => typeof key === 'number') ? [...listing.matchAll(endpointPattern)] : []
   const serving = new Set(endpoints.map(addressKey))
   // The Service's name is unknown, so the key is used instead.

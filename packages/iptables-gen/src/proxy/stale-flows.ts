@@ -31,13 +31,13 @@ export interface StaleFlow<F extends TrackedFlow = TrackedFlow> {
   readonly reason: 'no-serving-endpoint' | 'endpoint-gone'
 }
 
-/** A UDP Service port that is reachable at some destination, with its serving endpoints as `ip:port`. */
+/** One of the UDP Service ports behind a front end, with its serving endpoints as `ip:port`. */
 export interface UdpFrontEnd {
   readonly servicePort: string
   readonly serving: ReadonlySet<string>
 }
 
-/** The UDP Service ports at each destination. The key is `address:port`, or the number of a NodePort. */
+/** The UDP Service ports behind each front end. The key is `address:port`, or the number of a NodePort. */
 export type FrontEnds = ReadonlyMap<string | number, readonly UdpFrontEnd[]>
 
 /** A predicate on an IP address in canonical form. */
@@ -62,19 +62,20 @@ export function staleFlows<F extends TrackedFlow>(
   const frontEnds = frontEndsOf(ports)
   const stale: StaleFlow<F>[] = []
   for (const flow of flows) {
-    const found = frontEndsAt(flow, frontEnds, isNodePortAddress)
-    const [first] = found
-    if (first === undefined || isServed(flow, found)) continue
-    const reason = found.some(({ serving }) => serving.size > 0) ? 'endpoint-gone' : 'no-serving-endpoint'
+    const portsAtDestination = frontEndsAt(flow, frontEnds, isNodePortAddress)
+    const [first] = portsAtDestination
+    if (first === undefined || isServed(flow, portsAtDestination)) continue
+    const reason = portsAtDestination.some(({ serving }) => serving.size > 0) ? 'endpoint-gone' : 'no-serving-endpoint'
     stale.push({ flow, servicePort: first.servicePort, reason })
   }
   return stale
 }
 
-/** Indexes the UDP Service ports by the destinations at which they are reachable. */
+/** Indexes the UDP Service ports by front end. A NodePort without a serving endpoint is left out. */
 export function frontEndsOf(ports: Iterable<PortView>): FrontEnds {
   const frontEnds = new Map<string | number, readonly UdpFrontEnd[]>()
-  // `all` includes the endpoints that this node does not use.
+  // `facts` has the port's settings from its Service, in which `vips` are the load balancer IPs. `all` has every
+  // endpoint of the port, including those that this node does not use.
   for (const { facts: portInfo, all } of ports) {
     if (portInfo.protocol !== 'UDP') continue
     const serving = new Set(all.filter((endpoint) => endpoint.isServing).map((endpoint) => endpoint.text))
@@ -108,8 +109,8 @@ export function isServed(flow: TrackedFlow, frontEnds: readonly UdpFrontEnd[]): 
 }
 
 /**
- * Returns a predicate for the addresses on which the rules serve NodePorts under these options, which never include
- * `::1`. `isLocal` reports whether an address belongs to the node.
+ * Returns a predicate that reports whether the node serves NodePorts on an address. It never does on `::1`, because
+ * localhost NodePorts exist only for IPv4. `isLocal` reports whether an address belongs to the node.
  */
 export function servesNodePorts(
   { nodePortAddresses, localhostNodePorts }: Pick<ProxyOptions, 'nodePortAddresses' | 'localhostNodePorts'>,

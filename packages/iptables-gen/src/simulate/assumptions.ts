@@ -1,6 +1,6 @@
-// Keeps the assumptions of a simulated path consistent. When the simulator cannot evaluate a match, such as `-i eth0`
-// for an unknown interface, it follows both branches. Each branch records its assumption, so that it never
-// assumes the opposite at a later rule. Used by walk-chain.ts.
+// Keeps the assumptions consistent while a packet is simulated through iptables rules. When the simulator cannot
+// evaluate a match, such as `-i eth0` for an unknown interface, it splits into two paths: one assumes that the match
+// succeeds, and the other that it fails. Each path records that, so that it never assumes the opposite at a later rule.
 
 import type { Match } from '../match/registry.ts'
 import type { PacketState } from '../packet.ts'
@@ -9,7 +9,7 @@ import type { PacketState } from '../packet.ts'
 export interface MatchAssumption {
   /** Identifies what is being tested. Assumptions with different subjects are independent of each other. */
   readonly subject: string
-  /** For interface matches, the interface name, which may end in `+`. Empty for other matches. */
+  /** For interface matches, the interface name, which may end in the wildcard `+`. Empty for other matches. */
   readonly name: string
   readonly isTrue: boolean
 }
@@ -28,9 +28,10 @@ export const nothingAssumed: Assumed = { established: [], missedRules: [] }
 /**
  * Returns the assumption that a match succeeds.
  *
- * An unsupported (`opaque`) module may keep separate state for each rule, so the assumption then applies only to the
- * rule `ruleId`. `-m physdev` is limited in the same way. `-m owner` is not, because it gives the same result in every
- * rule.
+ * An assumption normally carries over to later rules. For two kinds of match, it applies only to the rule `ruleId`:
+ * - A module that the simulator does not support (`opaque`), because it may keep separate state for each rule. The
+ *   exception is `-m owner`, which gives the same result in every rule.
+ * - `-m physdev`, which tests bridge ports. The simulator does not model bridges.
  */
 export function assumptionOf(match: Match, packet: PacketState, ruleId: string): MatchAssumption {
   const isNegated = 'negated' in match && match.negated === true
@@ -84,7 +85,10 @@ function isImplied(established: readonly MatchAssumption[], assumption: MatchAss
   })
 }
 
-/** Reports whether `pattern` matches every interface that `name` does. The empty names of other matches are equal. */
+/**
+ * Reports whether `pattern` matches every interface that `name` does. For a match that is not about an interface, both
+ * are empty, so the result is true.
+ */
 function covers(pattern: string, name: string): boolean {
   return pattern.endsWith('+') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
 }

@@ -17,6 +17,7 @@ export interface DnatTarget {
 export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
   kind: 'dnat',
   names: ['DNAT'],
+  // The number of values that each option takes.
   options: { '--to-destination': 1 },
   print: ({ address, port }) => `DNAT --to-destination ${port === undefined ? address : joinHostPort(address, port)}`,
   parse: ([option, ...rest]) => {
@@ -25,6 +26,7 @@ export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
     // Try the whole value as an address first, because the end of a bare IPv6 address can look like a port.
     const bareAddress = parseIp(value)
     if (bareAddress !== undefined) return { kind: 'dnat', address: bareAddress.text }
+    // Otherwise, expect `IPv4:PORT` or `[IPv6]:PORT`.
     const [, host = '', port] = /^\[?([0-9a-fA-F.:]+?)\]?(?::([0-9]{1,5}))?$/.exec(value) ?? []
     const address = parseIp(host)
     if (address === undefined || port === undefined) return undefined
@@ -34,6 +36,7 @@ export const dnat: TargetDefinition<DnatTarget> = defineTarget<DnatTarget>({
     const destination = parseIp(address)
     if (destination === undefined) return { kind: 'unknown' }
     const destinationPort = port ?? packet.destinationPort
+    // DNAT is a terminating target: like ACCEPT, it skips the remaining nat rules at this hook.
     return { kind: 'accept', packet: { ...packet, destination, destinationPort, isDnat: true } }
   },
   describe: ({ address, port }) => `gets destination ${port === undefined ? address : joinHostPort(address, port)}`,

@@ -1,5 +1,6 @@
-// Fills in what manifests do not say about a cluster, for the `toDeliver` matcher, and detects when they say too little
-// to decide a test.
+// Helpers for the test matcher `toDeliver`, which generates one node's kube-proxy rules from manifests and checks where
+// they send a simulated packet. Manifests say less than a live cluster does. These functions fill in what is missing,
+// and detect when too little is known to decide a test. A `PacketSetup` has the test's objects and settings.
 import {
   type ClusterSnapshot,
   contains,
@@ -44,6 +45,7 @@ const possiblePodNetworks = [
 export function isPodAddress(client: Ip, setup: PacketSetup, { nodes, pods }: ClusterSnapshot): boolean | undefined {
   const isIn = (texts: readonly string[]): boolean =>
     texts.flatMap((text) => parseCidr(text) ?? []).some((network) => contains(network, client))
+  // `podNetworks` returns the test's `podCidr`, or a default. Only an explicit `podCidr` rules out other addresses.
   if (podNetworks(setup).some((network) => contains(network, client))) return true
   if (setup.podCidr !== undefined) return false
   const nodePodCidrs = [...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR ?? [])
@@ -63,14 +65,15 @@ export function withPlaceholderLoadBalancer(
 ): { readonly service: Service; readonly ip: Ip } | undefined {
   const { type, loadBalancerSourceRanges = [] } = service?.spec ?? {}
   if (type !== 'LoadBalancer' || loadBalancerSourceRanges.length === 0) return undefined
+  // Both addresses are in ranges that are reserved for documentation.
   const ip = parseIp(client.family === 4 ? '192.0.2.254' : '2001:db8::fe')
   return ip && { ip, service: { ...service, status: { loadBalancer: { ingress: [{ ip: ip.text }] } } } }
 }
 
 /**
  * Called for a packet that the generated rules drop or reject. Returns why the real cluster might still deliver it, or
- * `undefined` if the result is certain. `isExternal` selects `externalTrafficPolicy` instead of
- * `internalTrafficPolicy`.
+ * `undefined` if it finds no such reason. `isExternal` is true if the packet is subject to `externalTrafficPolicy`
+ * instead of `internalTrafficPolicy`.
  */
 export function whyFailureIsInconclusive(
   service: Service,
@@ -82,6 +85,7 @@ export function whyFailureIsInconclusive(
   const name = printRef(refOf(service, 'Service'))
   // `CLI_NO_PODS` reports a Service for which the objects contain no matching Pod or workload.
   const hasNoPods = problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === name)
+  // A test sets `isComplete` to false if its objects may lack some of the cluster's Pods.
   if (hasNoPods && isComplete === false)
     return `the Pods of ${name} are not in the files; pass isComplete if there are none`
   // Under a Local policy, a Pod whose node is not known may well run on the node under test.

@@ -1,5 +1,5 @@
-// An in-memory model of `iptables-restore --noflush`, for tests of the planner. It checks that the input would be
-// accepted and shows the resulting tables. Rules are treated as plain text.
+// An in-memory model of `iptables-restore --noflush`, for tests of the code that generates its input. It applies the
+// input to tables, and checks that the chains and rules it refers to exist. Rules are treated as plain text.
 
 /** The rule lines, without `-A CHAIN`, by table and chain. */
 export type RestoreModel = Map<string, Map<string, string[]>>
@@ -22,6 +22,7 @@ export function emptyRestoreModel(): RestoreModel {
  */
 export function applyRestore(model: RestoreModel, text: string): void {
   let chains: Map<string, string[]> = new Map()
+  // `*TABLE` selects a table, `:CHAIN POLICY` creates or empties a chain, and `COMMIT` ends the table's commands.
   for (const line of text.split('\n')) {
     if (line.startsWith('*')) chains = model.get(line.slice(1)) ?? reject(line, 'no such table')
     else if (line.startsWith(':')) chains.set(line.slice(1, line.indexOf(' ')), [])
@@ -45,6 +46,7 @@ export function printRestoreModel(model: RestoreModel): string {
 function applyLine(chains: Map<string, string[]>, line: string): void {
   const [command = '', name = ''] = line.split(' ', 2)
   const rules = chains.get(name) ?? reject(line, 'no such chain')
+  // The rule follows the command and the chain name, each of which ends with a space.
   const rule = line.slice(command.length + name.length + 2)
   if (command === '-A') rules.push(rule)
   else if (command === '-I') rules.unshift(rule)
@@ -60,6 +62,7 @@ function applyLine(chains: Map<string, string[]>, line: string): void {
 
 const builtInTargets = new Set(['ACCEPT', 'DROP', 'RETURN', 'REJECT', 'DNAT', 'MARK', 'MASQUERADE'])
 
+/** Throws if the target of a rule's `-j` or `-g` is neither a known built-in target nor a chain of the table. */
 function checkReferences(chains: ReadonlyMap<string, readonly string[]>): void {
   for (const rules of chains.values()) {
     for (const rule of rules) {

@@ -1,6 +1,6 @@
 // Prints one iptables rule, either as kube-proxy writes it or as iptables-save prints it. The two forms put the
 // "header" matches (`-s`, `-d`, `-i`, `-o` and `-p`) in different positions, and only this file decides where they go.
-// In `Rule.matches`, the header matches always come first.
+// All other matches are "modules", which are loaded with `-m`. In `Rule.matches`, the header matches come first.
 //
 //   kube-proxy:     -m comment --comment "x" -m tcp -p tcp -d 10.96.0.1 --dport 80 -j CHAIN
 //   iptables-save:  -d 10.96.0.1/32 -p tcp -m comment --comment x -m tcp --dport 80 -j CHAIN
@@ -25,8 +25,10 @@ export function printRestoreRule(rule: Rule, family: IpFamily): string {
 /**
  * Like `printRestoreRule`, but with a space before every argument, so that the result can be appended to `-A CHAIN`.
  *
- * kube-proxy writes the protocol and addresses after the comment and addrtype modules, but before all others. In a rule
- * with a port match, the order is `-m PROTOCOL`, protocol, destination, ports, source.
+ * The header matches are printed next to one module, the "anchor", to reproduce kube-proxy's order:
+ * - With a port match, that is the anchor: `-m tcp -p tcp -d ADDRESS --dport PORT -s ADDRESS`.
+ * - Otherwise, they follow the last comment or addrtype module.
+ * - Without any of these modules, they come first.
  */
 export function printRestoreArguments({ matches, target }: Rule, family: IpFamily): string {
   const style = restoreStyles[family]
@@ -45,7 +47,6 @@ export function printRestoreArguments({ matches, target }: Rule, family: IpFamil
     else sourceAndInterfaces += args
   }
   const anchorIndex = headerCount === 0 ? undefined : findAnchorIndex(matches, headerCount)
-  // The header matches are printed next to one module, the anchor. Without such a module, they come first.
   let text = anchorIndex === undefined ? protocol + destination + sourceAndInterfaces : ''
   for (let i = headerCount; i < matches.length; i++) {
     const match = matches[i] as Match
@@ -67,7 +68,7 @@ export function printSaveRule(rule: Rule, family: IpFamily): string {
   const { matches } = rule
   const headerCount = headerLength(matches)
   let text = ''
-  for (const kind of headerOrder)
+  for (const kind of saveHeaderOrder)
     for (let i = 0; i < headerCount; i++) {
       const match = matches[i] as Match
       if (match.kind === kind) text = joinArguments(text, printMatch(match, style))
@@ -76,7 +77,7 @@ export function printSaveRule(rule: Rule, family: IpFamily): string {
   return rule.target === undefined ? text : joinArguments(text, printTarget(rule.target, style).slice(1))
 }
 
-const headerOrder = ['source', 'destination', 'in-interface', 'out-interface', 'protocol']
+const saveHeaderOrder = ['source', 'destination', 'in-interface', 'out-interface', 'protocol']
 
 function joinArguments(text: string, args: string): string {
   if (args === '') return text
@@ -115,6 +116,7 @@ function printMatch(match: Match, style: PrintStyle): string {
 /** Returns the name that follows `-m`. It is empty for options that the parser found outside any module. */
 function moduleName(match: Match, { modules }: MatchDefinition<Match>): string {
   if (match.kind === 'ports') return match.protocol
+  // An `opaque` match is one that the parser does not support and keeps as text.
   if (match.kind === 'opaque') return match.module
   return modules[0] ?? ''
 }

@@ -1,5 +1,5 @@
-// Generates the static rules of KUBE-FORWARD, which accept marked packets and established connections, and with
-// `dropsInvalid` drop INVALID packets. registry.ts lists them with the other rule generators.
+// Generates the rules of the iptables chain KUBE-FORWARD, which let Service traffic through even if the policy of the
+// FORWARD chain is DROP. They accept packets that are marked for masquerading, and established connections.
 
 import type { Match } from '../../match/registry.ts'
 import { rule } from '../../ruleset/rule.ts'
@@ -9,7 +9,10 @@ import { commentOf, inChain, type StaticSection } from './section.ts'
 /** The name of the nfacct counter for packets dropped as INVALID. */
 export const invalidCounter = 'ct_state_invalid_dropped_pkts'
 
-// `mark` is the packet mark that flags Service traffic for masquerading.
+/**
+ * Returns the rules of KUBE-FORWARD, which do not depend on any Service. `mark` is the packet mark that flags Service
+ * traffic for masquerading. `options.nfacct` is true if the kernel's nfacct packet counters are available.
+ */
 export const forwardSection: StaticSection = ({ options, mark }) => {
   const counter: Match | undefined = options.nfacct ? { kind: 'nfacct', name: invalidCounter } : undefined
   // An INVALID packet would be forwarded without NAT and reset the connection (kubernetes/kubernetes#74839).
@@ -24,6 +27,7 @@ export const forwardSection: StaticSection = ({ options, mark }) => {
     ],
     { kind: 'accept' },
   )
+  // `dropsInvalid` is false with `nf_conntrack_tcp_be_liberal`, because out-of-window TCP packets are then not INVALID.
   const dropRules = options.dropsInvalid ? [dropInvalid] : []
   return inChain('filter', chainNames.forward, ...dropRules, acceptMarked, acceptEstablished)
 }

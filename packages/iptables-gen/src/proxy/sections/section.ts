@@ -24,7 +24,7 @@ export interface SectionContext {
   readonly options: ProxyOptions
   /** The packet mark for masquerading, `2 ** masqueradeBit`. */
   readonly mark: number
-  /** If true, per-endpoint rules have no comments. */
+  /** True if the cluster has so many endpoints that per-endpoint rules omit their comments, to keep the rules small. */
   readonly isLargeCluster: boolean
 }
 
@@ -87,7 +87,7 @@ export function fromAddress(ip: Ip): Match {
   return { kind: 'source', cidr: hostPrefix(ip) }
 }
 
-/** Returns the /32 or /128 CIDR of an address. It avoids BigInt arithmetic, which matters with many endpoints. */
+/** Returns the /32 or /128 CIDR of an address. It is built directly, because BigInt masking per endpoint is slow. */
 export function hostPrefix(ip: Ip): Cidr {
   const bits = familyBits(ip.family)
   return { family: ip.family, text: `${ip.text}/${bits}`, bits, address: ip, first: ip.value, last: ip.value }
@@ -121,7 +121,7 @@ const matchesWithoutPort: {
   sctp: { protocolMatch: protocolMatches.sctp, portMatch: { kind: 'ports', protocol: 'sctp' } },
 }
 
-/** Returns the Service to record as the `origin` of the port's rules. */
+/** Returns the port's Service, which a rule stores as its `origin`: the object that the rule was generated for. */
 export function originOf(port: PortView): ObjectRef {
   return port.facts.service
 }
