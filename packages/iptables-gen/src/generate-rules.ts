@@ -1,5 +1,5 @@
 // `generateRules`, the main entry point of this package. It turns Services and EndpointSlices into text that
-// iptables-restore or nft can load, with the same builders and planners that kube-proxy-ts uses.
+// iptables-restore or nft can load, with the same builders and planners that the daemon, kube-proxy-ts, uses.
 
 import {
   type Cidr,
@@ -50,8 +50,8 @@ export interface GenerateRulesOptions extends Partial<ProxyOptions> {
   readonly clusterCidr?: string
   /**
    * The rules that are already loaded: the output of `iptables-save`, or of `nft list ruleset` in nftables mode. The
-   * generated text then contains only the difference. Without this option, a second load duplicates the jumps and
-   * leaves unused chains behind, or in nftables mode loses session affinity.
+   * generated text then contains only the difference. Without this option, a second load in iptables mode duplicates
+   * the jumps from built-in chains and leaves unused chains behind. In nftables mode, it resets session affinity.
    */
   readonly installed?: string
   /**
@@ -95,7 +95,7 @@ const previousState = new WeakMap<GeneratedRules, { readonly input: ReadObjects;
  * ```
  */
 export function generateRules(objects: ObjectSource, options: GenerateRulesOptions = {}): GeneratedRules {
-  // `otherOptions` has the proxy's other settings, and `isPreview`, which `readObjects` reads from `options`.
+  // `isPreview` is not handled here. `readObjects`, below, reads it from `options`.
   const {
     mode = 'iptables',
     clusterCidr,
@@ -115,8 +115,8 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     ...copyKnownOptions(otherOptions, optionNames),
   })
   const reusable = previous && previousState.get(previous)
-  // `findProtections` lets `readObjects` detect a field that restricts access but would be lost, here a misspelt or
-  // misplaced `loadBalancerSourceRanges`.
+  // Parse and validate the objects. A "protection" is a field that restricts access, here `loadBalancerSourceRanges`.
+  // If it is misspelt or misplaced, `readObjects` skips the Service instead of leaving it open to all clients.
   const input = readObjects(objects, options, { findProtections: findSourceRangeProblems }, reusable?.input)
   const snapshot = indexObjects(input.objects)
   const engineOptions = { ...proxy, serviceCidrs: serviceCidrsOf(snapshot, family) }
@@ -125,6 +125,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
     reusable && deepEqual(reusable.engine.options, engineOptions) ? reusable.engine : createRulesEngine(engineOptions)
   const built = engine.build(snapshot)
   const printed = mode === 'nftables' ? forNftables(engine, built, installed) : forIptables(engine, built, installed)
+  // `completeProblems` adds line numbers, and the API validation warnings that this list does not already cover.
   const problems = completeProblems(input, [
     ...input.problems,
     ...misspeltOptions(options, optionNames, 'IPT_OPTION_UNKNOWN'),
@@ -139,6 +140,7 @@ export function generateRules(objects: ObjectSource, options: GenerateRulesOptio
   return result
 }
 
+/** Returns the ranges of the cluster's ServiceCIDR objects in one IP family. */
 function serviceCidrsOf({ serviceCidrs }: ClusterSnapshot, family: IpFamily): Cidr[] {
   return [...serviceCidrs]
     .flatMap(({ spec }) => spec?.cidrs ?? [])
@@ -168,12 +170,13 @@ function findSourceRangeProblems(decoded: DecodedFields, given: Service): Protec
   const service: Service = decoded.object
   if (service.kind !== 'Service') return undefined
   const key = 'loadBalancerSourceRanges'
+  // Validation removes null fields from `service`, so a key without a value remains only in `given`.
   const isProtected = service.spec?.[key] !== undefined
-  // A blank list is a key without a value. But instances of @kubernetes/client-node's classes, and copies of them, have
-  // every key whether or not it was set. So the key counts only in a plain object that did not come from a cluster.
+  // Such a key suggests a forgotten list only in a handwritten manifest, which is a plain object without a UID.
+  // Instances of @kubernetes/client-node's classes, and copies of them, have every key whether or not it was set.
   const isHandwritten = given.spec?.constructor === Object && service.metadata?.uid === undefined
   const hasKeyWithoutValue = isHandwritten && key in (given.spec ?? {}) && !isProtected
-  // A value of the wrong type (`misfits`) may be the cause instead.
+  // `misfits` are values of the wrong type. One of them may be why the list is missing, so it is not reported as blank.
   const hasTypeErrors = decoded.misfits.length > 0
   const isBlank = hasKeyWithoutValue && !hasTypeErrors && service.spec?.type === 'LoadBalancer'
   const warnings = isBlank ? [openToAll(refOf(withDefaultNamespace(service)), 'the list is blank', 'client')] : []

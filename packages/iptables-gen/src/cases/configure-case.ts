@@ -1,5 +1,6 @@
-// Converts a scenario's `config` section to generator options, with the same parser and defaults as the daemon. Passed
-// to `createLibraryDriver`.
+// Converts the `config` section of a test scenario (a "case") to the options of the rule generator, with the same
+// parser and defaults as the kube-proxy daemon. The section contains KubeProxyConfiguration fields, and describes the
+// node under test: its name, its addresses and, in `env`, its kernel features.
 
 import { printProblem } from '@kubewire/kube-model'
 import { type ProxyConfiguration, withDefaults } from '../config/defaults.ts'
@@ -28,11 +29,14 @@ export const configureCase: CaseConfigurator = (config) => {
     )
 }
 
-// Version 1 of the scenario format accepts any value in fields that do not affect rules, so those fields are dropped
-// before parsing. It also accepts spaces between cluster CIDRs.
+// The fields that do not affect rules, matched by name at any depth. `maxPerCore` and `min` are under `conntrack`.
 const irrelevantField =
   /(?:Period|Timeout|BindAddress)$|^(?:logging|clientConnection|ipvs|winkernel|oomScoreAdj|maxPerCore|min)$/
 
+/**
+ * Parses the configuration and applies its defaults. Throws if it is invalid. The scenario format allows spaces between
+ * cluster CIDRs, and any value in a field that does not affect rules, so those spaces and fields are removed first.
+ */
 function readRuleFields(config: CaseConfig): ProxyConfiguration {
   const fields = { ...configurationOf(config), clusterCIDR: config.clusterCIDR?.replaceAll(' ', '') }
   const text = JSON.stringify(fields, (key, value: unknown) => (irrelevantField.test(key) ? undefined : value))

@@ -1,5 +1,5 @@
-// Combines the configuration with the node's current state into the `ProxyOptions` for one IP family. The daemon and
-// the scenario driver pass the result to the rule generator.
+// Combines the configuration with the node's current state into the `ProxyOptions` for one IP family. The kube-proxy
+// daemon and the tests pass the result to the generator of iptables and nftables rules.
 
 import { type Ip, type IpFamily, type Node, parseCidrSloppy, zoneLabel } from '@kubewire/kube-model'
 import type { TextDigest } from '../proxy/hash.ts'
@@ -27,7 +27,7 @@ export interface NodeFacts {
 /** Returns the rule generator's options for one IP family. */
 export function familyOptions(configuration: ProxyConfiguration, nodeState: NodeFacts, family: IpFamily): ProxyOptions {
   const { nodeIps, node } = nodeState
-  const resolved = nodePortAddresses(
+  const nodePorts = nodePortAddresses(
     configuration.nodePortAddresses,
     family,
     [nodeIps.v4, nodeIps.v6],
@@ -41,8 +41,8 @@ export function familyOptions(configuration: ProxyConfiguration, nodeState: Node
     nodeIp: family === 4 ? nodeIps.v4 : nodeIps.v6,
     masqueradeBit: configuration.masqueradeBit,
     masqueradeAll: configuration.masqueradeAll,
-    nodePortAddresses: resolved.addresses,
-    localhostNodePorts: family === 4 && configuration.localhostNodePorts && resolved.includesLoopback,
+    nodePortAddresses: nodePorts.addresses,
+    localhostNodePorts: family === 4 && configuration.localhostNodePorts && nodePorts.includesLoopback,
     // Packets in conntrack state INVALID need no DROP rule if conntrack accepts out-of-window TCP packets.
     dropsInvalid: !(nodeState.isTcpLiberal || configuration.conntrack.tcpBeLiberal),
     nfacct: nodeState.hasNfacct,
@@ -69,13 +69,15 @@ function localDetector(
       // In iptables, a trailing `+` makes the interface name a prefix.
       return { kind: 'interface', name: `${configuration.interfaceNamePrefix}+` }
     case 'NodeCIDR':
-      return firstOfFamily(node?.spec?.podCIDRs ?? [], family)
+      return cidrDetector(node?.spec?.podCIDRs ?? [], family)
+    // The `ClusterCIDR` mode.
     default:
-      return firstOfFamily(configuration.clusterCidrs, family)
+      return cidrDetector(configuration.clusterCidrs, family)
   }
 }
 
-function firstOfFamily(texts: readonly string[], family: IpFamily): LocalDetector | undefined {
+/** Returns a detector for the first valid CIDR of the family. The "sloppy" parser accepts leading zeros in IPv4. */
+function cidrDetector(texts: readonly string[], family: IpFamily): LocalDetector | undefined {
   for (const text of texts) {
     const cidr = parseCidrSloppy(text)
     if (cidr?.family === family) return { kind: 'cidr', cidr }

@@ -10,11 +10,11 @@ export interface NodeIps {
   readonly v6: Ip
 }
 
-const placeholders = { 4: parseIp('127.0.0.1') as Ip, 6: parseIp('::1') as Ip } as const
+const loopbackByFamily = { 4: parseIp('127.0.0.1') as Ip, 6: parseIp('::1') as Ip } as const
 
 /**
  * Returns at most one address per IP family from the Node's status, the primary one first. InternalIP is preferred to
- * ExternalIP.
+ * ExternalIP. Invalid addresses are skipped; the "sloppy" parser accepts leading zeros in IPv4.
  */
 export function nodeAddresses(node: Node | undefined): readonly Ip[] {
   const all = node?.status?.addresses ?? []
@@ -27,11 +27,12 @@ export function nodeAddresses(node: Node | undefined): readonly Ip[] {
 }
 
 /**
- * Returns the node's address in each family. A `bindAddress` other than `0.0.0.0` or `::` overrides the address of its
- * family, and makes that family primary.
+ * Returns the node's address in each family, given the result of `nodeAddresses`. The primary family is that of the
+ * first address, or IPv4 if there is none. If kube-proxy's `bindAddress` setting is a valid IP other than `0.0.0.0` or
+ * `::`, it overrides the address of its family, and makes that family primary.
  */
 export function detectNodeIps(addresses: readonly Ip[], bindAddress: string): NodeIps {
-  const addressOf = (family: IpFamily): Ip => addresses.find((ip) => ip.family === family) ?? placeholders[family]
+  const addressOf = (family: IpFamily): Ip => addresses.find((ip) => ip.family === family) ?? loopbackByFamily[family]
   const detected: NodeIps = { primaryFamily: addresses[0]?.family ?? 4, v4: addressOf(4), v6: addressOf(6) }
   const bind = parseIpSloppy(bindAddress)
   if (bind === undefined || bind.value === 0n) return detected

@@ -18,7 +18,8 @@ export interface OutInterfaceMatch {
 }
 
 /**
- * At hooks that have no input interface, the kernel compares `-i` with an empty name (netfilter's `ip_packet_match`).
+ * The `-i` match. Its syntax is `header` because it needs no `-m` module, and its option takes one value. At hooks that
+ * have no input interface, the kernel compares it with an empty name (netfilter's `ip_packet_match`).
  */
 export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInterfaceMatch>({
   kind: 'in-interface',
@@ -34,7 +35,7 @@ export const inInterface: MatchDefinition<InInterfaceMatch> = defineMatch<InInte
   describe: (match) => `${match.negated ? 'not ' : ''}from interface ${match.name}`,
 })
 
-/** At hooks that have no output interface, the kernel compares `-o` with an empty name. */
+/** The `-o` match. At hooks that have no output interface, the kernel compares it with an empty name. */
 export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutInterfaceMatch>({
   kind: 'out-interface',
   syntax: 'header',
@@ -49,6 +50,7 @@ export const outInterface: MatchDefinition<OutInterfaceMatch> = defineMatch<OutI
   describe: (match) => `${match.negated ? 'not ' : ''}to interface ${match.name}`,
 })
 
+/** Reports whether the interface `name` matches. Returns `unknown` if the simulated packet does not specify it. */
 function evaluateInterface(match: InInterfaceMatch | OutInterfaceMatch, name: string | undefined): MatchEvaluation {
   if (name === undefined) return 'unknown'
   const isPrefix = match.name.endsWith('+')

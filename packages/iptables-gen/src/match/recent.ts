@@ -21,15 +21,18 @@ const masks: { readonly [family: number]: string } = {
 }
 
 /**
- * Supports the forms that kube-proxy writes, which track the full source address. Other forms become opaque matches.
+ * The `recent` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
+ * `undefined` for a negated option, a partial mask, or anything but exactly one of `--set` and `--rcheck`.
  */
 export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   kind: 'recent',
   syntax: 'module',
   modules: ['recent'],
+  // The number of values that each option takes.
   options: { '--name': 1, '--set': 0, '--rcheck': 0, '--seconds': 1, '--reap': 0, '--mask': 1, '--rsource': 0 },
   print: ({ name, action, seconds, reaps }, { form, family }) => {
     const check = `--${action}${seconds === undefined ? '' : ` --seconds ${seconds}`}${reaps ? ' --reap' : ''}`
+    // The `restore` form is what kube-proxy passes to iptables-restore. The other form is what iptables-save prints.
     if (form === 'restore') return `--name ${quoteArgument(name)} ${check}`
     return `${check} --name ${quoteArgument(name)} --mask ${masks[family] ?? ''} --rsource`
   },
@@ -44,13 +47,15 @@ export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
     const seconds = value('--seconds')
     return {
       kind: 'recent',
+      // Without `--name`, iptables uses the list named DEFAULT.
       name: value('--name') ?? 'DEFAULT',
       action: has('--set') ? 'set' : 'rcheck',
       ...(seconds === undefined ? {} : { seconds: Number(seconds) }),
       ...(has('--reap') ? { reaps: true } : {}),
     }
   },
-  // `--set` always matches. For `--rcheck`, `recentLists` names the lists that contain the packet's source.
+  // `--set` always matches. `--rcheck` matches if the list is in `recentLists`, the lists on the simulated host that
+  // contain the packet's source. The age of entries (`--seconds`) is not simulated.
   evaluate: (match, packet) => match.action === 'set' || packet.machine.recentLists?.has(match.name) === true,
   describe: (match) =>
     match.action === 'set'

@@ -1,5 +1,5 @@
-// Computes the changes between two nftables tables by comparing them in full. For consecutive tables of one builder,
-// `BuiltNftTable.changesSince` is cheaper. A "container" is a set or a map.
+// Computes the changes between two nftables tables by comparing them in full, so that only the differences need to be
+// loaded. A "container" is an nftables set or map.
 
 import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
 import { containersOf } from './changes.ts'
@@ -22,7 +22,8 @@ export function diffNftTables(installed: NftTable | undefined, wanted: NftTable)
   return {
     isNewTable: installed === undefined,
     containers: containersFor(chains, containers, toDeclare),
-    // `fresh` is for new chains that are generated on demand. Here, all new chains are in `chains`.
+    // `fresh` lists functions that generate new chains later. The chains of `wanted` are already generated, so the new
+    // ones go in `chains` instead.
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: !installedChains.has(chain.name) })),
     elements: [...containers.values()].flatMap((container) =>
@@ -65,11 +66,12 @@ export function containersFor(
 function isSameChain(before: NftChain | undefined, chain: NftChain, { family }: NftTable): boolean {
   if (before === undefined) return false
   if (before === chain) return true
+  // Compare the rules as text, in the syntax for `nft -f` (`load`).
   const text = ({ rules }: NftChain): string => rules.map((rule) => printNftRule(rule, family, 'load')).join('\n')
   return text(before) === text(chain)
 }
 
-/** Reports whether a set or map already exists with the same timeout. Elements are compared separately. */
+/** Reports whether a container already exists and, if it is a set, has the same timeout. Elements are not compared. */
 function isSameContainer(before: NftContainer | undefined, container: NftContainer): boolean {
   if (before === undefined) return false
   if (before.kind === 'set' && container.kind === 'set') return before.timeoutSeconds === container.timeoutSeconds

@@ -1,5 +1,6 @@
-// The interface of an nftables layout, which decides how Service ports are represented as chains, sets and maps. It is
-// implemented by kube-proxy-layout.ts and flat-layout.ts. Building, diffing and loading work the same for both.
+// The interface of an nftables layout, which decides how Service ports are represented as chains, sets and maps. There
+// are two layouts: kube-proxy-layout.ts gives each port its own chains, as upstream kube-proxy does, and flat-layout.ts
+// represents most ports only as elements of shared sets and maps. A "container" is an nftables set or map.
 
 import type { PortView } from '../proxy/sections/section.ts'
 import type { AnyElement, NewParts, NftContainer } from './changes.ts'
@@ -10,18 +11,15 @@ import type { NftChain } from './table.ts'
 export type ContainerEntry = readonly [container: string, element: AnyElement]
 
 /**
- * The elements that a Service port needs for one address and port, which `id` identifies. If several Services use the
- * same `id`, only the last one's elements are installed.
+ * The set and map elements that a Service port needs for one destination, such as 10.96.0.1 TCP 80, which `id`
+ * identifies. If several ports produce the same `id`, only the elements of the last port in the table are installed.
  */
 export interface ElementGroup {
   readonly id: string
   entries(): readonly ContainerEntry[]
 }
 
-/**
- * Maps Service ports to chains and elements. `ownParts` returns the chains and sets that belong to one port alone, and
- * `elementGroups` returns its elements in the shared sets and maps.
- */
+/** Maps Service ports to chains, sets and elements. A `PortView` is one Service port with its endpoints. */
 export interface TableLayout {
   /** Returns the chains that exist without any Service. */
   chains(options: NftOptions): readonly NftChain[]
@@ -29,6 +27,8 @@ export interface TableLayout {
   containers(options: NftOptions): readonly NftContainer[]
   /** Reports whether the port may have chains or sets of its own. If not, `ownParts` is not called for it. */
   hasOwnParts(port: PortView): boolean
+  /** Returns the chains and sets that belong to this port alone. */
   ownParts(port: PortView, options: NftOptions): NewParts
+  /** Returns the port's elements in the sets and maps that all Services share. */
   elementGroups(port: PortView, options: NftOptions): readonly ElementGroup[]
 }

@@ -1,6 +1,6 @@
 // Parses one rule from the output of `nft list`, so that the simulator can trace packets through a node's real table.
-// It supports the rules of kube-proxy 1.29 to 1.37, and those of Kubewire's own `flat` table layout. Called by
-// parse-ruleset.ts.
+// It supports the rules of kube-proxy 1.29 to 1.37, and those of this project's `flat` layout, which keeps the
+// endpoints of Services in shared maps instead of per-Service chains. Called by parse-ruleset.ts.
 
 import { parseIp } from '@kubewire/kube-model'
 import { parseRange } from './match-packet.ts'
@@ -12,8 +12,8 @@ export type Containers = Omit<TraceableTable, 'chains'>
 
 /**
  * Parses a rule from left to right. At the first unsupported expression, the rule gets the action `unread` (not
- * understood). The conditions before that expression are kept, so the rule affects only the traces of packets that meet
- * them.
+ * understood). The conditions before that expression are kept. If a packet meets them, the simulator assumes that the
+ * rule has no effect, and reports that assumption.
  */
 export function parseNftRule(text: string, containers: Containers): ParsedRule {
   // Remove the comment and counters. The appended space lets every condition pattern end with one.
@@ -36,7 +36,7 @@ export function parseVerdict(text: string): NftVerdict | undefined {
   return text === 'drop' ? { kind: 'drop' } : undefined
 }
 
-/** Parses a DNAT target, which is `ADDRESS . PORT` or `ADDRESS:PORT`. */
+/** Parses a DNAT target, which is `ADDRESS . PORT`, `IPV4:PORT` or `[IPV6]:PORT`. */
 export function parseTranslation(text: string): DnatAddress | undefined {
   const [, joined, v4, v6, port] = /^(?:(\S+) \. |([\d.]+):|\[(\S+)\]:)(\d+)$/.exec(text) ?? []
   const ip = parseIp(joined ?? v4 ?? v6 ?? '')
@@ -89,6 +89,7 @@ function parsePrefix<T>(
 const fieldPattern = '(?:ip6? [sd]addr|meta l4proto|th dport)'
 const keyPattern = `(${fieldPattern}(?: \\. ${fieldPattern})*)`
 
+// The conditions that can precede a rule's action.
 // The numeric alternatives, such as `0x8` for `new`, are what nft prints in its numeric output.
 const conditions: readonly Syntax<TraceableCondition>[] = [
   [/^ct state (?:new|0x8) /, () => ({ kind: 'new-connection' })],
@@ -116,7 +117,7 @@ const conditions: readonly Syntax<TraceableCondition>[] = [
     /^ip6? daddr \. (tcp|udp|sctp) dport \. ip6? saddr != @(\S+) /,
     ([protocol = '', set = ''], { sets }) => sets.get(set) && { kind: 'source-not-in', protocol, set },
   ],
-  // ip daddr @cluster-ips. The set must have been parsed, and must not be an interval set.
+  // ip daddr @cluster-ips. The set must have been parsed, and must not contain ranges (`flags interval`).
   [
     new RegExp(`^${keyPattern} (!= )?@(\\S+) `),
     ([fields = '', notEquals, set = ''], { sets }) =>
@@ -157,7 +158,8 @@ const statements: readonly Syntax<TraceableStatement>[] = [
     new RegExp(`^${keyPattern} vmap @(\\S+)$`),
     ([fields = '', map = ''], { maps }) => maps.get(map) && { kind: 'vmap', fields: parseFields(fields), map },
   ],
-  // dnat ip to ip daddr . tcp dport . numgen random mod 4 map @MAP, which draws one of 4 slots of a flat layout map
+  // dnat ip to ip daddr . tcp dport . numgen random mod 4 map @MAP
+  // The flat layout numbers a destination's endpoints in MAP. This rule picks one of 4 numbers ("slots") at random.
   [
     /^dnat ip6? (?:addr \. port )?to ((?:ip6? daddr \. )?(tcp|udp|sctp) dport) \. numgen random mod ([1-9]\d*) map @(\S+)$/,
     ([fields = '', protocol = '', slots, map = ''], { endpointMaps }) =>

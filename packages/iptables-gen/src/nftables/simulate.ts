@@ -7,7 +7,7 @@ import type { NftHook } from './table.ts'
 import type { TraceableTable } from './traceable.ts'
 import { type NftBranch, runChain } from './walk-chain.ts'
 
-/** The result of one path that the packet can take. */
+/** The result of one path that the packet can take. `packet` is its final state, including any address translation. */
 export interface NftOutcome {
   readonly verdict: 'accept' | 'drop' | 'reject'
   readonly probability: number
@@ -16,7 +16,10 @@ export interface NftOutcome {
   readonly chains: readonly string[]
 }
 
-/** An outcome with the rules and assumptions that led to it. */
+/**
+ * An outcome with the fields of `NftBranch`, the state of a path in progress. `steps` lists the rules that had an
+ * effect, and `assumptions` says what was assumed about rules that could not be evaluated.
+ */
 export type NftPath = NftOutcome & NftBranch
 
 /**
@@ -51,6 +54,7 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
   // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
   const afterNat = run(isLocallyGenerated ? ['output', 'postrouting'] : ['prerouting'], [start])
   const leaving = afterNat.filter((branch) => !isLocal(branch))
+  // A locally generated packet has already passed `postrouting`. If it is for this node, `prerouting` is not simulated.
   const accepted = [
     ...run(isLocallyGenerated ? [] : ['forward', 'postrouting'], leaving),
     ...run(['input'], afterNat.filter(isLocal)),
@@ -68,6 +72,7 @@ function withChains(path: EndedPath): NftPath {
   return { chains: chains.reverse(), ...path }
 }
 
+/** Returns a table's base chains, which are those attached to a hook. The result is cached for each table. */
 const baseChainsOf = oncePer(({ chains }: TraceableTable) =>
   [...chains.values()].filter(({ hook }) => hook !== undefined),
 )
@@ -84,10 +89,12 @@ function runHook(
 ): readonly NftBranch[] {
   const hookChains = baseChainsOf(table).filter((chain) => chain.hook?.hook === hook)
   hookChains.sort((a, b) => (a.hook?.priority ?? 0) - (b.hook?.priority ?? 0))
+  // The packet state is shared with the iptables simulator, which names hooks in upper case.
   let active = start.map((branch) => ({ ...branch, packet: { ...branch.packet, hook: hook.toUpperCase() } }))
   for (const base of hookChains) {
     const results = active.flatMap((branch) => runChain(table, base, branch))
     active = []
+    // `fall-through` means that the packet reached the end of the base chain, so the chain's policy applies.
     for (const { branch, end } of results) {
       if (end === 'drop' || end === 'reject') blockedPaths.push({ ...branch, verdict: end })
       else if (end === 'fall-through' && base.hasDropPolicy)

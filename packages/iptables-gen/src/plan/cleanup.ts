@@ -7,7 +7,7 @@ import { chainNames, isProxyChain } from '../proxy/chain-names.ts'
 /** The nat chains whose presence shows that kube-proxy has run in IPVS or userspace mode. */
 export const obsoleteModeMarkers: readonly string[] = ['KUBE-LOAD-BALANCER', 'KUBE-PORTALS-HOST']
 
-/** `obsolete` removes the chains of IPVS and userspace mode, and keeps those of iptables mode. */
+/** `obsolete` removes only the chains of IPVS and userspace mode. `all` also removes those of iptables mode. */
 export type CleanupScope = 'all' | 'obsolete'
 
 /**
@@ -49,8 +49,8 @@ export function isRemovedChain(table: string, name: string, scope: CleanupScope)
 
 /**
  * Returns the input for `iptables-restore --noflush` that removes kube-proxy's chains and the jumps to them from
- * built-in chains. A chain that another program jumps to is only flushed. KUBE-MARK-MASQ, which CNI plugins use, is
- * left intact in that case.
+ * built-in chains. A chain that is still referenced from a chain that stays cannot be deleted, so it is only flushed.
+ * The exception is KUBE-MARK-MASQ: CNI plugins rely on its rules, so it is left intact while it is referenced.
  *
  * @param saved - the output of iptables-save
  * @param scope - `obsolete` keeps the chains of iptables mode
@@ -70,17 +70,18 @@ export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
 
 const builtIn = /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/
 
-/** Returns the commands that remove the owned chains, given the iptables-save lines of one table. */
-function cleanTable(lines: readonly string[], isOwned: (chain: string) => boolean): readonly string[] {
+/** Returns the commands that remove the chains that `shouldRemove` selects, given one table's iptables-save lines. */
+function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => boolean): readonly string[] {
   const chains = new Set(
     lines
       .flatMap((line) => /^:(\S+)/.exec(line)?.[1] ?? [])
-      .filter(isOwned)
+      .filter(shouldRemove)
       .sort(),
   )
   const stillReferenced = new Set<string>()
   const deletions: string[] = []
   for (const line of lines) {
+    // Find the jumps (`-j`) and gotos (`-g`) from a chain that stays to a chain that is being removed.
     const [, from = '', to = ''] = /^-A (\S+) .*-[jg] (\S+) ?$/.exec(line) ?? []
     if (chains.has(from) || !chains.has(to)) continue
     // kube-proxy never jumps from a built-in chain to KUBE-MARK-MASQ, so such a rule belongs to another program.

@@ -1,6 +1,6 @@
 // Selects the endpoints that a node uses for a Service port, according to topology hints, traffic policies and the
-// fallback to terminating endpoints. Both proxy modes use the result. Source: kube-proxy 1.36 pkg/proxy/topology.go;
-// KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
+// fallback to terminating endpoints. The iptables and nftables modes both use the result.
+// Source: kube-proxy 1.36 pkg/proxy/topology.go; KEP-1669 (terminating), KEP-2433 and KEP-3015 (hints).
 
 import { compareText } from '@kubewire/kube-model'
 import type { EndpointInfo } from './endpoint.ts'
@@ -8,26 +8,29 @@ import type { ServicePortInfo } from './service-port.ts'
 
 /** The endpoints of one Service port, grouped by the traffic that they receive. */
 export interface CategorizedEndpoints {
-  /** The endpoints for the Cluster traffic policy. Empty if no traffic uses that policy. */
+  /** The endpoints for traffic that may go to any node (the Cluster policy). Empty unless `usesClusterEndpoints`. */
   readonly cluster: readonly EndpointInfo[]
   /** The endpoints for the Local traffic policy. Empty if no traffic uses that policy. */
   readonly local: readonly EndpointInfo[]
-  /** The union of `cluster` and `local`. Each gets an endpoint chain. */
+  /** The union of `cluster` and `local`. In iptables mode, each gets a KUBE-SEP chain. */
   readonly reachable: readonly EndpointInfo[]
   /** True if the port has a usable endpoint on any node. External addresses get NAT rules only then. */
   readonly hasEndpoints: boolean
-  /** True if this node has an endpoint to which it can send traffic for the cluster IP. */
+  /** True if cluster IP traffic has an endpoint. With `internalTrafficPolicy: Local`, it must be on this node. */
   readonly hasInternal: boolean
-  /** True if this node has an endpoint to which it can send external traffic. */
+  /** True if external traffic has an endpoint. With `externalTrafficPolicy: Local`, it must be on this node. */
   readonly hasExternal: boolean
 }
 
-/** Reports whether the port has a NodePort, load balancer IP or external IP in its family. */
+/** Reports whether the port has a NodePort, a load balancer IP (`vips`) or an external IP. */
 export function isExternallyAccessible(port: ServicePortInfo): boolean {
   return port.nodePort !== undefined || port.vips.length > 0 || port.externalIps.length > 0
 }
 
-/** Reports whether any traffic to the port may go to endpoints on all nodes. */
+/**
+ * Reports whether any traffic to the port may go to endpoints on all nodes. That is true of every externally accessible
+ * port: even with `externalTrafficPolicy: Local`, traffic from Pods and the node to an external address may do so.
+ */
 export function usesClusterEndpoints(port: ServicePortInfo): boolean {
   return !port.isInternalLocal || isExternallyAccessible(port)
 }
@@ -52,6 +55,7 @@ export function categorizeEndpoints(
   const localReady = usesLocal ? endpoints.filter((endpoint) => endpoint.isLocal && endpoint.isReady) : none
   const isLocalFallback = usesLocal && localReady.length === 0
   const local = isLocalFallback ? endpoints.filter((endpoint) => endpoint.isLocal && isDraining(endpoint)) : localReady
+  // `cluster` is empty if only the Local policy is used, so then check the endpoints of all nodes directly.
   const hasEndpoints = cluster.length > 0 || (usesLocal && endpoints.some(isUsable))
   const hasLocal = local.length > 0
   return {
@@ -123,6 +127,7 @@ function reachableEndpoints(
   if (!selection.usesCluster) return local
   // Without hints or the fallback to terminating endpoints, `local` is a subset of `cluster`.
   if (selection.mode === 'none' && !selection.isLocalFallback) return cluster
+  // `text` is the endpoint's `ip:port`.
   const union = new Map([...cluster, ...local].map((endpoint) => [endpoint.text, endpoint]))
   return [...union.values()].sort((a, b) => compareText(a.text, b.text))
 }

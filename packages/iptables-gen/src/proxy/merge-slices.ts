@@ -1,4 +1,4 @@
-// Merges the EndpointSlices of one Service into a list of endpoints for each port, for the ruleset builder. Slices are
+// Merges the EndpointSlices of one Service into a list of endpoints for each port, to generate rules from. Slices are
 // processed in name order so that the output is deterministic; kube-proxy uses no fixed order.
 
 import {
@@ -18,7 +18,7 @@ import {
 } from '@kubewire/kube-model'
 import { type EndpointInfo, toEndpointInfo } from './endpoint.ts'
 
-/** Endpoints by `portName/PROTOCOL`. Each list is sorted by `ip:port` as text. */
+/** Endpoints by `portName/PROTOCOL`. Each list is sorted by the endpoints' `text`, which is `ip:port`. */
 export type EndpointsByPort = ReadonlyMap<string, readonly EndpointInfo[]>
 
 const headlessLabel = 'service.kubernetes.io/headless'
@@ -43,7 +43,8 @@ export function endpointsKey(portName: string, protocol: string): string {
 /**
  * Merges the slices of one Service, removing duplicate endpoints.
  *
- * @returns the endpoints by port, and an `IPT_ENDPOINT_ADDRESS` or `IPT_ENDPOINT_PORT` problem for each skipped value
+ * @returns the endpoints by port, and a warning for each address that is invalid or of the other IP family
+ * (`IPT_ENDPOINT_ADDRESS`) and each invalid port number (`IPT_ENDPOINT_PORT`)
  * @see kube-proxy pkg/proxy/endpointslicecache.go
  */
 export function mergeSlices(
@@ -77,17 +78,18 @@ function sortAndDeduplicate(endpoints: readonly EndpointInfo[]): EndpointInfo[] 
   return unique
 }
 
+/** Appends a slice's endpoints to the list of each of its ports in `byPort`, and its warnings to `problems`. */
 function addSlice(
   slice: EndpointSlice,
   { family, nodeName }: { readonly family: IpFamily; readonly nodeName: string },
   byPort: Map<string, EndpointInfo[]>,
   problems: Problem[],
 ): void {
-  const sliceEndpoints = slice.endpoints ?? none
+  const sliceEndpoints = slice.endpoints ?? emptyList
   // The address of each endpoint, or `undefined` if it is unusable. It is parsed once, and used for every port.
   const addresses: (Ip | undefined)[] = []
   for (let i = 0; i < sliceEndpoints.length; i++) {
-    // Like kube-proxy, use only the first address of an endpoint.
+    // Like kube-proxy, use only the first address of an endpoint. The "sloppy" parser accepts leading zeros in IPv4.
     const text = sliceEndpoints[i]?.addresses?.[0]
     const ip = text === undefined ? undefined : parseIpSloppy(text)
     const isOfFamily = ip?.family === family
@@ -97,7 +99,7 @@ function addSlice(
       problems.push(ignoredValue(slice, 'IPT_ENDPOINT_ADDRESS', `endpoints[${i}]`, message))
     }
   }
-  const ports = slice.ports ?? none
+  const ports = slice.ports ?? emptyList
   for (let i = 0; i < ports.length; i++) {
     const { name = '', port = 0, protocol = 'TCP' } = ports[i] as EndpointPort
     // A slice port without a number gives no endpoints, and is not an error.
@@ -117,7 +119,7 @@ function addSlice(
   }
 }
 
-const none: readonly never[] = []
+const emptyList: readonly never[] = []
 
 function ignoredValue(slice: EndpointSlice, code: string, path: string, message: string): Problem {
   return { code, severity: 'warning', object: refOf(slice, 'EndpointSlice'), path, message, fallback: 'it is ignored' }

@@ -1,5 +1,5 @@
-// Maintains cluster-wide totals for the ruleset builder. They are updated from the changed Services alone, without
-// scanning the rest.
+// Keeps what kube-proxy reports about all Services: the counts behind its "no local endpoints" metric, and the health
+// check node ports. Each update looks only at the Services that changed.
 
 import type { PartChange } from '../ruleset/part-table.ts'
 import { type HealthCheck, healthChecks } from './health-checks.ts'
@@ -22,9 +22,13 @@ export interface Tally {
 /** The totals for a cluster without Services. */
 export const emptyTally: Tally = { noLocalEndpoints: { internal: 0, external: 0 }, healthChecks: new Map() }
 
-/** Returns the totals after applying the Service changes to `before`. */
+/**
+ * Returns the totals after applying `changes` to `before`, which is not modified. Each change has one Service's old and
+ * new state. The old state is absent if the Service was added, and the new state if it was removed.
+ */
 export function tallyAfterChanges(before: Tally, changes: readonly PartChange<ServiceRules>[]): Tally {
   const noLocalEndpoints = { ...before.noLocalEndpoints }
+  // A copy of `before.healthChecks`, made only if a changed Service has or had a health check node port.
   let checks: Map<string, HealthCheck> | undefined
   for (const change of changes) {
     countNoLocal(change.before, -1, noLocalEndpoints)
@@ -46,6 +50,10 @@ function checksOf(service: ServiceRules | undefined): ReadonlyMap<string, Health
   return service === undefined || !hasHealthCheck ? noChecks : healthChecks(service.ports)
 }
 
+/**
+ * Adds `sign` to `sums` for each port that has endpoints, but none that its internal or external traffic policy allows
+ * (`hasInternal`, `hasExternal`). Only the Local policy can cause that.
+ */
 function countNoLocal(
   service: ServiceRules | undefined,
   sign: 1 | -1,

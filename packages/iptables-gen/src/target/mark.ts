@@ -11,12 +11,14 @@ export interface MarkTarget {
 }
 
 /**
- * The MARK target. Parsing converts every option to the VALUE/MASK of `--set-xmark`. Printing for iptables-restore uses
- * kube-proxy's spelling: `--or-mark M` for M/M, and `--xor-mark M` for M/0.
+ * The MARK target. Parsing converts every option to the VALUE/MASK of `--set-xmark`, as iptables does. For example,
+ * `--or-mark 0x4000` is 0x4000/0x4000, and `--xor-mark 0x4000` is 0x4000/0. Printing for iptables-restore (the
+ * `restore` form) uses those two options where they apply, as kube-proxy does. Otherwise it uses `--set-xmark`.
  */
 export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>({
   kind: 'mark',
   names: ['MARK'],
+  // The number of values that each option takes.
   options: { '--set-xmark': 1, '--set-mark': 1, '--or-mark': 1, '--xor-mark': 1, '--and-mark': 1 },
   print: ({ value, mask }, { form }) => {
     if (form === 'restore' && value === mask) return `MARK --or-mark ${longHex(value)}`
@@ -31,6 +33,7 @@ export const markTarget: TargetDefinition<MarkTarget> = defineTarget<MarkTarget>
       case '--set-xmark':
         return { kind: 'mark', value, mask }
       case '--set-mark':
+        // `--set-mark` ORs the value, which equals XOR once its bits are cleared too. `>>> 0` keeps the mask unsigned.
         return { kind: 'mark', value, mask: (value | mask) >>> 0 }
       case '--or-mark':
         return { kind: 'mark', value, mask: value }

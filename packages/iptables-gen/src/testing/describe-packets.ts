@@ -1,6 +1,6 @@
-// The `/testing` entry point: table-driven packet tests. Each row names a client, a destination and the expected
-// result, and is simulated against the rules generated from the given objects. The test functions are passed in, so it
-// works with vitest, jest and node:test.
+// The `/testing` entry point: table-driven tests of where kube-proxy's iptables rules send a packet. Each row names a
+// client, a destination and the expected result. The rules are generated from the Kubernetes objects in a
+// `PacketSetup`, and the packet is simulated. The caller passes in `describe` and `test` of vitest, jest or node:test.
 
 import type { Ruleset } from '../ruleset/ruleset.ts'
 import { matchPacket } from './match-packet.ts'
@@ -10,8 +10,14 @@ export { packetMatchers } from './match-packet.ts'
 export type { PacketSetup } from './packet-setup.ts'
 
 /**
- * One test: the client, the destination, the expected targets, whether the source is masqueraded, and the test's name.
- * The first three have the syntax of the `toDeliver` matcher.
+ * One test.
+ *
+ * - `from` is the client: an IP address, a Pod such as `pod/shop/client`, or `node` for the node itself.
+ * - `to` is the destination, such as `10.96.4.4:80` or `svc/shop/api:80`.
+ * - `landsOn` lists all expected results, separated by spaces. Each is an `ADDRESS:PORT`, a workload such as
+ *   `deploy/shop/api:8080`, `dropped`, `rejected` or `untouched` (no DNAT).
+ * - `isSourceRewritten` says whether the packet is expected to be masqueraded.
+ * - `because` begins the test's name.
  */
 export type PacketRow = readonly [
   from: string,
@@ -57,7 +63,9 @@ export function createDescribePackets(
  * Checks one row, and returns the failure message, or `undefined` if it passes. Masquerading is not checked if
  * `isSourceRewritten` is `undefined`.
  *
- * @throws Error if the row is malformed or names an object that does not exist
+ * @param rules - the rules to test, instead of those generated from `setup`
+ * @throws Error if the row is malformed, names an object that does not exist, or has a result that depends on
+ * something that `setup` does not say
  */
 export function checkPacket(
   setup: PacketSetup,

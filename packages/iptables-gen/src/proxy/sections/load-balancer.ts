@@ -1,13 +1,16 @@
-// Generates the rules in nat KUBE-SERVICES that match traffic to load balancer IPs. With `loadBalancerSourceRanges`
-// they jump to KUBE-FW, and a rule in the filter table drops what KUBE-FW does not accept. registry.ts lists them with
-// the other rule generators.
+// Generates the iptables rules for traffic to the load balancer IPs of a Service port. A rule in nat KUBE-SERVICES
+// jumps to the port's KUBE-EXT chain, which applies `externalTrafficPolicy` and leads to an endpoint.
+//
+// With `loadBalancerSourceRanges`, the rule jumps to the port's KUBE-FW chain instead, which passes only allowed
+// sources on to KUBE-EXT. Other packets keep the load balancer IP as their destination, so a filter rule drops them.
 
 import { rule } from '../../ruleset/rule.ts'
 import { chainNames, externalChain, firewallChain } from '../chain-names.ts'
 import { commentOf, inChain, originOf, type PortSection, toAddress, transportMatches } from './section.ts'
 
-/** If the port has endpoints, sends each load balancer IP's traffic to KUBE-EXT, or with source ranges to KUBE-FW. */
+/** Returns the nat and filter rules for each load balancer IP of a port, or none if the port has no endpoints. */
 export const loadBalancerSection: PortSection = (port) => {
+  // `facts` are the port's settings from its Service, and `hash` is the suffix of its chain names.
   const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs that the node must handle (`ipMode: VIP`).
   if (!endpoints.hasEndpoints || portInfo.vips.length === 0) return []
