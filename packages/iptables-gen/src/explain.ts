@@ -1,11 +1,11 @@
 // Turns a packet trace from the simulator into a readable tree, for `kubewire proxy explain` and for test failure
-// reports. Each rule is attributed to its Service, and steps that several paths have in common appear only once.
+// reports. A rule is attributed to its Service if it has one. Steps that paths share before they fork appear once.
 //
 // A trace has one `Outcome` for each path that the packet can take. Paths fork at a random choice, and at a match that
 // the simulator cannot evaluate. In the second case, each path records what it assumed.
 //
 // An `Explanation` is one line of the tree, with its children in `steps`. `where` names the rule, `what` its action and
-// `why` its conditions, as in "nat PREROUTING rule 1", a jump to KUBE-SERVICES, and the rule's comment.
+// `why` its conditions and comment. For example, `where` may be "nat PREROUTING rule 1".
 
 import { type Explanation, groupBy, joinHostPort, type ObjectRef, printRef } from '@kubewire/kube-model'
 import { LimitError } from '@kubewire/kube-model/internal'
@@ -48,7 +48,7 @@ function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
     return needsExample ? `${result}, assuming for example ${fewest.join(' and ')}` : result
   })
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
-  // The assumptions about such targets start with the text `unmodelledTarget`.
+  // Such a path assumes that "the unmodelled target NAME neither changes nor drops the packet".
   const stated = new Set([...assumptionsByResult.values()].flatMap(({ common }) => common))
   const unstatedTargets = outcomes
     .flatMap(({ assumptions }) => assumptions)
@@ -78,7 +78,7 @@ function groupAssumptions(outcomes: readonly Outcome[]): ReadonlyMap<string, Res
   return byResult
 }
 
-/** Describes the outcome as a predicate, such as "is dropped". */
+/** Describes the outcome in words that complete "The packet …", such as "is dropped". */
 function summarize({ verdict, packet, rejectsWith, path }: Outcome): string {
   if (verdict === 'drop') return 'is dropped'
   if (verdict === 'reject') return `is rejected${rejectsWith ? ` with ${rejectsWith}` : ''}`
@@ -110,6 +110,7 @@ interface Line {
 function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
   const steps = outcomes[0]?.steps ?? []
   if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
+  // Paths share the step objects from before their fork, so steps are compared by identity.
   let depth = start
   while (depth < steps.length && outcomes.every((item) => item.steps[depth] === steps[depth])) depth++
   const common = steps.slice(start, depth).map((step) => ({ step, explanation: explainStep(step) }))
@@ -157,6 +158,7 @@ function explainResult(outcome: Outcome): Explanation {
 }
 
 function explainStep(step: TraceStep): Explanation {
+  // A built-in chain has the name of its hook. Other chains follow the hook's name, as in "PREROUTING KUBE-SERVICES".
   const chains = step.hook === step.chain ? step.chain : `${step.hook} ${step.chain}`
   const where = `${step.table} ${chains}`
   if (step.rule === undefined) return { where, what: 'the policy drops the packet' }
@@ -201,7 +203,8 @@ function originOf(rule: Rule): ObjectRef | undefined {
   return rule.origin ?? originOfComment(rule)
 }
 
-// Rules read from the kernel have no `origin`, but kube-proxy's comments name the Service as `namespace/name`.
+// A generated rule records its Service in `origin`, but a rule read from the kernel does not. kube-proxy's comments
+// name the Service at their start or after "for", as in "shop/web:http cluster IP".
 function originOfComment(rule: Rule): ObjectRef | undefined {
   const comment = rule.matches.find((match) => match.kind === 'comment')
   if (comment === undefined) return undefined

@@ -33,24 +33,24 @@ export function splitWords(line: string): string[] {
 
 const plainArgument = /^[A-Za-z0-9_.:/,@%+=![\]-]+$/
 
-/** Quotes an argument if it contains special characters. Control characters become spaces. */
+/** Returns the argument unchanged if it matches `plainArgument`, and otherwise quotes it with `forceQuotes`. */
 export function quoteArgument(arg: string): string {
   return plainArgument.test(arg) ? arg : forceQuotes(arg)
 }
 
-const special = /[\u0000-\u001f\u007f"'\\]/
+const needsEscaping = /[\u0000-\u001f\u007f"'\\]/
 
 /**
- * Always double-quotes an argument. iptables-save quotes a comment in the same way, but leaves it bare if it consists
- * only of letters, digits, `_` and `-`.
+ * Always double-quotes an argument. Quotes and backslashes are escaped, and control characters become spaces. Unlike
+ * this function, iptables-save leaves a comment bare if it consists only of letters, digits, `_` and `-`.
  */
 export function forceQuotes(arg: string): string {
-  return special.test(arg)
+  return needsEscaping.test(arg)
     ? `"${arg.replaceAll(/[\u0000-\u001f\u007f]/g, ' ').replaceAll(/["'\\]/g, '\\$&')}"`
     : `"${arg}"`
 }
 
-/** Returns the argument that follows an option, or `undefined` if the option is absent. */
+/** Returns the argument that follows an option, or `undefined` if the option is absent or last. */
 export function valueAfter(args: readonly string[], option: string): string | undefined {
   return args.includes(option) ? args[args.indexOf(option) + 1] : undefined
 }

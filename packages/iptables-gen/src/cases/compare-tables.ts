@@ -1,8 +1,10 @@
-// Compares expected and installed nftables tables, for the scenario runner. The order of rules matters; the order of
-// set and map elements does not.
+// Helps the runner of kube-proxy test scenarios to check nftables tables. It compares the installed table with the
+// expected one, and updates the expected tables after each step of a scenario. In the comparison, the order of rules
+// matters, but the order of set and map elements does not.
 
 import type { NftTables } from './proxy-case.ts'
 
+/** The table of one IP family. Its parts `chains`, `sets` and `maps` each hold their objects by name. */
 type Table = NftTables[string]
 
 /** Describes how two tables differ, or returns `undefined` if they match. */
@@ -21,7 +23,7 @@ export function compareTables(expected: Table, found: Table): string | undefined
   return differences.length === 0 ? undefined : differences.join('\n')
 }
 
-/** Sorts object keys and `elements`, so that the value can be compared as JSON. */
+/** Sorts an object's top-level keys and its `elements`, for comparison as JSON. An array keeps its order. */
 function normalize(value: unknown): unknown {
   if (Array.isArray(value) || typeof value !== 'object' || value === null) return value
   const entries = Object.entries(value).map(([key, inner]) => [
@@ -37,8 +39,9 @@ interface SetChange {
 }
 
 /**
- * Applies a step's `tableChanges` to a copy of the expected tables. A change replaces a whole chain, lists the `added`
- * and `removed` elements of a set or map, or is `null` to delete the object.
+ * Returns a copy of `tables` with the changes applied. Both arguments are keyed by IP family, part and object name. A
+ * change is `null` to delete the object, or lists the `added` and `removed` elements of a set or map. Any other value
+ * replaces the whole object.
  */
 export function applyTableChanges(tables: NftTables, changes: NftTables): NftTables {
   const next = structuredClone(tables) as Record<string, Record<string, Record<string, unknown>>>

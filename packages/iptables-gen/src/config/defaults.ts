@@ -57,19 +57,23 @@ export interface ConntrackConfiguration {
 /** Options of `withDefaults`. */
 export interface DefaultsOptions {
   /**
-   * True if the values come from flags. kube-proxy applies defaults before it parses flags, so a period of zero then
-   * stays zero. The iptables flags also apply to nftables mode.
+   * True if the values come from command-line flags instead of a file. kube-proxy applies defaults before it parses
+   * flags, so a flag that is set to 0 stays 0. The `--iptables-*` flags also apply to nftables mode.
    */
   readonly isOfFlags?: boolean
 }
 
-/** Builds a complete configuration by applying kube-proxy's defaults to the given values. It does not validate them. */
+/**
+ * Builds a complete configuration by applying kube-proxy's defaults. It does not validate the values.
+ *
+ * @param given - the values that the user set, by field path, such as `iptables.syncPeriod`
+ */
 export function withDefaults(given: GivenValues, { isOfFlags = false }: DefaultsOptions = {}): ProxyConfiguration {
   const values = new Map<string, FieldValue>()
   for (const field of fields) {
     const value = given.get(field.path)
-    // Go cannot distinguish an unset field from its zero value, so for some fields (`zeroIsDefault`) both select the
-    // default.
+    // Upstream kube-proxy is written in Go, where an unset field reads as 0, '' or nil. For the fields marked
+    // `zeroIsDefault`, it therefore replaces such a value with the default, even if the user set it.
     const isZero = (value === 0 && !isOfFlags) || value === '' || value === null
     const selectsDefault = field.zeroIsDefault && isZero
     values.set(field.path, value === undefined || selectsDefault ? field.default : value)
@@ -108,8 +112,9 @@ function completeServerAddresses(values: Map<string, FieldValue>, { isOfFlags }:
   }
 }
 
-// COMPAT: internally kube-proxy has only one `syncPeriod`, `minSyncPeriod` and `masqueradeAll`. It reads them from the
-// section of the active mode, and prints them only in that section.
+// Keeps `syncPeriod`, `minSyncPeriod` and `masqueradeAll` in the section that the active proxy mode reads, and clears
+// them in the other sections (`iptables`, `ipvs`, `nftables`).
+// COMPAT: kube-proxy stores each of these settings only once, so the configuration that it prints has the same shape.
 function moveSettingsToActiveMode(
   mode: string,
   values: Map<string, FieldValue>,

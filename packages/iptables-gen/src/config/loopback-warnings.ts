@@ -1,5 +1,5 @@
 // Warns when the configuration requests NodePorts on loopback in nftables mode. kube-proxy 1.38 serves them through a
-// userspace proxy, but kube-proxy-ts does not. Called by `loadConfiguration`. Source:
+// userspace proxy, but this implementation (kube-proxy-ts) does not. Source: kube-proxy
 // pkg/proxy/util/nodeport_addresses.go, ContainsExplicitLoopback.
 
 import { type ObjectRef, type Problem, parseCidrSloppy } from '@kubewire/kube-model'
@@ -9,6 +9,8 @@ import type { ProxyConfiguration } from './defaults.ts'
 /**
  * Returns a warning if `nodePortAddresses` names a loopback address in nftables mode, unless the feature gate for such
  * NodePorts is explicitly off.
+ *
+ * @param source - where the configuration came from, which the warning names
  */
 export function loopbackWarnings(configuration: ProxyConfiguration, source: ObjectRef): readonly Problem[] {
   const { mode, featureGates, nodePortAddresses } = configuration
@@ -27,6 +29,7 @@ export function loopbackWarnings(configuration: ProxyConfiguration, source: Obje
   ]
 }
 
+/** Reports whether an entry is the keyword `localhost`, or a CIDR with a loopback address, such as `127.0.0.0/8`. */
 function namesLoopback(entry: string): boolean {
   const cidr = parseCidrSloppy(entry)
   return cidr === undefined ? entry === 'localhost' : isLoopback(cidr.address)

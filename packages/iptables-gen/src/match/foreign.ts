@@ -1,6 +1,6 @@
 // Evaluates iptables matches that kube-proxy never writes but that firewalls and CNI plugins do, so that the simulator
-// can trace a packet through a node's full ruleset. Only the first packet of a connection is modelled. Called by
-// opaque.ts. Source: iptables-extensions(8).
+// can trace a packet through a node's full ruleset. Only the first packet of a connection is modelled.
+// Source: iptables-extensions(8).
 
 import { contains, type Ip, parseCidr, parseIp } from '@kubewire/kube-model'
 import { hasSourcePortIn, isInState, type PacketState, presuming } from '../packet.ts'
@@ -38,8 +38,11 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
 ])
 
 /**
- * Tests for modules whose options together form one condition. Each test receives all arguments. `presuming` returns
- * its last argument if the caller told the simulator to assume the named condition, and otherwise `undefined`.
+ * Tests for modules whose options together form one condition. Each test receives all arguments.
+ *
+ * Most depend on kernel state that the simulator lacks. `presuming(packet, condition, result)` returns `result` if the
+ * simulator was told to assume `condition`, and otherwise `undefined`. For example, `new-client` assumes that the
+ * client is new and that no rate limit is reached.
  */
 const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['limit', (_, packet) => presuming(packet, 'new-client', true)],
@@ -66,7 +69,8 @@ export function evaluateForeignMatch(module: string, args: readonly string[], pa
   const moduleTest = moduleTests.get(module)
   if (moduleTest !== undefined) return moduleTest(args, packet) ?? 'unknown'
 
-  // Without a conntrack entry, these modules test only `--ctstate`, and never match if that option is absent.
+  // A packet has no conntrack entry if it is exempt from tracking, or is still in the raw table. `-m connmark` then
+  // never matches. `-m conntrack` tests only `--ctstate`, and never matches if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
   if (lacksEntry && !args.includes('--ctstate')) return false
   // All options must match. One that does not decides the result, even if others are unknown.
@@ -91,6 +95,7 @@ function isUnderLimit(args: readonly string[], packet: PacketState, aboveOption:
   return presuming(packet, 'new-client', !isInverted)
 }
 
+/** Evaluates `-m recent`. `--set` always matches. The other actions match if the source is in the named list. */
 function evaluateRecent(args: readonly string[], packet: PacketState): boolean | undefined {
   const isNegated = args.includes('!')
   if (args.includes('--set')) return !isNegated
@@ -144,6 +149,7 @@ function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
   return first && last && ip.value >= first.value && ip.value <= last.value
 }
 
+/** Reports whether `mark` matches `VALUE[/MASK]`. `>>> 0` keeps the masked mark unsigned. */
 function hasMark(text: string, mark: number): boolean {
   const [value, mask = 0xffffffff] = text.split('/').map(Number)
   return (mark & mask) >>> 0 === value

@@ -11,6 +11,7 @@ export interface ProtocolMatch {
 
 export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatch>({
   kind: 'protocol',
+  // `-p` tests the IP header and needs no `-m` module. The option takes one value.
   syntax: 'header',
   modules: [],
   options: { '-p': 1 },
@@ -28,6 +29,7 @@ export const protocol: MatchDefinition<ProtocolMatch> = defineMatch<ProtocolMatc
   describe: (match) => `${match.negated ? 'not ' : ''}${match.protocol}`,
 })
 
+/** Maps IP protocol numbers and alternative names to one name for each protocol. iptables treats 0 as `all`. */
 const aliases: ReadonlyMap<string, string> = new Map(
   Object.entries({
     0: 'all',

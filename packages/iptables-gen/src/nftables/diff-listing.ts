@@ -1,6 +1,9 @@
 // Compares the kernel's listing of the nftables table with the desired table. The result is either the changes to
-// apply, or messages for the daemon's periodic audit. A "container" is a set or a map. The `list…` functions render a
-// desired object as nft would list it, so that the two can be compared as text.
+// apply, or messages for the daemon's periodic check for outside modifications. `diffFromNothing` gives the changes for
+// a table that does not exist yet.
+//
+// A "container" is a set or a map. `listNftChain` and `listDefinition` render a desired object as `nft list` would
+// print it, so that it can be compared with the listing as text.
 
 import type { BuiltNftTable } from './build-table.ts'
 import type { NftChanges, NftContainer } from './changes.ts'
@@ -11,8 +14,8 @@ import { printNftElement } from './print-rule.ts'
 import type { NftChain, NftTable } from './table.ts'
 
 /**
- * Returns the changes that turn the listed table into `wanted`. Returns `undefined` if a base chain, set or map exists
- * with a different type, in which case the whole table must be replaced.
+ * Returns the changes that turn the listed table into `wanted`. Returns `undefined` if a chain's hook, or the
+ * type or flags of a set or map, differ. The whole table must then be replaced.
  */
 export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChanges | undefined {
   if (hasIncompatibleDefinition(listed, wanted)) return undefined
@@ -28,8 +31,9 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   })
   return {
     isNewTable: false,
+    // The sets and maps that the changed chains refer to are declared too.
     containers: containersFor(chains, containers, toDeclare),
-    // `fresh` is for new chains that are generated on demand. Here, all new chains are in `chains`.
+    // `fresh` holds new chains that are not generated yet (see `diffFromNothing`). Here, new chains go into `chains`.
     fresh: [],
     chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
     // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
@@ -92,7 +96,7 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
 
 /**
  * Returns the changes that create a table from scratch. The chains and sets of each Service port go into `fresh` as
- * functions, so that they are generated only when their transaction is printed.
+ * functions, so that they are generated only when the nft transaction that adds them is printed.
  */
 export function diffFromNothing({ frame: sharedPart, lots: partsOfPorts }: BuiltNftTable): NftChanges {
   return { ...diffNftTables(undefined, sharedPart), fresh: partsOfPorts }

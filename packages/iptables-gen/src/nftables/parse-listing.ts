@@ -1,5 +1,6 @@
-// Parses the output of `nft -s -y list table` into the form that `listNftTable` returns, so that the two can be
-// compared. Chain and set comments and the size of dynamic sets are dropped, because they vary with the kernel.
+// Parses the output of `nft -s -y list table`, so that the installed table can be compared with the desired one. (`-s`
+// omits counter values, and `-y` prints priorities as numbers.) Chain and set comments and the size of dynamic sets are
+// dropped, because they vary with the kernel.
 
 import type { ListedSet, ListedTable } from './list-table.ts'
 
@@ -16,6 +17,7 @@ export function parseNftListing(text: string): ListedTable {
   return { chains, sets, maps }
 }
 
+// Matches a block such as `chain NAME { … }`. nft indents its first and last lines by exactly one tab.
 const blockPattern = /^\t(chain|set|map) (\S+) \{\n([\s\S]*?)^\t\}/gm
 
 function readChain(body: string): readonly string[] {
@@ -25,6 +27,7 @@ function readChain(body: string): readonly string[] {
     .filter((line) => line !== '' && !line.startsWith('comment "'))
 }
 
+/** Parses the body of a set or map, such as `type ipv4_addr flags interval elements = { 10.0.0.0/8 }`. */
 function readSet(body: string): ListedSet {
   const line = collapseSpaces(body.replaceAll('\n', ' '))
   // A field's value ends at the next keyword, or at the end of the body.

@@ -7,7 +7,7 @@ import type { PortView } from '../proxy/sections/section.ts'
 import type { ContainerEntry, ElementGroup } from './layout.ts'
 import { sharedMembers } from './service-chains.ts'
 
-/** The elements that a change of ports may have affected, before and after the change. */
+/** The elements that a change of ports may have affected, before and after it. An entry is `[set or map, element]`. */
 export interface ContentChange {
   readonly before: readonly ContainerEntry[]
   readonly after: readonly ContainerEntry[]
@@ -16,8 +16,9 @@ export interface ContentChange {
 /**
  * A mutable index of the shared elements, which are of two kinds:
  *
- * - An `ElementGroup` holds the elements for one address and port. If several Service ports have a group with the same
- *   ID, only that of the last port in name order (the winner) is installed.
+ * - An `ElementGroup` holds the elements for one address and port, which its ID identifies. Several Service ports may
+ *   claim the same ID, for example through a shared external IP. They are sorted by their Service's `namespace/name`,
+ *   and only the group of the last one (the winner) is installed.
  * - A member of the set `cluster-ips` or `hairpin-connections` is installed as long as any port needs it.
  */
 export class SharedContent {
@@ -32,7 +33,10 @@ export class SharedContent {
     for (const port of ports) this.#add(port)
   }
 
-  /** Removes the ports in `removed`, adds those in `added`, and returns the affected elements. */
+  /**
+   * Removes the ports in `removed`, adds those in `added`, and returns the affected elements. A removed port must be
+   * the same object that was added earlier.
+   */
   replace(removed: readonly PortView[], added: readonly PortView[]): ContentChange {
     const ports = [...removed, ...added]
     const ids = [...new Set(ports.flatMap((port) => this.#groupsOf(port).map(({ id }) => id)))]
@@ -80,6 +84,7 @@ export class SharedContent {
   }
 }
 
+/** Orders ports by their Service's `namespace/name`, and then by `key`, which adds the port's name and protocol. */
 function compareInRuleOrder({ facts: a }: PortView, { facts: b }: PortView): number {
   return compareText(`${a.namespace}/${a.serviceName}`, `${b.namespace}/${b.serviceName}`) || compareText(a.key, b.key)
 }

@@ -1,6 +1,6 @@
-// Supports the daemon's audit, which detects rules that another process has changed. To bound its cost, each turn of
-// the audit checks only a few chains. This file selects those chains and compares them; the daemon reads them from the
-// kernel.
+// Supports the proxy daemon's audit, which detects iptables rules that another process has changed. To bound its cost,
+// the audit runs in turns that each check only a few chains, and successive turns cycle through all Services. This file
+// selects those chains and compares them; the daemon reads them from the kernel.
 
 import type { IpFamily } from '@kubewire/kube-model'
 import type { Chain } from '../ruleset/chain.ts'
@@ -27,8 +27,8 @@ export interface AuditTurn {
 const smallClusterServices = 500
 
 /**
- * Selects the chains for one turn of the audit: those of the next few Services, plus the shared chains at the start of
- * each pass. In a small cluster, every turn includes the shared chains.
+ * Selects the chains for one turn of the audit: those of the next few Services. The chains that all Services share,
+ * such as KUBE-SERVICES, are added when `startIndex` is 0, or in every turn in a small cluster.
  *
  * @param startIndex - the `next` of the previous turn, or 0 for the first
  * @param count - the approximate number of per-Service chains to return; a Service is never split
@@ -36,7 +36,8 @@ const smallClusterServices = 500
 export function auditTurn(installed: Ruleset, startIndex: number, count: number): AuditTurn {
   const due: AuditedChain[] = []
   const { filter, nat } = installed.tables
-  // Only a generated table (a `PartTable`) can be audited. It has one part for each Service.
+  // Only a table that was generated from Services (a `PartTable`) can be audited. Each of its `parts` is one Service,
+  // and its "static" chains are the shared ones.
   if (!(nat instanceof PartTable) || !(filter instanceof PartTable)) return { due, next: 0 }
   if (startIndex === 0 || nat.parts.length <= smallClusterServices) {
     for (const chain of filter.generateStaticChains().values()) due.push({ table: 'filter', chain })
@@ -71,7 +72,8 @@ export function auditChain(
   const found = readListing(listing, table, chain.name, family)
   const missing = wanted.find((rule) => !found.includes(rule))
   if (missing !== undefined) return `a rule is missing: ${missing}`
-  // Built-in chains (those with a policy) and the kubelet's KUBE-FIREWALL may contain other rules.
+  // Other programs add rules to built-in chains, which are those with a policy. KUBE-FIREWALL is left to the kubelet if
+  // the proxy has no rules in it.
   if (chain.policy !== undefined || isKubeletOnlyFirewall(chain)) return undefined
   const foreign = found.find((rule) => !wanted.includes(rule))
   if (foreign !== undefined) return `unexpected rule: ${foreign}`
@@ -92,6 +94,7 @@ function readListing(
   family: IpFamily,
 ): readonly string[] {
   const rules = listing.split('\n').filter((line) => line.startsWith('-A '))
+  // The parser reads iptables-save text, so wrap the rules in that format, where `:NAME - [0:0]` declares a chain.
   // Declare the jump targets, because the parser treats an undeclared target as an extension and not as a chain.
   const targets = rules.flatMap((rule) => / -[jg] (KUBE-\S+)/.exec(rule)?.[1] ?? [])
   const declarations = [...new Set([chain, ...targets])].map((name) => `:${name} - [0:0]\n`)

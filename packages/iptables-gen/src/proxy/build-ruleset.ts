@@ -2,8 +2,9 @@
 // use the incremental builder, which recomputes only the Services that changed since its last build. A property test
 // checks that it gives the same result as a fresh build.
 //
-// The ruleset's tables are `PartTable`s, which store the resolved ports of each Service and generate rules on demand.
-// Each Service is one "part" of a table. The `Tally` holds counts over all Services, and is updated incrementally.
+// To "resolve" a Service is to compute its ports and their endpoints. The result is a `ServiceRules`. Each table of the
+// ruleset is a `PartTable`, which stores one such "part" for each Service and generates its rules on demand. The
+// `Tally` holds totals over all Services, for metrics and health checks.
 
 import {
   type ClusterSnapshot,
@@ -139,11 +140,11 @@ interface BuilderState {
   readonly tally: Tally
 }
 
-/** A Service's resolved rules. `before` is absent if it is new, and `after` if it was removed. */
+/** A resolved Service before and after a change. `before` is absent if it is new, and `after` if it was removed. */
 type ServiceChange = PartChange<ServiceRules>
 
-// Reports whether two sets of options give each Service the same chains. `nodePortAddresses` and the large-cluster
-// threshold do not affect those.
+// Reports whether the resolved Services can be reused under the new options. A change of `nodePortAddresses` affects
+// only shared chains, and a change of `largeClusterEndpoints` applies only to Services that change later.
 function giveSameServiceChains(a: ProxyOptions, b: ProxyOptions): boolean {
   return deepEqual(
     { ...a, nodePortAddresses: undefined, largeClusterEndpoints: 0 },
@@ -164,6 +165,7 @@ const noSlices: readonly EndpointSlice[] = []
 function lookUpReportedChanges(changed: ServicesChanged, { services }: ProxySnapshot): readonly ChangedService[] {
   return [...new Set(changed.services)].map((key) => {
     const slash = key.indexOf('/')
+    // `get` takes the name first, and then the namespace.
     const service = services.get(key.slice(slash + 1), key.slice(0, slash))
     if (service === undefined || !isProxiedService(service)) return { key, slices: noSlices }
     return { key, service, slices: changed.slicesOf(key) }
@@ -242,8 +244,8 @@ function nextState(
   return { options, services, endpointCount, isLargeCluster, staticTables, tables, tally }
 }
 
-// Decides whether a Service's rules get comments. A Service whose ports and slices are unchanged keeps its previous
-// setting, so crossing the large-cluster threshold rewrites no rules.
+// Sets `isLargeCluster` on `draft`, which decides whether its per-endpoint rules omit their comments. A Service whose
+// ports and slices are unchanged keeps its previous setting, so that crossing the threshold does not rewrite its rules.
 function withCommentSetting(
   before: ServiceRules | undefined,
   draft: ServiceRulesDraft,
@@ -255,7 +257,7 @@ function withCommentSetting(
   return draft
 }
 
-/** Applies the changes to the sorted list of Services, and returns a new list. */
+/** Returns a copy of the sorted list of Services with the changes applied, or the list itself if there are none. */
 function mergeServices(before: readonly ServiceRules[], changes: readonly ServiceChange[]): readonly ServiceRules[] {
   if (changes.length === 0) return before
   const [first] = changes

@@ -1,5 +1,6 @@
 // Builds the iptables matches that distinguish Pod traffic from other traffic, according to kube-proxy's
-// `detectLocalMode`.
+// `detectLocalMode`. As in kube-proxy, "local" traffic means traffic from Pods. `asPrefix` makes a match print its
+// prefix length even for a single address, as in `-s 10.0.0.1/32`.
 
 import type { Cidr } from '@kubewire/kube-model'
 import type { Match } from '../match/registry.ts'

@@ -1,5 +1,8 @@
 // Builds the static part of the filter and nat tables: the built-in chains with kube-proxy's jumps, and the shared
-// chains with the rules that do not depend on any Service. Called by the ruleset builder.
+// chains, such as KUBE-SERVICES, with the rules that do not depend on any Service.
+//
+// A "section" is a function that generates one kind of rule. In each chain, the rules of `firstSections` precede the
+// rules of Services, and those of `lastSections` follow them. `jumpHooks` lists the jumps from built-in chains.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { StaticChain, StaticChains } from '../ruleset/part-table.ts'
@@ -15,7 +18,7 @@ export interface StaticTables {
   readonly nat: StaticChains
 }
 
-// The chains that exist even without rules, because kube-proxy declares them in every restore.
+// The chains that exist even without rules, because kube-proxy declares them in every run of iptables-restore.
 const declaredChains = {
   filter: [
     chainNames.services,
@@ -38,12 +41,10 @@ export function buildStaticTables(context: SectionContext, before: StaticTables 
   return before !== undefined && deepEqual(before, tables) ? before : tables
 }
 
+/** Rules by table and chain name, with keys such as `nat KUBE-SERVICES`. */
 type RulesByChain = ReadonlyMap<string, readonly Rule[]>
 
-/**
- * Builds one table's static chains. In each chain, the rules in `first` precede those of Services, and those in `last`
- * follow them.
- */
+/** Builds one table's built-in chains, the chains that they jump to, and the `declaredChains`. */
 function buildStaticChains(table: 'filter' | 'nat', first: RulesByChain, last: RulesByChain): StaticChains {
   const chains = new Map<string, StaticChain>(builtInChains[table])
   const targets = jumpHooks.filter((hook) => hook.table === table).map((hook) => hook.to)

@@ -1,5 +1,5 @@
-// Speeds up the simulator by indexing long chains by destination address and port. Without the index, every packet
-// would be tested against the rules of every Service. Called by walk-chain.ts.
+// Speeds up the iptables packet simulator by indexing long chains by destination address and port. Without the index,
+// every packet would be tested against the rules of every Service.
 
 import { familyBits, groupBy } from '@kubewire/kube-model'
 import { oncePer } from '../once-per.ts'
@@ -10,8 +10,8 @@ import type { Rule } from '../ruleset/rule.ts'
 const maxUnindexedRules = 32
 
 /**
- * Returns the rules that could match the packet, with their indexes, in chain order. One lookup per chain is enough,
- * because a rule that changes the destination also ends the chain.
+ * Returns the rules that could match the packet, with their indexes, in chain order. The result stays valid while the
+ * packet traverses the chain, because a rule that changes the destination, such as DNAT, also ends the traversal.
  */
 export function candidateRules(rules: readonly Rule[], packet: PacketState): Iterable<readonly [number, Rule]> {
   const { destination, destinationPort, isDestinationUnknown } = packet
@@ -22,6 +22,8 @@ export function candidateRules(rules: readonly Rule[], packet: PacketState): Ite
   return candidates.sort(([indexA], [indexB]) => indexA - indexB)
 }
 
+// Files each rule under one key: the single address that it requires, or else its single port, or else `undefined`.
+// `oncePer` caches the index for each list of rules.
 const rulesByDestination = oncePer((rules: readonly Rule[]) =>
   groupBy(rules.entries(), ([, rule]) => soleDestination(rule).address ?? soleDestination(rule).port),
 )
@@ -30,6 +32,7 @@ const rulesByDestination = oncePer((rules: readonly Rule[]) =>
 export function soleDestination({ matches }: Rule): { readonly address?: string; readonly port?: number } {
   const sole: { address?: string; port?: number } = {}
   for (const match of matches) {
+    // A /32 or /128 prefix is a single address.
     if (match.kind === 'destination' && !match.negated && match.cidr.bits === familyBits(match.cidr.family))
       sole.address = match.cidr.address.text
     const range = match.kind === 'ports' ? match.destination : undefined

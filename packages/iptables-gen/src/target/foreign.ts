@@ -1,5 +1,6 @@
-// Simulates iptables targets that CNI plugins, service meshes and firewalls use. kube-proxy never writes them, so the
-// parser keeps them as opaque arguments, and opaque.ts looks up their effect here. Source: iptables-extensions(8).
+// Simulates iptables targets in the forms that CNI plugins, service meshes and firewalls use, so that a packet can be
+// traced through a node's full ruleset. Forms that kube-proxy writes, such as DNAT to one address and port, are handled
+// elsewhere. Source: iptables-extensions(8).
 
 import { contains, type Ip, ipOf, parseCidr, parseIp } from '@kubewire/kube-model'
 import { parseMark } from '../match/mark.ts'
@@ -8,6 +9,10 @@ import { valueAfter } from '../words.ts'
 import type { TargetEffect } from './define.ts'
 import { markTarget } from './mark.ts'
 
+/**
+ * Returns a target's effect, given the arguments after `-j NAME`. `continue` goes on to the next rule, `accept` ends
+ * the traversal of the table, and `unknown` means that the arguments are not modelled.
+ */
 type TargetSimulation = (args: readonly string[], packet: PacketState) => TargetEffect
 
 /** Targets that change nothing that the simulator tracks. */
@@ -32,8 +37,9 @@ export const foreignTargets: ReadonlyMap<string, TargetSimulation> = new Map<str
   ['SET', forgetSet],
 ])
 
-// The first NOTRACK or CT rule decides whether conntrack tracks the packet, and later ones have no effect. A packet
-// that comes back over loopback is already tracked (xt_CT.c).
+// The first NOTRACK or CT rule decides whether conntrack tracks the packet. `isBeforeTracking` is true until then.
+// Later rules have no effect, nor do rules for a packet that comes back over loopback, which is already tracked
+// (Linux, xt_CT.c).
 function conntrackTarget(args: readonly string[], packet: PacketState): TargetEffect {
   if (!packet.isBeforeTracking) return { kind: 'continue', packet }
   const untracked = args.includes('--notrack') ? { isUntracked: true } : {}
@@ -83,6 +89,7 @@ function netmap(args: readonly string[], packet: PacketState): TargetEffect {
     : { kind: 'accept', packet: { ...packet, snatSource: mapped(packet.source).text, isSnat: true } }
 }
 
+/** Simulates TPROXY, which hands the packet to a local port without NAT, and optionally changes its mark. */
 function tproxy(args: readonly string[], packet: PacketState): TargetEffect {
   // `--on-port 0` means the packet's own destination port.
   const proxyPort = Number(valueAfter(args, '--on-port')) || packet.destinationPort
@@ -107,6 +114,7 @@ function snat(args: readonly string[], packet: PacketState): TargetEffect {
 function redirect(args: readonly string[], packet: PacketState): TargetEffect {
   const ports = valueAfter(args, '--to-ports') ?? valueAfter(args, '--to-port') ?? valueAfter(args, '--to')
   const destinationPort = ports === undefined ? packet.destinationPort : Number(ports)
+  // A port range, such as `8000-8010`, is not modelled.
   if (Number.isNaN(destinationPort)) return { kind: 'unknown' }
   const loopback = parseIp(packet.family === 4 ? '127.0.0.1' : '::1') as Ip
   const hostAddresses = packet.machine.localAddresses.filter(

@@ -1,5 +1,5 @@
-// A small cluster that property tests mutate step by step, to check the incremental builders. Its changes cover Service
-// types, traffic policy, session affinity, ports and endpoints.
+// A small cluster that property tests mutate step by step, to check that rules which are updated incrementally equal
+// rules built from scratch. Its changes cover Service types, traffic policy, session affinity, ports and endpoints.
 
 import { type EndpointSlice, type Service, snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
@@ -8,23 +8,25 @@ import type { ProxySnapshot } from '../proxy/build-ruleset.ts'
 /** The maximum number of Services in a `ChangingCluster`. */
 export const serviceCount = 6
 
-/** A change that replaces one Service, replaces its endpoints, or deletes it. */
+/** A change that replaces one Service, replaces its endpoints, or deletes it. Deletion keeps its EndpointSlice. */
 export interface ServiceMutation {
+  /** Selects the Service, which is named `shop/s<index>`. */
   readonly index: number
   readonly kind: 'service' | 'endpoints' | 'gone'
   readonly type: 'ClusterIP' | 'NodePort' | 'LoadBalancer'
-  /** Whether a NodePort or LoadBalancer Service has `externalTrafficPolicy: Local`. */
+  /** Sets `externalTrafficPolicy: Local`, except on a ClusterIP Service. A LoadBalancer also gets source ranges. */
   readonly isLocal: boolean
   /** Whether the Service has `sessionAffinity: ClientIP`. */
   readonly isSticky: boolean
+  /** Adds a UDP port, and an external IP that all such Services share. */
   readonly hasTwoPorts: boolean
   /** The last octet of each endpoint's address. Odd ones are on the node `edge-1`, and even ones on `edge-2`. */
   readonly endpoints: readonly number[]
 }
 
 /**
- * The number of codes that `changeOf` accepts, counting from 0. It multiplies the choices: the Service, 4 for the kind
- * of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
+ * `changeOf` takes an integer from 0 to `changeCount - 1`. The count is the product of its choices: the Service, 4
+ * entries for the kind of change, 3 Service types, 2^3 combinations of flags and 2^9 subsets of endpoints.
  */
 export const changeCount: number = serviceCount * 4 * 3 * 8 * 512
 

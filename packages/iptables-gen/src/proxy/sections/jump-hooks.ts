@@ -40,8 +40,8 @@ export const jumpHooks: readonly JumpHook[] = [
   hook('nat', 'OUTPUT', chainNames.services, portalsComment),
   hook('nat', 'PREROUTING', chainNames.services, portalsComment),
   hook('nat', 'POSTROUTING', chainNames.postrouting, commentOf('kubernetes postrouting rules')),
-  // KUBE-FIREWALL is shared with the kubelet. It is created if missing, but its rules are written only with
-  // `localhostNodePorts`.
+  // KUBE-FIREWALL is shared with the kubelet. kube-proxy always jumps to it, but writes rules into it only if the
+  // option `localhostNodePorts` is on.
   hook('filter', 'INPUT', chainNames.firewall),
   hook('filter', 'OUTPUT', chainNames.firewall),
 ]

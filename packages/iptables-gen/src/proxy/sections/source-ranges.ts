@@ -1,19 +1,23 @@
-// Generates the KUBE-FW chain, which enforces `loadBalancerSourceRanges`. Allowed clients jump to KUBE-EXT. Other
-// packets leave the chain without DNAT, and KUBE-PROXY-FIREWALL drops them. registry.ts lists it with the other rule
-// generators.
+// Generates a Service port's KUBE-FW chain in the nat table, which enforces `loadBalancerSourceRanges`. Allowed clients
+// jump to the port's KUBE-EXT chain, which handles external traffic. Other packets leave the chain without DNAT, and
+// KUBE-PROXY-FIREWALL in the filter table drops them.
 
 import { contains } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
 import { externalChain, firewallChain } from '../chain-names.ts'
 import { commentOf, fromAddress, type OwnSection, originOf, ownChain } from './section.ts'
 
+/** Returns the port's KUBE-FW chain, or no chain if the port lacks endpoints, load balancer IPs or source ranges. */
 export const sourceRangesSection: OwnSection = (port, { options }) => {
+  // `hash` is the suffix of the port's chain names, as in KUBE-FW-<hash>.
   const { facts: portInfo, endpoints, hash } = port
   // `vips` are the load balancer IPs, the only addresses that source ranges restrict.
   if (!endpoints.hasEndpoints || portInfo.vips.length === 0 || portInfo.sourceRanges.length === 0) return []
+  // Each rule records its Service, so that packet traces can name it.
   const origin = originOf(port)
   const toExternal = { kind: 'jump', chain: externalChain(hash) } as const
   const comment = commentOf(`${portInfo.id} loadbalancer IP`)
+  // `asPrefix` prints the prefix length even for a single address, as kube-proxy does for source ranges.
   const rangeRules = portInfo.sourceRanges.map((cidr) =>
     rule([{ kind: 'source', cidr, asPrefix: true }, comment], toExternal, origin),
   )
