@@ -10,7 +10,7 @@ const firstMs = Date.parse('2026-01-01T00:00:00Z')
  * Returns a function that fills in a missing `uid` and `creationTimestamp`. Each call uses a time one second after the
  * previous call, so objects count as created in the order in which they are passed.
  *
- * @param begin - the number of objects that were completed earlier
+ * @param begin - the number of objects that already exist. The new uids and times continue after theirs.
  */
 export function createObjectCompleter(begin = 0): (object: KubeObject) => KubeObject {
   let count = begin

@@ -1,9 +1,10 @@
-// Adds the Gateway API objects to a translation of Ingresses, as the last step of `translateCluster`. It also adds the
-// route conditions that depend on nginx's routing, such as a host that an Ingress already serves.
+// Adds the Gateway API objects to a translation of Ingresses (the model from which nginx.conf is rendered, and the
+// problems found). It also adds the route conditions that depend on nginx's routing, such as a host that an Ingress
+// already serves. This is the last step of `translateCluster`.
 //
 // A *resolution* is the set of Gateways and routes, with each route attached to its listeners and with their
-// conditions. `extensions` caches the parsed ExtensionRef filters. `reader` parses the annotations of an
-// Ingress, and `slicesOf` looks up the EndpointSlices of a Service.
+// conditions. Gateways may share the IP address and ports on which Ingresses are served. There, *host ownership* gives
+// each host name to one namespace, and rejects the listeners and route hostnames of others.
 
 import { printRef, type WithProblems } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedListener, ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -30,8 +31,11 @@ import { withAllLostTies } from './routing/grpc-ties.ts'
 import { attachmentKeys, withChallenges } from './routing/solver-routes.ts'
 
 /**
- * Returns the translation with the Gateways' ports, streams, backends and problems added. Listeners and hostnames are
- * removed first if host ownership (the rule that a host name belongs to one namespace) rejects them.
+ * Returns the translation with the Gateways' ports, streams, backends and problems added. The listeners and hostnames
+ * that `ownership` rejects are removed first.
+ *
+ * `extensions` caches the parsed ExtensionRef filters, `reader` parses the annotations of an Ingress, and `slicesOf`
+ * looks up the EndpointSlices of a Service.
  */
 export function withGateways<T extends WithProblems<Model>>(
   translation: T,
@@ -45,11 +49,11 @@ export function withGateways<T extends WithProblems<Model>>(
   const { value: model } = translation
   const lostListeners = rejectedListeners(ownership.rejected)
   // Rejecting a listener changes which routes attach, so the objects are then resolved again without it.
-  const unrestricted =
+  const withoutLostListeners =
     lostListeners.length === 0
       ? initialResolution
       : createResolverWithout(lostListeners)(snapshot, resolveOptions(context, reader, extensions))
-  const resolved = withRestrictedRoutes(unrestricted, claimants, ownership, model)
+  const resolved = withRestrictedRoutes(withoutLostListeners, claimants, ownership, model)
   // Collects the certificates, files, backends and filter values that the ports and their routes need.
   const resources = new Resources(context, reader, model)
   const ports = gatewayPorts(resolved.gateways, snapshot, options.gateway, resources)
@@ -57,8 +61,8 @@ export function withGateways<T extends WithProblems<Model>>(
     resources.addRoute(route, extensions)
   const { features, loaded } = resources
   const backends = [...resources.backends.values()].map((backend) => withEndpoints(backend, context, slicesOf))
-  // Adds the route conditions: hosts that an Ingress serves, incompatible access rules, and ties that a GRPCRoute
-  // loses.
+  // Adds a condition to each route that has a host which an Ingress serves, that has incompatible access rules, or
+  // that is a GRPCRoute and loses to an HTTPRoute with an equally specific match.
   const withHostConflicts = withShadowedHosts(resolved, ports, model)
   const withAccessConflicts = withAllAccessConflicts(withHostConflicts, ports, features, model.settings)
   const resolution = withAllLostTies(withAccessConflicts, ports, features)
@@ -68,8 +72,8 @@ export function withGateways<T extends WithProblems<Model>>(
   const streams = gatewayStreams(resolved.gateways, { context, reader }, slicesOf, routesOf)
   const passthrough = gatewayPassthrough(resolved.gateways, { context, reader }, slicesOf, routesOf, isIngressHost)
 
-  // If an access restriction in the ConfigMap cannot be applied, `denied` is the reason. `reader({})` gets it by
-  // reading an empty Ingress, which cannot have an error of its own.
+  // `denied` is set if an access restriction in the controller's ConfigMap cannot be applied, and gives the reason.
+  // `reader({})` finds it by reading an empty Ingress, for which only the ConfigMap can cause an error.
   const gateway = { resolution, ports, streams, passthrough, features, denied: reader({}).denied, loaded: [...loaded] }
   const value = withGatewayParts(model, gateway, { ...resources, backends })
   const problems = gatewayFaults(value).map((error) => gatewayProblem(error, options.gateway))
@@ -77,8 +81,9 @@ export function withGateways<T extends WithProblems<Model>>(
 }
 
 /**
- * Removes from each route the hostnames that it may not use, and lets ACME solver routes answer challenges for hosts of
- * Ingresses. `claimants` are the routes and listeners that claim host names on the address of the Ingresses.
+ * Removes from each route the hostnames that it may not use. Also lets an ACME solver route, such as one that
+ * cert-manager creates for an HTTP-01 challenge, answer that challenge on the host of an Ingress. `claimants` are the
+ * routes and listeners that share ports with Ingresses, each with the host names that it asks for.
  */
 function withRestrictedRoutes(
   resolution: GatewayResolution,
@@ -86,8 +91,8 @@ function withRestrictedRoutes(
   { rejected, foreignHosts }: Ownership,
   model: Model,
 ): GatewayResolution {
-  // The hosts for which a route attaches to a Gateway of another namespace. An ACME solver in that namespace may answer
-  // challenges for those hosts.
+  // If a route in namespace A attaches for a host to a Gateway in namespace B, a solver in B may answer challenges for
+  // A's Ingress with that host. Each key records one such attachment.
   const attachments = new Set(claimants.flatMap(attachmentKeys))
   // The valid listeners on the HTTP port that Gateways share with Ingresses.
   const sharedHttpListeners = resolution.gateways

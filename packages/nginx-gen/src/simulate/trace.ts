@@ -1,4 +1,5 @@
-// The types of a simulation's result: the steps that a request takes through the configuration, and its outcome.
+// The result types of the simulator, which predicts how nginx would handle a request without running nginx: the steps
+// that the request takes through nginx.conf, and its outcome. A `SourceNode` is a directive or block of that file.
 
 import type { SourceNode } from './source-tree.ts'
 
@@ -10,8 +11,14 @@ export interface TraceStep {
   /** The reason for the step, such as why this location was selected. */
   readonly why?: string
   /**
-   * A machine-readable tag for an event that the trace's other fields do not show. `enters-class` is the Lua router's
-   * jump to a settings class: a named location that paths with equal settings share.
+   * A machine-readable tag for an event that the trace's other fields do not show:
+   *
+   * - `passthrough`: the TLS connection is forwarded to the backend without being terminated.
+   * - `unknown-regex`: the simulator cannot evaluate a regex, so the outcome is uncertain.
+   * - `enters-class`: Lua code has matched the path, and jumps to the named location that has the path's settings.
+   * - `no-endpoints`: the backend has no endpoints.
+   * - `address-denied`: the client's address is not allowed.
+   * - `needs-password`, `needs-subrequest`: access depends on basic authentication, or on an `auth_request`.
    */
   readonly fact?:
     | 'passthrough'
@@ -36,7 +43,7 @@ export type RequestOutcome =
       readonly by: string
       /** The directive's argument, with the known variables expanded. */
       readonly target: string
-      /** The value of `$proxy_upstream_name`, or else the host in `target`. */
+      /** The backend's name from `$proxy_upstream_name`, such as `shop-web-80`, or else the host in `target`. */
       readonly upstream: string
       /** `method` and `path` are the method and request target that the backend gets. */
       readonly method: string
@@ -68,6 +75,6 @@ export interface Trace {
   readonly variables: { readonly [name: string]: string }
   /** The variables that were read but whose value only a running nginx knows. They were treated as empty. */
   readonly unknownVariables: readonly string[]
-  /** True if a Gateway's listener received the request. */
+  /** True if the request was simulated for a Gateway API listener rather than for Ingresses. */
   readonly isGateway?: boolean
 }

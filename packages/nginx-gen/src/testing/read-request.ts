@@ -1,5 +1,6 @@
-// Handles the short texts of request tables and the `toServe` matcher: parses a request such as `GET
-// shop.example.org/cart`, and prints an outcome as the texts that a test may expect.
+// Lets a test of an nginx configuration write a simulated request and its expected outcome as short texts, such as
+// `GET shop.example.org/cart` and `backend shop-web-80`. This file parses the request, and prints the actual outcome in
+// the form of such expectations.
 
 import type { SimulatedRequest } from '../simulate/request.ts'
 import type { RequestOutcome } from '../simulate/trace.ts'
@@ -18,8 +19,8 @@ export function readRequest(text: string | SimulatedRequest): SimulatedRequest {
 }
 
 /**
- * Returns every text with which a test may expect this outcome, the most specific first. For a redirect, these are `302
- * /login` and `302`.
+ * Returns every expectation that this outcome satisfies, the most specific first. A redirect satisfies both
+ * `302 /login` and `302`. An outcome of kind `other`, such as a static file, is identified by its handler's name.
  */
 export function expectationTextsOf(outcome: RequestOutcome): readonly string[] {
   switch (outcome.kind) {

@@ -14,9 +14,9 @@
 // For example, the cell `shop-web-80` of the stage `backends` reads the EndpointSlices of the Service `shop/web`, and
 // puts their addresses into the table `data.backends`. When a Pod becomes ready, only that cell runs again.
 //
-// A table may keep a *journal*, which remembers the last committed value of each changed key. The synchronizer pushes
-// the table's `changes()` to nginx and then calls `commit`, so the journal always holds what nginx has not received
-// yet.
+// A table whose content is sent to nginx keeps a *journal* of what nginx has not received yet. The caller sends the
+// table's `changes()` and then calls `commit`, which records those values as delivered (*committed*). For each key that
+// changes afterwards, the journal remembers the committed value.
 
 import { type StageName, stageOrder } from './stage-order.ts'
 
@@ -42,7 +42,7 @@ export interface PipelineStage {
 export interface TableOptions<V> {
   /** Compares two values. If a new value equals the old one, its readers are not recomputed. Default: `Object.is`. */
   readonly isEqual?: (a: V, b: V) => boolean
-  /** Called at the end of a stage for each key that the stage changed. */
+  /** Called at the end of a stage for each key that it changed. If the key has several values, only one is passed. */
   readonly onChange?: (key: string, before: V | undefined, after: V | undefined) => void
   /** Whether the table keeps a journal, so that `changes` and `committed` work. */
   readonly hasJournal?: boolean
@@ -84,7 +84,10 @@ export class Graph {
     return this.#readers.has(input)
   }
 
-  /** Marks the cells that read an input as dirty. Returns false if there are none. */
+  /**
+   * Marks the cells that read an input as dirty, and forgets them until they read it again. Returns false if there are
+   * none.
+   */
   invalidate(input: string): boolean {
     for (const { stage, key } of this.#readers.get(input) ?? []) stage.dirty.add(key)
     return this.#readers.delete(input)
@@ -149,7 +152,7 @@ export class PipelineTable<V> {
   readonly #values = new Map<string, V[]>()
   /** For each key that the running stage has written, its values before that stage. */
   readonly #touched = new Map<string, readonly V[]>()
-  /** For each key that differs from its committed value, that committed value. */
+  /** The committed value of each key that has changed since. A table with a journal has one value per key. */
   readonly #journal = new Map<string, V | undefined>()
 
   constructor(graph: Graph, name: string, options: TableOptions<V>) {
@@ -208,7 +211,10 @@ export class PipelineTable<V> {
     for (const key of keys) this.#journal.delete(key)
   }
 
-  /** Records these values as committed. A key whose current value differs stays in `changes`. */
+  /**
+   * Records these values as committed, for a table that may have changed since they were sent. A key whose current
+   * value is not the identical value is listed in `changes`.
+   */
   commitValues(entries: Iterable<readonly [string, V | undefined]>): void {
     for (const [key, value] of entries)
       if (value === this.peek(key)[0]) this.#journal.delete(key)

@@ -1,12 +1,13 @@
-// Copies a snapshot so that it stops changing. The daemon's snapshot is a live view of its informers, but the search
-// for objects that nginx rejects (../sync/subset-renderer.ts) must see the same cluster across many runs of `nginx -t`.
+// Copies a snapshot of the cluster's objects so that it stops changing. The controller's snapshot is a live view of its
+// informers. But when nginx rejects a configuration, the controller runs `nginx -t` on subsets of the objects to find
+// the faulty ones (../sync/subset-renderer.ts), and all those runs must see the same objects.
 
 import { type ClusterSnapshot, type KubeObject, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { collectionOf } from './collection-of.ts'
 
 /**
- * Returns a copy of the snapshot that later changes to the cluster do not affect. Secrets are fetched on demand, so
- * each is frozen at its first `get` instead, and iterating over them shows the live collection.
+ * Returns a copy of the snapshot that later changes to the cluster do not affect, except for Secrets. Those are fetched
+ * on demand, so each is frozen only at its first `get`, and iterating over them shows the live collection.
  */
 export function frozenSnapshot({ secrets, ...others }: ClusterSnapshot): ClusterSnapshot {
   const frozen = Object.entries(others).map(([kind, objects]) => [kind, collectionOf<KubeObject>(objects)])

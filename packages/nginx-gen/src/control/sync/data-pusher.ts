@@ -15,8 +15,8 @@ import type { Accepted, SyncPort } from './sync-port.ts'
 /** Pushes the pipeline's data to nginx. */
 export class DataPusher {
   /**
-   * The hosts whose certificate a push has changed, each with its new certificate. The synchronizer reports them and
-   * then clears the list.
+   * The hosts whose certificate a push has changed, each with its new certificate. The caller reports them for Events
+   * and metrics, and then clears the list.
    */
   pushedCertificates: Accepted['certificates'] = []
   readonly #pipeline: Pipeline
@@ -28,7 +28,8 @@ export class DataPusher {
   }
 
   /**
-   * Replaces nginx's data. Use the scope `all-but-routes` after a reload, which loads the routes itself.
+   * Replaces nginx's data. Use the scope `all-but-routes` after a reload, which loads the routes itself. That scope
+   * sends only the routes that changed after nginx.conf was rendered, and all the other data.
    *
    * @param reloaded - the configuration that nginx has just loaded, if any. Its data is pushed instead of the
    * pipeline's, which may have changed since.
@@ -41,7 +42,7 @@ export class DataPusher {
     else {
       const { routes: _, ...withoutRoutes } = data
       await this.#port.pushAll(withoutRoutes)
-      // Push the routes that the reload did not load, because they changed after its configuration was rendered.
+      // `laterRoutes` were pushed to the old workers during the reload, so the new workers may have missed them.
       const routes = reloaded?.laterRoutes ?? pendingChange(outputs).routes
       if (Object.keys(routes).length > 0)
         await this.#port.pushChange({ backends: {}, servers: {}, certificates: {}, routes })
@@ -51,12 +52,13 @@ export class DataPusher {
   }
 
   /**
-   * Pushes a change to the running workers. If a reload is in progress, the change is also added to `next`, the
-   * configuration that is being loaded.
+   * Pushes a change to the running workers. If a reload is in progress, the change and its `files` (the result of
+   * `writeNewFiles`) are also added to `next`, the configuration that is being loaded, so that the reload keeps them.
    */
   async pushChange(change: DataChange, files: readonly NamedFile[], next: NextConfig | undefined): Promise<void> {
     const certificates = newCertificates(this.#pipeline)
     next?.amend(change, files)
+    // `next` is only the controller's copy, so the reload that is under way must be given the routes and files too.
     this.#port.amendReload(change.routes, files)
     if (!isEmptyChange(change)) await this.#port.pushChange(change)
     for (const [kind, table] of Object.entries(this.#pipeline.outputs.data))
@@ -68,7 +70,7 @@ export class DataPusher {
     return added(this.#pipeline.outputs.files).length > 0
   }
 
-  /** Writes the files that are new, such as a password file that a pushed route refers to. */
+  /** Writes and returns the files that are new, such as a password file that a pushed route refers to. */
   async writeNewFiles(): Promise<readonly NamedFile[]> {
     const { files } = this.#pipeline.outputs
     const newFiles = added(files).map(([, file]) => file)

@@ -1,8 +1,9 @@
 // Renders the stream servers for SSL passthrough. Called by stream.ts.
 //
-// The first hop listens on the HTTPS port and routes by SNI name, either to the HTTPS server or to a second hop. It
-// adds a PROXY protocol header to every connection, because nginx cannot enable that per name. Each passthrough backend
-// therefore has a second hop, a server on a Unix socket that removes the header so that the backend sees plain TLS.
+// A connection crosses up to two stream servers, called *hops*. The first hop listens on the HTTPS port and routes by
+// SNI name, either to nginx's own HTTPS server on loopback or to a second hop. It adds a PROXY protocol header, from
+// which the HTTPS server learns the client's address. nginx cannot enable that header per name, so each passthrough
+// backend has a second hop, a server on a Unix socket that removes the header so that the backend sees plain TLS.
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -30,18 +31,18 @@ interface PassthroughHost {
 }
 
 /**
- * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the njs script records each
- * session that is passed through.
+ * Renders the SNI map and both hops, for the `stream` block. If `recordsSessions` is set, the controller's njs (nginx
+ * JavaScript) script keeps a record of each connection that is passed through.
  */
 export function renderPassthrough(model: Model, paths: ConfigPaths, recordsSessions: boolean): readonly ConfigNode[] {
   const { options, servers } = model
   // The HTTPS server, which terminates TLS for all names that are not passed through.
   const httpsServer = word(`127.0.0.1:${options.passthroughProxyPort}`)
   const hosts = servers.map((server) => passthroughHost(server, options, paths)).filter((host) => host !== undefined)
-  // If the HTTPS server reads forwarding headers, the first hop connects to it from one of two loopback addresses, to
-  // signal whether the hop's own peer is a trusted proxy.
+  // The HTTPS server may trust headers such as X-Forwarded-For only if the first hop's peer is a trusted proxy. If it
+  // reads such headers, the first hop signals that trust by connecting from one of two loopback addresses.
   const source = renderHopSource(ingressAddressSource(model), options.httpsPort, targetVariable, httpsServer.text)
-  // `source` and `recorded` each have directives for the first hop, and in `stream` the maps that those need.
+  // `source.server` and `recorded.pass` go into the first hop. The two `stream` fields have the maps that they need.
   const recorded = renderRecordedTarget(targetVariable, httpsServer.text, recordsSessions)
   return [
     ...source.stream,
@@ -78,8 +79,8 @@ function passthroughHost(
   }
   if (parseIp(passthrough.address) !== undefined)
     return { host, target, pass: [directive('proxy_pass', literal(target))], nodes: [] }
-  // The controller limits nginx's DNS lookups per namespace. This one counts against the namespace of the Ingress for
-  // `/`, which is the last location because locations are sorted longest first.
+  // The backend is a DNS name. The controller limits nginx's DNS lookups per namespace, and this one counts against the
+  // namespace of the Ingress for `/`. That is the last location, because locations are sorted longest first.
   const namespace = locations.at(-1)?.route.ingress?.namespace ?? 'default'
   return { host, target, pass: renderNamedTarget(passthrough, namespace, options), nodes: [] }
 }
@@ -98,7 +99,7 @@ function renderSniMap(
   const nextHops = new Map(hosts.map(({ host, target }) => [host, secondHopSocket(target, streamDir)]))
   for (const name of namesUnderWildcards(model, [...nextHops.keys()]))
     if (!nextHops.has(name)) nextHops.set(name, httpsServer)
-  // Adds the TLSRoutes of Gateways that have no ports of their own, and therefore share this first hop.
+  // Adds the TLSRoutes of Gateways that share this first hop. `own` is set if a Gateway has a port of its own instead.
   for (const gatewayPort of model.gateway?.passthrough ?? [])
     if (gatewayPort.own === undefined)
       for (const { hostname } of gatewayPort.hosts) nextHops.set(hostname, secondHop(gatewayPort, streamDir))

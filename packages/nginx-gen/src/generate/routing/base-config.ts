@@ -1,11 +1,13 @@
-// Renders the base configuration for dynamic routing: all of nginx.conf except the settings classes, which are the
-// named locations that routes with equal settings share. Any change of the base configuration needs a reload. Called by
-// the controller's pipeline and by render-routed.ts.
+// Renders the base configuration for dynamic routing, in which hosts and paths are kept in a routing table in shared
+// memory. Routes with equal settings share a named location, called a *settings class*. The *base configuration* is all
+// of nginx.conf except those locations, and any change of it needs a reload.
 //
 // Most hosts are *routed*: they have no server block, and a Lua *router* looks them up in the routing table. The router
 // normally runs in nginx's default server. But a block with a name such as `*.example.org` would take the requests for
 // the routed host `shop.example.org` first. So a second server with the router, the *listing server*, has such hosts in
 // its `server_name`.
+//
+// Gateways may share the HTTP and HTTPS ports with Ingresses. Their routes are always in the routing table.
 //
 // `render` is the model (the translated cluster objects) together with the paths and caches that rendering needs.
 
@@ -53,6 +55,7 @@ export interface BaseConfig {
   readonly table: RouteTable
   /** The settings classes that the routes use, by name. Empty if the configuration has no router. */
   readonly used: ReadonlyMap<string, SettingsClass>
+  /** For each host, whether it is routed or keeps its server block, and why it keeps it. */
   readonly hosts: readonly HostPlan[]
 }
 
@@ -68,8 +71,8 @@ export function renderBaseConfig(routing: Routing): BaseConfig {
 }
 
 /**
- * Returns the complete configuration. If it has a router, its first line is the comment `routes are data, frame HASH`.
- * From that hash of the base configuration, a restarted controller learns what nginx is running.
+ * Returns the complete configuration. If it has a router, its first line is the comment `routes are data, frame HASH`,
+ * where "frame" means the base configuration. From that hash, a restarted controller learns what nginx is running.
  */
 export function withClasses({ hash, treeWith, used }: BaseConfig, classes: readonly SettingsClass[]): ConfigTree {
   return used.size === 0 ? treeWith([]) : [comment(`routes are data, frame ${hash}`), ...treeWith(classes)]
@@ -90,6 +93,7 @@ function renderFullRouting(routing: Routing, hosts: readonly HostPlan[]): Render
   const redirectsNeedBlocks = wwwRedirectsNeedBlocks(model)
   const redirectServers = redirectsNeedBlocks ? model.wwwRedirects : []
   const redirectRoutes = redirectsNeedBlocks ? [] : model.wwwRedirects
+  // `namesWithoutServer` adds the other names in the routing table, such as the hostnames of Gateway API routes.
   const namesToList = listedNames(
     [...namesOfHosts(routed, redirectRoutes), ...namesWithoutServer(model)],
     withBlocks,
@@ -139,8 +143,8 @@ function renderRouter(
   { namesToList, isDefaultServer, matchesEverySni }: RouterLayout,
 ): Router {
   const { model } = render
-  // With Gateway API, one server handles both Ingresses and routes, and needs other header directives and another Lua
-  // router call.
+  // With Gateway API, one server handles both Ingresses and Gateway routes, so it gets a router for both. `head` is
+  // the directives that precede the server's locations.
   const routerNodes = model.gateway ? renderSharedRouter(model) : { head: [], router: luaRoute() }
   const serverOf = (name: string, extraNodes: readonly ConfigNode[]): RenderedServer => {
     const head = [...routerParts(render, name).head, ...extraNodes, ...routerNodes.head]
@@ -157,7 +161,11 @@ function renderRouter(
   return { ...defaultServer, listing: listing && { server: listing.server, names: namesToList } }
 }
 
-/** Adds the directives that the server blocks of Ingresses need when Gateways share their address. */
+/**
+ * Adapts the server blocks of Ingresses to sharing their ports with Gateways. They get back nginx's default limits on
+ * request headers, which the router's server may relax, and get locations for the ACME challenges that Gateway API
+ * routes answer on their hosts.
+ */
 function withSharedAddress(tree: ConfigTree, model: Model, classes: readonly SettingsClass[]): ConfigTree {
   if (model.gateway === undefined) return tree
   return withChallengeLocations(
@@ -204,8 +212,8 @@ function renderGatewayRouting(routing: Routing, hosts: readonly HostPlan[]): Ren
     const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
     const tree = withSharedAddress(renderTree(render, router, blocksRender), render.model, classes)
     return withRouterHttp(tree, [
-      // `withSecondTry` adds realip directives to the locations, for the realip module's second attempt to replace the
-      // client address, just before the access checks.
+      // nginx's realip module tries twice to replace the client address: when it has read the request, and just before
+      // the access checks. `withSecondTry` adds the directives for the second attempt to each location.
       ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(render.model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
@@ -221,6 +229,7 @@ function renderWithoutRouter({ render }: Routing): RenderedParts {
 /** Decides for each server whether it is `routed`, or is `static` and keeps its server block. */
 function planModel({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
   const noRouterReason = whyNoRouter(model)
+  // Even if Ingress hosts cannot be routed in general, the hosts of some ACME solvers must be.
   const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))
   return model.servers.map((server): HostPlan => {
     const globalReason = solvers.has(server) ? undefined : noRouterReason
@@ -239,7 +248,8 @@ function solversOnRouteHosts(model: Model): readonly Server[] {
   const isRouteHost = createOverlapTest(names)
   // A route without hostnames (pattern `unclaimed`) gets the requests for every host that nothing else names.
   const hasHostlessRoute = !hasCatchAllIngress(model) && names.some(({ match }) => match === 'unclaimed')
-  // `one-label` is the pattern of a wildcard Ingress host, such as `*.example.org`.
+  // Skip a host that a wildcard Ingress host (pattern `one-label`, such as `*.example.org`) covers. Its other paths
+  // belong to that Ingress, which takes precedence over a route.
   const isUnderWildcardHost = createOverlapTest(
     blockPatterns(model.servers).filter(({ match }) => match === 'one-label'),
   )

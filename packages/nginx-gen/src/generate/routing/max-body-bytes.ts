@@ -11,6 +11,7 @@ const nginxDefaultBytes = 1024 * 1024
 
 /** Returns the last `client_max_body_size` among the nodes in bytes, or nginx's default of 1 MiB. 0 means no limit. */
 export function maxBodyBytes(nodes: readonly ConfigNode[]): number {
+  // A `raw` node is the unparsed text of a snippet, which `plainTree` parses into directives.
   const sizes = nodes.filter(mayHoldSize).flatMap((node) => plainTree([node]).filter(isSize))
   const text = sizes.at(-1)?.args[0]
   return text === undefined ? nginxDefaultBytes : parseBytes(text)
@@ -25,6 +26,7 @@ function isSize({ name }: PlainNode): boolean {
   return name === 'client_max_body_size'
 }
 
+/** Parses an nginx size, such as `8m`. Malformed text gives 0. */
 function parseBytes(text: string): number {
   const [, digits = '0', unit = ''] = /^(\d+)([kmg]?)$/i.exec(text) ?? []
   return Number(digits) * (unitBytes[unit.toLowerCase()] ?? 1)

@@ -1,5 +1,5 @@
-// Compiles a PCRE pattern for JavaScript's native regex engine, mainly for pattern.ts. That engine backtracks without a
-// limit, so each pattern comes with a bound on its work, which callers must check before they run it.
+// Compiles a PCRE pattern, such as a regex path of an Ingress, into a JavaScript `RegExp`. A `RegExp` backtracks
+// without a limit, so each pattern comes with a bound on its work, which callers must check before they run it.
 
 import { backtrackingSteps } from './backtracking.ts'
 import { pcreSource } from './pcre-source.ts'
@@ -8,7 +8,10 @@ import { pcreSource } from './pcre-source.ts'
 export interface NativePattern {
   /** `undefined` if the pattern has no JavaScript equivalent. */
   readonly regex: RegExp | undefined
-  /** Returns the maximum number of steps for a subject of this length, in both JavaScript and PCRE. */
+  /**
+   * Returns an upper bound on the backtracking steps, in both JavaScript and PCRE, for an input of this length. It is
+   * `Infinity` if the pattern could not be compiled.
+   */
   readonly steps: (length: number) => number
 }
 
@@ -26,8 +29,8 @@ export function nativePattern(pattern: string, ignoresCase: boolean): NativePatt
 }
 
 function compile(pattern: string, ignoresCase: boolean): NativePattern {
-  // If the whole pattern ignores case and never turns that off, `(?i)` changes nothing. Remove it, because JavaScript
-  // has no inline flags.
+  // If the whole pattern ignores case and never turns that off with `(?-i)`, then `(?i)` changes nothing. Remove it,
+  // because `pcreSource`, which rewrites PCRE syntax for JavaScript, cannot translate it exactly in mid-pattern.
   const canDropInlineFlag = ignoresCase && !pattern.includes('(?-')
   const rewritten = pcreSource(canDropInlineFlag ? pattern.replaceAll('(?i)', '').replaceAll('(?i:', '(?:') : pattern)
   if (rewritten === undefined) return unsupported
@@ -41,6 +44,7 @@ function compile(pattern: string, ignoresCase: boolean): NativePattern {
       if (!stepsByLength.has(length)) stepsByLength.set(length, bound(length))
       return stepsByLength.get(length) as number
     }
+    // An inexact rewrite has substitutes for features that JavaScript lacks. It gives a bound, but would match wrongly.
     return { regex: rewritten.isExact ? regex : undefined, steps }
   } catch {
     return unsupported

@@ -1,5 +1,9 @@
--- Authenticates requests to the control socket with a bearer token. The master process reads the token and keeps its
--- hash in a Lua local, which no nginx variable can expose. Without a token file, every request is denied.
+-- Authenticates requests to the control socket, through which the controller pushes data to nginx, with a bearer token.
+-- The master process reads the token and keeps its hash in a Lua local, which no nginx variable can expose. Without a
+-- valid token file, no request is authenticated.
+--
+-- Controller processes are numbered from 1. The *owner* is the one whose pushes are accepted (see control.lua). During
+-- an upgrade nginx keeps running, so the outgoing owner may be from a release without tokens.
 
 local configuration = ngx.shared.configuration_data
 
@@ -7,7 +11,7 @@ local expected_hash
 
 local _M = {}
 
--- init phase: reads the token.
+-- init phase: reads the token, which must have at least 32 characters.
 function _M.load()
   local file = io.open(ngx.config.prefix() .. "control/token", "rb")
   local token = file and file:read("*l")
@@ -15,8 +19,8 @@ function _M.load()
     file:close()
   end
   expected_hash = token and #token >= 32 and ngx.sha1_bin("Bearer " .. token) or nil
-  -- "owner" is the number of the controller whose pushes are accepted (see control.lua). If it is already set when this
-  -- code first runs, that controller is from a release without tokens.
+  -- The shared dictionary survives reloads, so `add` succeeds only the first time that this nginx loads this module. If
+  -- an owner exists by then, it registered without a token.
   if configuration:add("authenticates", true) and configuration:get("owner") then
     configuration:set("has_tokenless_owner", true)
   end
@@ -28,7 +32,7 @@ local function respond(status, text)
   return ngx.exit(status)
 end
 
--- rewrite phase: answers 403 unless the request has the token.
+-- rewrite phase: lets a request with the token continue. Others get 403, except for GET /owner as described below.
 function _M.check()
   local var = ngx.var
   -- Do not use $http_authorization, which a snippet can redefine for all servers.

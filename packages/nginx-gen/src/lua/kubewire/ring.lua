@@ -1,6 +1,7 @@
 -- A consistent hash ring with the same placement as in ingress-nginx, so that a key reaches the same endpoint under
--- both. Each node has 160 points, each the CRC-32 of its name and the four bytes of the previous point. A key belongs
--- to the first point at or after its own CRC-32.
+-- both controllers. Each node (endpoint) has 160 points on the ring. A point is the CRC-32 of the node's `key` followed
+-- by the four bytes of its previous point, or of 0 for the first. A lookup key belongs to the node with the first point
+-- at or after the lookup key's CRC-32, wrapping around at the end.
 
 local bit = require("bit")
 local ffi = require("ffi")
@@ -14,6 +15,7 @@ _M.__index = _M
 
 local points_per_node = 160
 
+-- The standard CRC-32 lookup table (RFC 1952, section 8). ngx.crc32_long cannot continue a checksum, as points_of must.
 local crc_table = int32_array(256)
 for byte = 0, 255 do
   local crc = byte
@@ -23,7 +25,7 @@ for byte = 0, 255 do
   crc_table[byte] = crc
 end
 
--- Advances a CRC-32 by one byte.
+-- Advances a CRC-32 state by one input byte, which the caller has already XORed into the state's lowest byte.
 local function shift_out(crc)
   return bxor(crc_table[band(crc, 255)], rshift(crc, 8))
 end
@@ -32,8 +34,10 @@ end
 local function points_of(nodes)
   local points = int32_array(#nodes * points_per_node)
   for index, node in ipairs(nodes) do
+    -- A finished CRC-32 is the complement of its state, so `bnot` converts between the two.
     local state, point = bnot(crc32(node.key)), 0
     for at = (index - 1) * points_per_node, index * points_per_node - 1 do
+      -- Append the four bytes of the previous point, lowest first, and finish the checksum.
       point = bnot(shift_out(shift_out(shift_out(shift_out(bxor(state, point))))))
       points[at] = point
     end
@@ -41,8 +45,8 @@ local function points_of(nodes)
   return points
 end
 
--- Builds a ring from a list of tables that each have a `key`. Points are chained into buckets by their top bits,
--- because sorting them would stall the worker.
+-- Builds a ring from a non-empty list of tables that each have a `key`. Sorting the points would stall the worker, so
+-- they are put into buckets by their top `bits` bits, which gives one to two points per bucket on average.
 function _M.new(nodes)
   local count = #nodes * points_per_node
   local bits = math.floor(math.log(count) / math.log(2))
@@ -61,10 +65,12 @@ function _M:find(key)
   local points, links, last = self.points, self.links, 2 ^ self.bits - 1
   local hash = crc32(key)
   local bucket = rshift(hash, 32 - self.bits)
+  -- Take the smallest point at or after `hash` in its bucket, or else in the next bucket that has any point.
   while true do
     local best, best_point = nil, 2 ^ 32
     local link = self.heads[bucket]
     while link ~= 0 do
+      -- The modulo converts the stored signed integer to unsigned, like `hash`.
       local point = points[link - 1] % 2 ^ 32
       if point >= hash and point < best_point then
         best, best_point = link - 1, point

@@ -33,9 +33,10 @@ export interface UpstreamSettings {
   readonly fastcgiParams: readonly (readonly [name: string, value: string])[]
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// `access` is for `kubewire diff`, which previews a change: `harmless` cannot affect which clients are admitted, and
+// the other two values say whether the tool simulates that effect. `risk` is compared with `annotations-risk-level`,
+// `fallback` describes the default, and `tier` ranks usage from 1 (common) to 3 (rare).
 const backendProtocol = defineAnnotation({
   names: ['backend-protocol'],
   access: 'simulated',
@@ -105,6 +106,7 @@ const fastcgiParamsConfigMap = defineAnnotation({
 })
 
 const parameterName = /^[A-Za-z0-9.\-_]+$/
+// A value may have letters, digits, `-_/.` and nginx variables, written as `$name` or `${name}`.
 const parameterValue = textOf(/^(?:[A-Za-z0-9\-_/.]|\$(?=[a-z_])|\$\{[a-z_][a-z0-9_]*\})*$/, 'a parameter')
 
 function isValidParameterValue(value: string): boolean {
@@ -118,7 +120,9 @@ function isValidParameterValue(value: string): boolean {
 export const upstreaming: BuiltInFamily<UpstreamSettings> = {
   name: 'upstreaming',
   annotations: [backendProtocol, upstreamVhost, connectionProxyHeader, fastcgiIndex, fastcgiParamsConfigMap],
+  // Only the annotations that name one above have a Gateway API equivalent.
   gatewayApi: '',
+  // These annotations do not alter the upstream that Ingresses share, and add no access control or limit.
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => {
@@ -135,16 +139,19 @@ export const upstreaming: BuiltInFamily<UpstreamSettings> = {
   render: (value, { location, options }) => {
     // With Lua, all locations share one upstream, whose balancer picks the endpoint. Otherwise each backend has one.
     const upstream = hasLua(options) ? 'upstream_balancer' : '$proxy_upstream_name'
-    // `at` puts the directives in the location's `pass` section.
+    // A location is printed in named sections. `pass` is the one for the directives that hand the request over.
     const placed: Placed[] = [at('pass', ...renderPass(value, location.route.backend, upstream))]
-    // `perRoute` lets dynamic routing store the value in the routing table, so that changing it needs no reload.
+    // If Lua routes the host, `perRoute` keeps the value in shared memory, so that changing it needs no reload.
     if (value.host !== undefined) placed.push(requestHeader('Host', perRoute('route_vhost', interpolated(value.host))))
     if (value.connection !== undefined) placed.push(requestHeader('Connection', interpolated(value.connection)))
     return placed
   },
 }
 
-/** Returns the parameters in the ConfigMap, sorted by name. Returns none after an error, or for another protocol. */
+/**
+ * Returns the parameters in the ConfigMap, sorted by name. Returns none after an error, or if the protocol is not FCGI.
+ * `context.deny` makes the Ingress's paths return 503, and `context.refuse` rejects the whole Ingress.
+ */
 function readFastcgiParams(
   configMapName: string,
   protocol: BackendProtocol,
@@ -155,10 +162,11 @@ function readFastcgiParams(
     if (protocol === 'FCGI') context.deny(fastcgiParamsConfigMap, foreignObject('ConfigMap', name))
     return []
   }
-  // COMPAT: the ConfigMap is read and checked even if the protocol is not FCGI (fastcgi/main.go Parse).
+  // COMPAT: a ConfigMap in a permitted namespace is checked even if the protocol is not FCGI (fastcgi/main.go Parse).
   const configMap = context.snapshot.configMaps.get(name, namespace)
   if (configMap === undefined)
     context.deny(fastcgiParamsConfigMap, missingObject('ConfigMap', name, { namespace, name }))
+  // A value may refer to a named group of a regex path. Such groups are renamed in nginx.conf, so references are too.
   const entries = entriesWithCaptures(configMap?.data ?? {}, context)
   const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
   if (!areValid)

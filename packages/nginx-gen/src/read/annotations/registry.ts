@@ -1,6 +1,8 @@
-// The list of all built-in annotation families (groups of related annotations), which translation, rendering and the
-// offline tools iterate over. Within one section of a location, directives are written in the order of this list, so
-// redirects and access checks come before what they guard.
+// The list of all built-in annotation families. A family is a group of related annotations, such as all `cors-*` ones,
+// with the code that parses them and renders their nginx directives.
+//
+// The order of the list matters. An nginx location is printed in fixed sections, such as `access` and `rewrite`. If
+// several families add directives to one section, these appear in the order of the list.
 
 import type { Annotation, Family } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
@@ -29,7 +31,7 @@ import { sslRedirect } from './ssl-redirect.ts'
 import { tracing } from './tracing.ts'
 import { wwwRedirect } from './www-redirect.ts'
 
-/** All built-in families, including the extra information that the controller and the offline tools need. */
+/** All built-in families. Their type adds what only built-in ones must state, such as a Gateway API equivalent. */
 export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   canary,
   affinity,
@@ -58,7 +60,7 @@ export const builtInFamilies: readonly BuiltInFamily<unknown>[] = [
   tracing,
 ]
 
-/** All built-in annotation families, in the order in which their directives are rendered. */
+/** All built-in annotation families in rendering order, with the type that user-defined families also have. */
 export const families: readonly Family<unknown>[] = [...builtInFamilies]
 
 /** The definitions of all built-in annotations, for reference pages, linters and the admission webhook. */

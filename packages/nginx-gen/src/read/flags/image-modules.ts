@@ -1,5 +1,5 @@
-// Describes the optional nginx modules of the ingress-ts image. Offline tools cannot inspect a real nginx, so they
-// assume these.
+// Describes the optional nginx modules in the container image of ingress-ts, this project's Ingress controller. Tools
+// that render nginx.conf from manifests cannot inspect a real nginx, so they assume these modules.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { imageCoreRulesVersion } from '../../language/values/core-rules.ts'
@@ -14,20 +14,21 @@ export const imageModsecurity: { readonly [key in keyof ModsecurityFiles]: strin
 }
 
 /**
- * Returns the modules of the ingress-ts image that the objects enable, so that the rendered configuration loads no
- * others. GeoIP2 is never included, because the image has no database.
+ * Returns the modules of the ingress-ts image that any ConfigMap or Ingress enables, so that the rendered configuration
+ * loads no others. The controller's ConfigMap name and annotation prefix are not known here, so all of them count.
+ * GeoIP2 is never included, because the image has no MaxMind database.
  */
 export function imageModules({ configMaps, ingresses }: ClusterSnapshot): InstalledModules {
   const isOn = (text: string | undefined): boolean => flag.parse(String(text).trim()) === true
-  const isSet = (key: string): boolean => [...configMaps].some(({ data }) => isOn(data?.[key]))
+  const isEnabledInConfigMap = (key: string): boolean => [...configMaps].some(({ data }) => isOn(data?.[key]))
   const isAnnotated = [...ingresses].some(({ metadata }) =>
     Object.entries(metadata?.annotations ?? {}).some(
       ([key, text]) => key.endsWith('/enable-modsecurity') && isOn(text),
     ),
   )
   return {
-    brotli: isSet('enable-brotli'),
-    modsecurity: isAnnotated || isSet('enable-modsecurity') ? imageModsecurity : undefined,
+    brotli: isEnabledInConfigMap('enable-brotli'),
+    modsecurity: isAnnotated || isEnabledInConfigMap('enable-modsecurity') ? imageModsecurity : undefined,
     geoip2: undefined,
   }
 }

@@ -1,6 +1,8 @@
-// Builds a "denial": a synthetic Ingress that takes the place of a rejected one, if that one has access rules. It has
-// the same paths, and they return 503. Without it, requests could fall through to another Ingress that lacks those
-// rules. Used wherever an Ingress is rejected.
+// Builds a "denial": a synthetic Ingress that takes the place of a rejected one, if that one has access rules such as
+// authentication or an allow list. Without it, requests could fall through to another Ingress that lacks those rules.
+//
+// A denial has the paths of the rejected Ingress, and a marker. The code that builds nginx's locations finds the marker
+// with `denialIn`, and makes those paths return 503.
 
 import type { Ingress, IngressPath } from '@kubewire/kube-model'
 import { namedGroups } from '../../language/syntax/snippet.ts'
@@ -22,8 +24,8 @@ const marker: unique symbol = Symbol('denial')
  * The host-wide protection that a rejected Ingress had, which determines what else its denial blocks:
  *
  * - `client-certificates`: every request for the host gets 403.
- * - `server-snippet`: the snippet is replaced with one that returns 503. It takes effect only if it is the host's first
- *   `server-snippet`.
+ * - `server-snippet`: the snippet is replaced with one that returns 503. A host uses the `server-snippet` of only its
+ *   first Ingress that has one, so the replacement has no effect if another Ingress comes first.
  */
 export type HostGuard = 'client-certificates' | 'server-snippet'
 
@@ -42,10 +44,10 @@ type Context = Pick<ReadContext, 'settings'> & { readonly options: ControllerOpt
 /**
  * How closely a denial copies the rejected Ingress:
  *
- * - `whole` keeps the paths.
+ * - `whole` keeps the paths, and shortens only a regex that is unusable.
  * - `prefixes` shortens each regex to its literal prefix, in case nginx cannot compile it.
- * - `routed` also shortens them, and omits the host-wide protection, so that Lua can route the host without a server
- *   block of its own.
+ * - `routed` also shortens them, and omits the host-wide protection. The denial then adds no server block to
+ *   nginx.conf, because Lua can serve its paths from the routing table in shared memory.
  */
 type DenialMode = 'whole' | 'prefixes' | 'routed'
 
@@ -67,7 +69,7 @@ export function strictDenialOf(ingress: Ingress, context: Context, guard?: HostG
     : buildDenial(ingress, context, 'whole', guard ?? hostGuardOf(ingress, context))
 }
 
-/** Describes the responses that a denial causes, for use in messages. */
+/** Describes the responses that a denial is meant to cause, for use in messages. */
 export function effectOfDenial(denial: Ingress): string {
   const guard = denialIn(denial)?.hostGuard
   if (guard === undefined) return 'its paths get 503'
@@ -97,6 +99,7 @@ function controllerAnnotations({ metadata }: Ingress, { options }: Context): Rea
 export function hostGuardOf(ingress: Ingress, context: Context): HostGuard | undefined {
   const annotationValues = controllerAnnotations(ingress, context)
   if (annotationValues.has('auth-tls-secret')) return 'client-certificates'
+  // `restrictsAccess` is a regex that finds directives such as `deny`, `auth_basic` or `return 403`.
   const restrictsHost =
     context.settings['allow-snippet-annotations'] && restrictsAccess.test(annotationValues.get('server-snippet') ?? '')
   return restrictsHost ? 'server-snippet' : undefined
@@ -123,10 +126,12 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
   const rules = (ingress.spec?.rules ?? [])
     .filter(({ http: _, ...ruleWithoutPaths }) => isValid({ rules: [ruleWithoutPaths] }))
     .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath).filter(isValidPath) } }))
+  // `defaultBackend` is dropped, so that a denial forwards no request to it.
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
   // An Ingress may have been rejected for the number of its certificates, so the denial then has none.
   const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValid({ tls: [entry] }))
-  // None of the controller's annotations is kept, because any of them may have caused the rejection.
+  // Drop the controller's annotations, because any of them may have caused the rejection. Only `use-regex` is set
+  // again, so that the paths keep their meaning.
   const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
   const denial = {
     ...ingress,

@@ -1,5 +1,5 @@
 // Reads TLS Secrets and chooses the certificate for each host. Used when servers and Gateway listeners are built. A
-// host whose Secret is unusable gets the default certificate, and a problem is reported.
+// host whose Secret is unusable gets the controller's default certificate (`--default-ssl-certificate`).
 // Source: ingress-nginx 1.15 controller.go createServers (SSL part) and extractTLSSecretName.
 
 import { compareText, type ObjectRef, type Problem, refOf, type Secret } from '@kubewire/kube-model'
@@ -36,7 +36,10 @@ export function createCertificateStore(context: ReadContext): CertificateStore {
   }
 }
 
-/** Parses the certificate and key in a Secret, and checks that they belong together. */
+/**
+ * Parses the certificate and key in a Secret, and checks that they belong together. `options.keyMatches` replaces the
+ * built-in check.
+ */
 export function readPair(secret: Secret, options: Pick<ReadContext['options'], 'keyMatches'>): CertificateOrError {
   return secretReader(options.keyMatches ?? keyMatches)(secret)
 }
@@ -44,6 +47,7 @@ export function readPair(secret: Secret, options: Pick<ReadContext['options'], '
 /**
  * Returns the certificate for `host` from the first of `ingresses` that has a `tls` section, or `defaultCertificateId`
  * if that Ingress has no usable certificate for the host. Returns `undefined` if no Ingress has a `tls` section.
+ * Adds a warning to `problems` if the Ingress names a Secret for the host that is unusable or does not cover it.
  */
 export function certificateOf(
   host: string,
@@ -128,7 +132,7 @@ function secretFor(host: string, parsed: ParsedIngress, store: CertificateStore)
   return covering?.secretName
 }
 
-/** Maps each host to the Secret name of the first `tls` entry that lists it. */
+/** Maps each host to the Secret name in the first `tls` entry that lists it, or to `''` if that entry names none. */
 const listedSecrets = oncePerObject(
   (tls: readonly { readonly hosts?: readonly string[]; readonly secretName?: string }[]) => {
     const byHost = new Map<string, string>()
@@ -139,7 +143,10 @@ const listedSecrets = oncePerObject(
   },
 )
 
-/** Caches the parsed Secrets, separately for each function that checks keys. */
+/**
+ * Returns a cached `readSecret`. `oncePerObject` memoizes by the identity of its argument, so there is one cache for
+ * each function that checks keys, and in it one result for each Secret object.
+ */
 const secretReader = oncePerObject((matches: KeyMatcher) =>
   oncePerObject((secret: Secret) => readSecret(secret, matches)),
 )
