@@ -10,7 +10,8 @@ import { expand, type RequestState } from './variables.ts'
 /**
  * Returns the directive that serves the request, and the outcome.
  *
- * @param levels - the directives of `http`, the server and the locations, with the innermost last
+ * @param levels - the directives of each enclosing block, outermost first: `http`, the server, the locations, and any
+ * `if` block that applies
  * @param locationText - the path, regex or name of the selected location, without its modifier
  */
 export function contentOf(
@@ -36,7 +37,10 @@ export function contentOf(
   return { node: undefined, outcome: { kind: 'other', by: 'static files' } }
 }
 
-/** Returns the response headers that `add_header` and `more_set_headers` add for this status. */
+/**
+ * Returns the response headers that `add_header` and `more_set_headers` add. `status` filters only `add_header`; if it
+ * is `undefined` (unknown), every such directive applies.
+ */
 export function addedHeaders(
   levels: readonly (readonly SourceNode[])[],
   status: number | undefined,
@@ -60,6 +64,7 @@ export function addedHeaders(
 // Without `always`, `add_header` applies only to these statuses.
 const addHeaderStatuses: ReadonlySet<number> = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
 
+/** Applies each `Name: value` argument. An empty value removes the header. Options such as `-s 404` are ignored. */
 function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string }, state: RequestState): void {
   for (const arg of node.args) {
     const colon = arg.indexOf(':')
@@ -81,7 +86,7 @@ function proxyOutcome(
   const target = expand(rawTarget, state)
   // Splits `scheme://host/uri`, where the scheme and the URI are optional.
   const [, host = target, uri] = /^(?:[a-z]+:\/\/)?([^/]*)(\/.*)?$/s.exec(target) ?? []
-  // With Lua, `host` is one upstream for all backends, and this variable names the real backend.
+  // If Lua balances the requests, `host` is a placeholder upstream, and $proxy_upstream_name names the real backend.
   const upstreamName = state.values.get('proxy_upstream_name')
   const setHeader = pass.name === 'grpc_pass' ? 'grpc_set_header' : 'proxy_set_header'
   const headers: { [name: string]: string } = {}
@@ -99,8 +104,9 @@ function proxyOutcome(
   }
 }
 
-// Returns the request target that the backend gets. A URI in `proxy_pass` replaces the prefix that the location
-// matched. If `proxy_pass` contains variables, its URI is sent unchanged.
+// Returns the path and query that the backend gets. `uri` is the URI part of `proxy_pass`, if it has one. It replaces
+// the prefix that the location matched, or the whole path and query if `proxy_pass` contains variables. Without it, the
+// client's request target is sent as received, unless it was rewritten.
 function backendPath(
   uri: string | undefined,
   rawTarget: string,

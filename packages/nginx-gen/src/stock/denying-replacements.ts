@@ -1,6 +1,6 @@
-// Builds a replacement ("denial") for each Ingress that has access rules but would be dropped before translation. The
-// denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An Ingress
-// is dropped if it is malformed, has an invalid host or path, or has a mistyped class. Called by read-input.ts.
+// Builds a replacement ("denial") for an Ingress that may have access rules but would be dropped before translation.
+// The denial rejects the requests for the same paths, which could otherwise reach another, unprotected Ingress. An
+// Ingress is dropped if it is malformed, has an invalid host or path, or has a mistyped class. Called by read-input.ts.
 
 import { groupBy, type Ingress, type IngressPath, isOneEditAway, keyOf, type Problem } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -13,7 +13,7 @@ import { type Salvaged, type SalvagedRule, salvageIngress } from './salvage-ingr
 
 type Context = Pick<ReadContext, 'snapshot' | 'options' | 'settings'>
 
-/** A denial and the problem that made it necessary. The denial replaces the dropped Ingress of the same name. */
+/** A denial and the problem that made it necessary. The denial has the dropped Ingress's name, if that is free. */
 export interface Replacement {
   readonly denial: Ingress
   readonly problem: Problem
@@ -81,7 +81,8 @@ function isInvalidClassField(field: string, ingress: Ingress, ownClassName: stri
   if (!/^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/.test(field)) return true
   // An Ingress with a uid has already been stored by an API server.
   if (ingress.metadata?.uid) return false
-  // The field must not contradict the class annotation, which `classOf` returns if there is no field.
+  // On creation, an API server rejects a field that contradicts the class annotation. That matters here only if the
+  // annotation names this controller's class. With an empty `spec`, `classOf` returns the annotation.
   const annotatedClass = classOf({ ...ingress, spec: {} })
   return annotatedClass === ownClassName && field !== ownClassName
 }
@@ -119,8 +120,8 @@ function indexServed(served: readonly Ingress[]): ServedIngresses {
 }
 
 /**
- * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, or if
- * all its annotations were readable and none is an access rule.
+ * Builds the denial from what could be recovered of an Ingress. Returns `undefined` if there is no host to deny, if it
+ * is a canary, or if all its annotations were readable and none is an access rule.
  */
 function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context): Ingress | undefined {
   const { options } = context
@@ -138,8 +139,8 @@ function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context
   const pathDenial = denialOf(withOwnClass, context)
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
-  // If some annotations or paths are unknown, block the hosts entirely. The mode `client-certificates` answers every
-  // request with 403. Unlike the mode `server-snippet`, it works regardless of the host's other Ingresses.
+  // If some annotations or paths are unknown, block the hosts entirely. `client-certificates` selects the denial used
+  // for hosts that require client certificates, because it answers every request for the host with 403.
   return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
 }
 
@@ -158,8 +159,9 @@ function rulesToDeny({ ingress, rules }: Salvaged, served: ServedIngresses, cont
 }
 
 /**
- * Returns the rules to deny when the host or class of an Ingress is uncertain. They cover only hosts that are already
- * served, and skip the paths that a served Ingress defines. Unknown `paths` give a rule without paths.
+ * Returns the rules to deny when the host or class of an Ingress is uncertain. Hosts that no served Ingress matches are
+ * skipped, because nothing can be exposed there. Paths that a served Ingress defines are skipped so that a guess does
+ * not block them. Unknown `paths` give a rule without paths, for which `denialFor` blocks the whole host.
  */
 function guessedRules({ hosts = [], paths }: SalvagedRule, { byHost }: ServedIngresses): readonly DeniedRule[] {
   return [...new Set(hosts)].flatMap((host) => {

@@ -30,6 +30,7 @@ export function wantedBy(cluster: SimulatedCluster): Running {
  */
 export function accept(cluster: SimulatedCluster): ReturnType<ReturnType<typeof checkpoint>> {
   const pipeline = cluster.updated()
+  // `commit` records a table's current values as delivered to nginx.
   for (const table of [...Object.values(pipeline.outputs.data), pipeline.outputs.files]) table.commit()
   // `checkpoint` notes the current state, and the function that it returns marks that state as accepted.
   return checkpoint(pipeline)()
@@ -48,7 +49,7 @@ export function problemsOf(cluster: SimulatedCluster): readonly string[] {
 export function hostsIn({ nginx }: Running): readonly string[] {
   return (
     Object.keys(nginx?.data.routes ?? {})
-      // Keys that start with a capital or `_` are not Ingress hosts.
+      // Skip the catch-all host `_`, and the keys that start with a capital, which hold Gateway API or shared data.
       .filter((key) => /^[a-z*]/.test(key))
       .sort()
   )
@@ -60,6 +61,7 @@ export function hostsIn({ nginx }: Running): readonly string[] {
  */
 export function answerOf({ nginx }: Running, host: string, uri = '/'): string {
   const match = matchRoute(lookupIn(nginx?.data.routes ?? {}), { host, uri, args: '', variable: () => '' })
+  // A match of kind `class` is a route, which is served by the named location `match.class`.
   if (match.kind !== 'class') return match.kind
   // The text of the route's named location, up to the next one.
   const body = nginx?.text.split(`location ${match.class} {`)[1]?.split('location @')[0] ?? ''
@@ -76,6 +78,7 @@ export function withFullTranslation(cluster: SimulatedCluster): readonly [object
   const pipeline = cluster.updated()
   const { value: model, problems } = translateCluster(cluster.snapshot(), pipeline.options.options)
   const { baseConfig, outputs } = pipeline
+  // Only the file's name is needed, so its fallback content is empty.
   const defaultCertificate = `/files/${defaultCertificateFile(model, '').name}`
   const whole = renderRouted(model, { filesDir: '/files', defaultCertificate })
   // Ignores `NGX_BACKEND`: the pipeline reports a missing Service for every Ingress that uses it, and the full
@@ -96,6 +99,7 @@ export function withFullTranslation(cluster: SimulatedCluster): readonly [object
     {
       data: dynamicData(model, (name) => cluster.addresses.get(name) ?? [], whole.table),
       classes: whole.classes,
+      // The pipeline identifies a configuration without classes by its whole text rather than by a hash.
       baseConfigId: whole.classes.length > 0 ? whole.frame : printConfig(whole.tree),
       problems: printed(problems),
       model: comparable(model),

@@ -1,7 +1,9 @@
-// The pipeline stages that give each backend its endpoints, so that an EndpointSlice change recomputes only that
-// backend. base-config-stages.ts adds them. A *stage* is one step of the computation, and a *cell* is its run for one
-// key. A cell runs again when something that it read changes; see ../graph/graph.ts. Stages pass values to each other
-// in tables, most of which are in `outputs`. A table with a single value stores it under the key `''`.
+// The stages of the pipeline (the incremental translation of cluster objects into nginx configuration) that give each
+// backend its endpoints, so that an EndpointSlice change recomputes only the backends of that Service.
+//
+// A *stage* is a function that runs once for each key, such as a backend name. One such run is a *cell*. A cell runs
+// again when something that it read changes, or when its key is added to the stage's `dirty` set. Stages pass values to
+// each other in tables, most of which are in `outputs`. A table with a single value stores it under the key `''`.
 
 import { deepEqual, type Problem } from '@kubewire/kube-model'
 import { backendTexts, externalNames, forbiddenAddresses } from '../../generate/shared-memory/backends.ts'
@@ -20,7 +22,8 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
   readonly streams: PipelineTable<Model['stream']>
 } {
   const streams = graph.table<Model['stream']>({ isEqual: deepEqual })
-  // Translates the Services that flags name: the default backend, and those in the TCP and UDP ConfigMaps.
+  // Translates the Services that command-line flags select: the default backend, and those in the TCP and UDP
+  // ConfigMaps. `slicesOf` looks up the EndpointSlices of a Service.
   const flagStage = graph.stage('flag-services', () => {
     const { context, slicesOf } = settings()
     const problems: Problem[] = []
@@ -39,13 +42,15 @@ export function addBackendStages({ graph, outputs, settings }: StageParts): {
     if (definitions.length === 0) return
     const { context, slicesOf, resolve, model } = settings()
     const definition = definitions.reduce((best, next) => (takesPrecedence(next, best) ? next : best))
+    // `hasEndpoints` means that the stage that defined the backend has already looked up its endpoints.
     const backend = definition.hasEndpoints ? definition.backend : withEndpoints(definition.backend, context, slicesOf)
     outputs.backends.put(name, backend)
     outputs.putDiagnostics(diagnoseEndpoints(backend, definition.origin?.key, context, resolve))
     // `data.backends` is the text that nginx's Lua balancer reads from shared memory.
     for (const [key, text] of Object.entries(backendTexts([backend], resolve, model.options)))
       outputs.data.backends.put(key, text)
-    // Report the targets of an ExternalName Service that are addresses which backends may not use.
+    // Warn if an ExternalName Service points to an address that is not allowed as a destination. `backend.endpoints`
+    // may already omit that target, so `externalTargets` supplies it. `resolve` returns the addresses of a DNS name.
     outputs.putProblems(
       forbiddenAddresses({ ...backend, endpoints: externalTargets(backend, context) }, resolve, model.options),
     )

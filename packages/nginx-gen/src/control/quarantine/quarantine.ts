@@ -1,6 +1,6 @@
 // The quarantine: the Ingresses, ConfigMap values and Gateway API resources that nginx has rejected, each with the
-// reason, and the last good versions that are served instead. The synchronizer adds entries, and the pipeline skips
-// what is listed here, so that one invalid object cannot block all others.
+// reason, and the last good versions that are served instead. The code that applies configurations to nginx adds the
+// entries. What is listed here is left out of later configurations, so that one invalid object cannot block all others.
 //
 // The *pipeline* translates cluster objects into configuration incrementally. Its `Graph` tracks the dependencies:
 // `read(name)` records that the current computation uses an input, `invalidate(name)` makes all such computations run
@@ -17,9 +17,9 @@ import type { NamedExtension } from './state-options.ts'
 
 /**
  * The versions of an Ingress that can be translated, in order of preference. `wanted` is the one in the cluster, and
- * `last-good` the last one that nginx accepted. A `denial` makes the Ingress's paths answer 503 (see
- * read/translate/denial.ts). A `prefix-denial` also shortens each regex path to its literal prefix, in case nginx
- * cannot compile it.
+ * `last-good` the last one that nginx accepted. A `denial` is a substitute that answers 503 on the same paths, so that
+ * requests for a protected path cannot reach another Ingress. A `prefix-denial` is a denial that shortens each regex
+ * path to its literal prefix, in case nginx cannot compile the regex.
  */
 export type IngressVersion = 'wanted' | 'last-good' | 'denial' | 'prefix-denial'
 
@@ -55,7 +55,7 @@ type OfKind<K extends Quarantined['kind']> = Extract<Quarantined, { kind: K }>
 
 /** Stores the entries and the last good versions. When an entry changes, the pipeline recomputes what depends on it. */
 export class Quarantine {
-  /** The versions that nginx last accepted. */
+  /** The versions to fall back to. Except for `pairs`, they are the last ones that nginx accepted. */
   readonly lastGood: {
     readonly ingresses: Map<string, Ingress>
     /**
@@ -64,7 +64,7 @@ export class Quarantine {
     readonly pairs: Map<string, Secret>
     /** The data of the main ConfigMap. */
     settings: SettingTexts
-    /** The module that `--extension` names. */
+    /** The user's plug-in module, which the controller loads from the path in its `--extension` flag. */
     extension: NamedExtension | undefined
   } = { ingresses: new Map(), pairs: new Map(), settings: {}, extension: undefined }
   /** The entries by `<kind> <key>`. For a content, that string also names the input that the graph tracks. */
@@ -101,7 +101,9 @@ export class Quarantine {
   }
 
   /**
-   * Returns the entry of an Ingress. If the Ingress or one of its inputs has changed, the entry is released instead.
+   * Returns the entry of an Ingress, unless the Ingress was deleted or changed, or `hasSameInputs` reports a change to
+   * its neighbours or the objects that it refers to. The entry is then deleted. `onChange` is not called, because the
+   * caller is already recomputing this Ingress.
    */
   ofIngress(
     key: string,
@@ -117,8 +119,8 @@ export class Quarantine {
   }
 
   /**
-   * Returns why nginx rejected a content, or `undefined` if it is not quarantined. An entry that was tested with other
-   * settings is released. The call also marks the content as in use.
+   * Returns why nginx rejected the regex, Secret or ConfigMap with the key `content`, or `undefined` if it is not
+   * quarantined. An entry that was tested with other settings is released. The call also marks the content as in use.
    */
   reasonOf(content: string, settings: SettingTexts): string | undefined {
     this.#graph.read(`content ${content}`)
@@ -141,7 +143,7 @@ export class Quarantine {
 
   /**
    * Releases all Ingresses and settings if the main ConfigMap has changed, because it may now define something that
-   * they lacked.
+   * they need, such as an nginx variable.
    */
   noteSettings(data: SettingTexts | undefined): void {
     if (deepEqual(data, this.#settings)) return
@@ -180,6 +182,7 @@ export class Quarantine {
     const mayRestrictAccess = forbidden.some(
       ([name, text]) => /\/(?:auth|modsecurity)-snippet$/.test(name) || restrictsAccess.test(text),
     )
+    // Serving the Ingress without such a snippet could admit clients that it is meant to reject.
     if (mayRestrictAccess) return undefined
     const kept = Object.fromEntries(annotations.filter((annotation) => !forbidden.includes(annotation)))
     return { ...lastGoodVersion, metadata: { ...lastGoodVersion.metadata, annotations: kept } }

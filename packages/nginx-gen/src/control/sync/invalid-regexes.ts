@@ -1,5 +1,5 @@
-// Decides what the synchronizer quarantines (leaves out of the configuration) when the running nginx cannot compile a
-// regex. For an Ingress path, that is the whole Ingress. For a Gateway API route, it is only the regex.
+// Decides what to quarantine (leave out of the configuration) when the running nginx cannot compile a regex. For an
+// Ingress path, that is the whole Ingress. For a Gateway API route, it is only the regex.
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
@@ -8,8 +8,10 @@ import type { PatternCompiler } from '../quarantine/state-options.ts'
 import type { RetestableEntry } from './retries.ts'
 
 /**
- * Returns a quarantine entry for each use of an invalid regex. An entry is released once its regex compiles.
+ * Returns the quarantine entries for the uses of invalid regexes. Each entry has a `retest` function, with which the
+ * caller can later check whether nginx still rejects the regex.
  *
+ * @param pipeline - the translation of the cluster's objects, which records where each regex is used
  * @param errors - nginx's error message for each invalid regex
  */
 export function entriesOfInvalidRegexes(
@@ -30,6 +32,7 @@ export function entriesOfInvalidRegexes(
   })
 }
 
+/** Returns a check that compiles the regex again. It resolves to nginx's error, or to `undefined` on success. */
 function retestOfRegex(compiler: PatternCompiler, pattern: string): ConfigCheck {
   return async () => {
     const errors = await compiler.refusedPatterns([pattern])

@@ -35,9 +35,8 @@ export interface RenderModel {
    */
   readonly hoists: boolean
   /**
-   * How much of the configuration is moved into Lua (see read/flags/form.ts). This file sets the form for hosts with
-   * their own server block. Dynamic routing replaces it with `routed` or `route-data` to render the named locations
-   * that the hosts in the Lua routing table share.
+   * How much of the configuration is moved into Lua. `renderModelOf` sets `without-lua` or `server-blocks`, in which
+   * each host has a server block. Code that renders locations for the Lua router overrides the field.
    */
   readonly form: ConfigForm
   /** The location defaults that are written in the `http` block. */
@@ -75,12 +74,12 @@ export interface RenderedSettings {
   readonly http: readonly ConfigNode[]
 }
 
-/** The slots (sections of a location) whose directives nginx inherits from `http`. */
+/** The sections of a generated location ("slots") whose directives can be written in `http` and inherited. */
 const inheritedSlots: ReadonlySet<string> = new Set(['body', 'proxy', 'response', 'after-pass'])
 
 /**
- * Computes the values that all locations share. The caches of `previous` are reused if the options, settings and paths
- * are unchanged. For `hoists`, see `RenderModel`.
+ * Computes the values that all locations share. The caches of `previous` may be reused if the options, settings and
+ * paths are unchanged. If `hoists` is true, the default directives of locations are written once in `http`.
  */
 export function renderModelOf(
   model: Model,
@@ -128,8 +127,8 @@ function reusableCaches(
 ): Pick<RenderModel, 'rendered' | 'servers'> {
   // Without Lua, a location's directives depend on the endpoints of its backend, so most cached results may be stale.
   if (!hasLua(model.options)) return { rendered: new WeakMap(), servers: unchangedServers(previous, model, backends) }
-  // The annotations that an extension adds (`extraFamilies`) may depend on parts of a location that the cache key does
-  // not cover, so that cache is dropped if there are any.
+  // `extraFamilies` are the annotations that a user's plug-in (an extension) adds. Their directives may depend on parts
+  // of a location that the key of `rendered` does not cover, so that cache is dropped if there are any.
   const rendered = model.options.extraFamilies.length === 0 ? previous.rendered : new WeakMap()
   return { rendered, servers: previous.servers }
 }
@@ -144,11 +143,11 @@ function unchangedServers(
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
   const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
-  // Thousands of locations share a few `features` objects, so `isSameFeatures(a)(b)` memoizes each pair. The two
-  // functions after it then give `deepEqual` the old value of the field that they have already compared.
+  // Thousands of locations share a few `features` objects, so the result for each pair is memoized.
   const isSameFeatures = oncePerObject((current: FeatureValues) =>
     oncePerObject((old: FeatureValues) => deepEqual(old, current)),
   )
+  // These two compare one field separately, then overwrite it with the old value so that `deepEqual` checks the rest.
   const isSameLocation = (current: Location, old: Location | undefined): boolean =>
     old !== undefined &&
     isSameFeatures(current.features)(old.features) &&
@@ -164,6 +163,7 @@ function unchangedServers(
     if (old === undefined) continue
     if (old !== server && !isSameServer(server, old)) continue
     const rendered = previous.servers.get(old)
+    // A backend's `alternatives` are the names of its canary backends.
     const hasSameBackends = server.locations.every(
       ({ route: { backend } }) =>
         isSameBackend(backend) && (backends.get(backend)?.alternatives ?? []).every(isSameBackend),
@@ -175,7 +175,7 @@ function unchangedServers(
 
 function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigPaths): boolean {
   const globalInputs = (compared: Model, configPaths: ConfigPaths): unknown => [
-    // The dictionary sizes change with the amount of data, but no server or location depends on them.
+    // The `lua_shared_dict` sizes change with the amount of data, but no server or location depends on them.
     { ...configPaths, sharedDicts: undefined },
     compared.options,
     compared.settings,
@@ -184,8 +184,8 @@ function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigP
     // Whether an Ingress has changed the default server's TLS settings, so that every server needs its own.
     hasTenantDefaultContext(compared),
   ]
-  // Without Lua, servers are compared by value, which is unreliable if an extension has stored arbitrary values in
-  // them.
+  // Without Lua, `unchangedServers` compares servers with `deepEqual`. That is unreliable for the arbitrary values that
+  // an extension may store in `features`, so nothing is reused then.
   const isComparable = hasLua(model.options) || model.options.extraFamilies.length === 0
   return isComparable && deepEqual(globalInputs(previous.model, previous.paths), globalInputs(model, paths))
 }

@@ -19,8 +19,8 @@ import { redirectsAfterAccessCheck } from './target-features.ts'
 
 /**
  * Returns the action for one target (weighted backend) of a rule, or `undefined` if requests are forwarded unchanged.
- * Of the target, `features` are its parsed annotations, and `isExempt` says that it skips an access rule because it
- * only answers ACME challenges.
+ * `features` holds the Ingress-style settings that apply to the target, such as source ranges. `isExempt` is true if
+ * the target is exempt from access rules because it only answers ACME challenges.
  */
 export function actionOf(
   rule: ResolvedRule,
@@ -31,9 +31,10 @@ export function actionOf(
   // A target with a `failure`, such as a missing Service, answers an error. gRPC clients interpret 503 as UNAVAILABLE.
   if (failure !== undefined) return { status: isGrpc ? 503 : 500 }
   const { redirect, rewrite, cors, externalAuth } = filters
-  // Both filters can replace the path, and the action stores that apart from the rest of a redirect.
+  // A RequestRedirect or a URLRewrite filter can replace the path. The action's `path` field serves both.
   const { path, ...redirectWithoutPath } = redirect ?? rewrite ?? {}
-  // If a redirect filter precedes the ExternalAuth filter, the request is redirected without authentication.
+  // `before` has the filters that precede the ExternalAuth filter in the rule. If a redirect is among them, the request
+  // is redirected without authentication.
   const authenticates = externalAuth !== undefined && externalAuth.before?.redirect === undefined
   const hasTimeout = (rule.requestTimeoutMs ?? rule.backendTimeoutMs) !== undefined
   const action: ActionEntry = {
@@ -53,10 +54,11 @@ export function actionOf(
     retries: rule.retry?.attempts ?? (hasTimeout ? 2 : undefined),
     endsOnTimeout: (hasTimeout && rule.retry === undefined) || undefined,
     auth: authenticates ? authOf(externalAuth, managedHeaders, settings) : undefined,
-    // Lua then accepts only the requests that an ACME server sends.
+    // For an exempt target, Lua accepts only requests that look like ACME challenges.
     isChallenge: isExempt || undefined,
   }
   const isEmpty = Object.values(action).every((value) => value === undefined)
+  // `isHttp2` only tells Lua how to apply `path`, so it does not make an action necessary.
   return isEmpty ? undefined : { ...action, isHttp2: backend?.isHttp2 }
 }
 
@@ -82,10 +84,11 @@ function authOf(
 ): AuthEntry {
   // `before` has the effects of the filters that precede the ExternalAuth filter in the rule.
   const { requestHeaders: changes = [], rewrite } = before ?? {}
-  // A route must not be able to choose the client address that its Gateway's source ranges check. A change to a header
-  // that carries this address, and every later change, is therefore applied after the access checks.
+  // A route could bypass its Gateway's source ranges by changing a header that carries the client address, such as
+  // `X-Forwarded-For`. The first such change and all later ones are therefore applied after the access checks.
   const addressHeaders = [settings['forwarded-for-header'], settings['forwarded-for-proxy-protocol-header']]
   const addressVariables = addressHeaders.map(headerVariable)
+  // Headers are compared by their nginx variables. `headerVariable` includes the `$`, and `valueVariable` does not.
   const firstAddressChange = changes.findIndex(({ name }) =>
     addressVariables.includes(`$${valueVariable(name, managedHeaders)}`),
   )
@@ -130,6 +133,7 @@ function secondsOf(ms: number | undefined): number | undefined {
  * its trailing slash.
  */
 function pathOf({ replaceFullPath, replacePrefixMatch = '' }: NonNullable<UrlRewrite['path']>): ActionEntry['path'] {
+  // `escapePath` turns an existing escape such as `%20` into `%2520`, which the first replacement undoes.
   const escaped = escapePath(replaceFullPath ?? replacePrefixMatch)
     .replaceAll(/%25(?=[0-9a-f]{2})/gi, '%')
     .replace(/^\/?/, '/')
@@ -149,8 +153,8 @@ function corsOf({
 }: CorsFilter): CorsEntry {
   // Browsers omit the default port from the Origin header.
   const origins = allowOrigins.map((origin) => origin.toLowerCase().replace(/^(http:.*):80$|^(https:.*):443$/, '$1$2'))
-  // Browsers take `*` literally in a request with credentials, so the response echoes the requested methods or headers
-  // instead.
+  // Browsers take `*` literally in a request with credentials. For `*`, the response therefore repeats the request
+  // header named by `echoes`. `exposeHeaders` has nothing to repeat, so it drops `*` if credentials are allowed.
   const listOrEcho = (list: readonly string[], echoes: string): string | Echo =>
     list.join() === '*' ? { echoes } : list.join(', ')
   return {

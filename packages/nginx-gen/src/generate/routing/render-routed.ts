@@ -1,6 +1,6 @@
-// Renders a whole model with dynamic routing, as nginx.conf plus a routing table. `renderConfig` renders the same
-// settings as one server block per host. Used by the simulator and by library users; ingress-ts renders the same form
-// incrementally in its pipeline.
+// Renders a whole model (the translated Ingresses and settings) with dynamic routing: Lua looks each request up in a
+// routing table, so that most route changes need no reload. The result is nginx.conf plus that table. The simulator
+// and library users call this; the ingress-ts controller produces the same output incrementally.
 //
 // nginx.conf contains only what Lua cannot do: the global settings, one server for all hosts in the table, a named
 // location for each distinct set of settings (a "settings class"), and the servers of hosts that need their own block.
@@ -23,7 +23,8 @@ export interface RoutedConfig {
   /** The sorted names of the settings classes that the routes use. */
   readonly classes: readonly string[]
   /**
-   * The names of all settings classes in the tree: those in use, and some that are kept from earlier configurations.
+   * The names of all settings classes in the tree: those in use, and some that are kept from earlier configurations so
+   * that a route can return to them without a reload.
    */
   readonly rendered: readonly string[]
   readonly table: RouteTable
@@ -37,7 +38,8 @@ export interface RoutedRenderer {
    *
    * @param keep - the names of the settings classes in the running nginx.conf; a limited number of them stay in the
    * result even if no route uses them
-   * @param entered - the names in `keep` that the running routing table still refers to; these always stay
+   * @param entered - the names in `keep` that the running routing table still refers to; the limit does not apply to
+   * these. If no route of `model` uses a class, nothing is kept.
    */
   render(
     model: Model,
@@ -86,6 +88,7 @@ export function renderRouted(model: Model, paths: Partial<ConfigPaths> = {}): Ro
  * routing.
  */
 export function readFrame(text: string): { readonly frame: string; readonly classes: readonly string[] } | undefined {
+  // The renderer writes this comment into nginx.conf to record the hash.
   const baseConfig = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
   if (baseConfig === undefined) return undefined
   const classes = [...text.matchAll(/^ *location (@class-[0-9a-f]+) \{$/gm)].map(([, name = '']) => name)

@@ -8,7 +8,7 @@ export interface DerElement {
   readonly bytes: Uint8Array
 }
 
-/** Parses consecutive DER elements. Throws a RangeError if one is truncated. */
+/** Parses consecutive DER elements. Throws a RangeError if one is truncated or has an unsupported length encoding. */
 export function readElements(bytes: Uint8Array): DerElement[] {
   const elements: DerElement[] = []
   for (let offset = 0; offset < bytes.length; ) {
@@ -33,7 +33,7 @@ export function readOid(element: DerElement | undefined): string {
     // Each number is in base 128, and a set top bit means that more bytes follow.
     value = value * 128 + (byte & 0x7f)
     if (byte & 0x80) continue
-    // The first number encodes two components, as 40 * first + second.
+    // The first number encodes two components, as 40 * first + second, where the first is 0, 1 or 2.
     if (parts.length === 0) {
       const first = Math.min(Math.floor(value / 40), 2)
       parts.push(first, value - 40 * first)
@@ -67,6 +67,7 @@ const indefiniteLength = 0x80
 
 /** Returns the offsets of the content of the element that begins at `offset`. */
 function readHeader(bytes: Uint8Array, offset: number): { readonly start: number; readonly end: number } {
+  // The length follows the one-byte tag. A missing length byte is treated as indefinite, so that it is rejected below.
   const lengthByte = bytes[offset + 1] ?? indefiniteLength
   // If the top bit is set, the other bits count the length bytes that follow. Otherwise the byte is the length.
   const isLongForm = (lengthByte & 0x80) !== 0
@@ -74,6 +75,7 @@ function readHeader(bytes: Uint8Array, offset: number): { readonly start: number
   let length = isLongForm ? 0 : lengthByte
   for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0)
   const start = offset + 2 + lengthBytes
+  // Four length bytes describe up to 4 GiB, which is more than any certificate or key needs.
   const hasValidLength = lengthByte !== indefiniteLength && lengthBytes <= 4
   if (!hasValidLength || start + length > bytes.length) throw new RangeError('DER element is cut off')
   return { start, end: start + length }

@@ -1,6 +1,6 @@
-// The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. Each parser
-// validates the same text that is used afterwards. ingress-nginx differs: it removes spaces before validating, but then
-// uses the value with them.
+// The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. A space is
+// validated like any other character. ingress-nginx differs: it removes spaces before validating, but then uses the
+// value with them.
 // Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the character classes.
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'
@@ -21,7 +21,7 @@ export interface ValueParser<T> {
    * A more lenient parser that replaces this one for ConfigMap keys, and with `--enable-annotation-validation=false`.
    */
   readonly unvalidated?: ValueParser<T>
-  /** Whether line breaks and tabs count as spaces, for example between the items of a list. */
+  /** Whether line breaks and tabs count as spaces, as between list items. Without validation, they always do. */
   readonly foldsLines?: boolean
 }
 
@@ -72,6 +72,7 @@ export const anyLine: ValueParser<string> = textOf(/^/, 'text on one line')
  * directive or open a block, or has a control character in an argument.
  */
 export function argumentsOf(text: string): readonly string[] | undefined {
+  // A `simple` statement ends with `;` rather than opening a block.
   // `next` is the offset after the statement. It is past `text` only if the appended `;` is what ended the statement.
   const { kind, words, next } = lexStatement(`${text};`, 0)
   const isOneStatement = kind === 'simple' && next > text.length
@@ -108,7 +109,7 @@ export function validatedText(
   return { ...textOf(pattern, expected), unvalidated }
 }
 
-/** Accepts the booleans that Go's `strconv.ParseBool` accepts. */
+/** Accepts the same booleans as ingress-nginx, which parses them with Go's `strconv.ParseBool`. */
 export const flag: ValueParser<boolean> = {
   expected: 'true or false',
   parse: (text) => {
@@ -119,7 +120,7 @@ export const flag: ValueParser<boolean> = {
 
 const maxInt32 = 0x7fffffff
 
-/** Accepts a 32-bit integer with an optional sign. */
+/** Accepts an integer from `-maxInt32` to `maxInt32`, with an optional sign. */
 export const integer: ValueParser<number> = {
   expected: 'a whole number',
   parse: (text) => {
@@ -146,10 +147,10 @@ export const size: ValueParser<string> = {
 }
 
 /**
- * Accepts a body size.
+ * Accepts a limit for the size of a request body, such as `8m`.
  *
- * COMPAT: ingress-nginx accepts a size that ends in `b` but does not write it, so nginx's default of `1m` applies
- * (template isValidByteSize).
+ * COMPAT: a size that ends in `b` gives `1m`. ingress-nginx accepts such a size but leaves it out of nginx.conf, so
+ * nginx's default applies (`isValidByteSize` in its template).
  */
 export const bodySize: ValueParser<string> = {
   expected: size.expected,
@@ -229,7 +230,7 @@ export const basicWithSpace: ValueParser<string> = validatedText(
   'letters, digits, spaces and / - . _ ~ :',
 )
 
-/** Accepts a URL without nginx variables. */
+/** Accepts the characters of a URL without nginx variables. It does not check the structure of the URL. */
 export const url: ValueParser<string> = validatedText(/^[/\-._~a-zA-Z0-9:,?&=]*$/, 'a URL', argument)
 
 /** Accepts a URL that may contain nginx variables. */
@@ -245,7 +246,7 @@ export const pathWithCaptures: ValueParser<string> = validatedText(
   argument,
 )
 
-/** Accepts a host name that may contain nginx variables, as `$name` or `${name}`. */
+/** Accepts non-empty text with the characters of `regexText`, which covers host names with `$name` or `${name}`. */
 export const hostWithVariables: ValueParser<string> = validatedText(
   /^[-._~a-zA-Z0-9:/^$[\](){}*+?|&=\\]+$/,
   'a host name, nginx variables allowed',

@@ -4,13 +4,16 @@
 local averages = ngx.shared.balancer_ewma
 local updated_at = ngx.shared.balancer_ewma_last_touched_at
 
+-- The time constant of the exponential decay: an average loses about 63% of its weight in this time.
 local decay_seconds = 10
--- Averages expire after this time. They have decayed to zero by then, and the endpoint may be gone.
+-- Averages expire after this time. They have decayed to almost zero by then, and the endpoint may be gone.
 local keep_seconds = 30 * decay_seconds
 
 local _M = {}
 _M.__index = _M
 
+-- Creates the balancer of one backend. `peers` are its endpoints, each with "address:port" as `key`. `data` is the
+-- backend's configuration, and `old` is the balancer that this one replaces, if any.
 function _M.new(peers, data, old)
   local self = setmetatable({ peers = peers, prefix = data.name .. " " }, _M)
   if old then
@@ -19,7 +22,7 @@ function _M.new(peers, data, old)
   return self
 end
 
--- Starts new endpoints at the mean of the existing ones, so that they are not flooded.
+-- Starts new endpoints at the mean of the existing ones, because a score of 0 would attract too many requests.
 function _M:start_at_mean(old)
   local sum, count = 0, 0
   local is_old = {}
@@ -41,6 +44,7 @@ function _M:start_at_mean(old)
   end
 end
 
+-- Returns the endpoint's average, decayed by the time since its last update. Lower is better.
 function _M:score(peer)
   local average = averages:get(self.prefix .. peer.key)
   if not average then
@@ -50,6 +54,8 @@ function _M:score(peer)
   return average * math.exp(-age / decay_seconds)
 end
 
+-- Picks an endpoint. `failed` is nil or the set of endpoint keys that have failed for this request. Those endpoints are
+-- skipped, unless no other is left.
 function _M:pick(failed)
   local candidates = self.peers
   if failed then
@@ -68,6 +74,7 @@ function _M:pick(failed)
     return candidates[1]
   end
   local first = math.random(count)
+  -- Draw from the remaining endpoints, so that the two differ.
   local second = math.random(count - 1)
   if second >= first then
     second = second + 1
@@ -76,7 +83,8 @@ function _M:pick(failed)
   return self:score(b) < self:score(a) and b or a
 end
 
--- log phase: adds the duration of the last attempt to the endpoint's average.
+-- Runs in nginx's log phase, and adds the connect time plus the response time to the endpoint's average. The two nginx
+-- variables list one time for each attempt, as in "0.003, 0.120", and only the last attempt counts.
 function _M:after(peer)
   local times = ngx.var.upstream_response_time
   local last = times and tonumber(times:match("([%d.]+)%s*$"))

@@ -1,15 +1,20 @@
 -- Applies a route's source ranges, CORS origins and timeouts. They are stored in the routing table, so changing them
 -- needs no reload. read/model/route-data.ts describes the format.
+--
+-- The router (route.lua) looks a request up in that table, calls `load` and `hand_over`, and jumps to a named location
+-- that proxies the request. That location calls `apply`.
 
 local address_ranges = require("kubewire.address_ranges")
 local routes = require("kubewire.routes")
 
 local _M = {}
 
--- The data by content hash. Jumping to a named location clears ngx.ctx, so $route_data carries the hash.
+-- The decoded data by its key, which is a hash of the content. Jumping to a named location clears ngx.ctx, so
+-- $route_data carries the key instead. The values are weak: an entry may be collected once nothing else refers to it.
 local loaded = setmetatable({}, { __mode = "v" })
 
--- Loads the data that a route refers to. Returns false if the routing table lacks it.
+-- Loads the data whose key is `route.data` into `route.loaded`. Returns false if this `version` of the routing table
+-- lacks it. A route without a key needs no data, and gives true.
 function _M.load(route, version)
   local key = route.data
   if key and not route.loaded then
@@ -19,8 +24,8 @@ function _M.load(route, version)
   return not key or route.loaded ~= nil
 end
 
--- Stores the data's key in $route_data and matches the CORS origin. The router calls this before it jumps to the named
--- location.
+-- Stores the data's key in $route_data. If the route has CORS origins, sets $route_cors to "1" when the Origin header
+-- matches them, and to "" otherwise. `var` is ngx.var.
 function _M.hand_over(var, route)
   local data = route.loaded
   -- Set it even without data, because an internal redirect may have left another route's key.
@@ -31,7 +36,7 @@ function _M.hand_over(var, route)
   end
 end
 
--- End of the named location's rewrite phase: enforces the source ranges, and passes the timeouts to the balancer.
+-- Enforces the source ranges, and stores the timeouts in `ctx` (ngx.ctx) for the balancer.
 function _M.apply(ctx)
   local var = ngx.var
   local key = var.route_data
@@ -39,12 +44,14 @@ function _M.apply(ctx)
     return
   end
   local data = loaded[key]
+  -- Without the data, the source ranges cannot be checked, so the request must not pass.
   if not data then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
   ctx.kubewire_timeouts = data.timeoutSeconds
   if data.ranges then
     data.rules = data.rules or address_ranges.compile(data.ranges)
+    -- With SSL passthrough, $remote_addr can be that of a loopback proxy, and $kubewire_remote_addr is the client's.
     if not address_ranges.admits(data.rules, var.kubewire_remote_addr or var.remote_addr) then
       ngx.log(ngx.ERR, "access forbidden by rule")
       return ngx.exit(ngx.HTTP_FORBIDDEN)

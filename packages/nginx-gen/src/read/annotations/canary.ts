@@ -8,9 +8,12 @@ import { defineAnnotation } from '../model/annotation.ts'
 import type { CanaryPolicy } from '../model/backend.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` says what
-// applies instead. `access: 'simulated'` means that a change can affect who is admitted, and that `kubewire diff` can
-// simulate it. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` describes what applies instead.
+// - `access: 'simulated'` means that a change can affect which backend a request reaches, and that the command
+//   `kubewire diff` shows the effect with simulated requests.
+// - `risk` is compared with the ConfigMap's `annotations-risk-level`.
+// - `tier` ranks the annotation from 1 (common) to 3 (rare), and has no effect on behaviour.
 const canaryAnnotation = defineAnnotation({
   names: ['canary'],
   access: 'simulated',
@@ -123,6 +126,7 @@ export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
   ],
   gatewayApi: 'HTTPRoute: backendRefs with weight',
   changesBackends: (policy) => policy !== undefined,
+  // These annotations add no access control or limit.
   protections: () => ({}),
   resolve: (read, context) => {
     const weight = read(canaryWeight) ?? 0
@@ -145,7 +149,7 @@ export const canary: BuiltInFamily<CanaryPolicy | undefined> = {
     }
     return {
       weight,
-      // COMPAT: a total below 100 counts as 100 (lua balancer.lua, get_total_weight).
+      // COMPAT: a total below 100 counts as 100 in ingress-nginx (balancer.lua, get_total_weight).
       weightTotal: Math.max(read(canaryWeightTotal) ?? 100, 100),
       header,
       headerValue,

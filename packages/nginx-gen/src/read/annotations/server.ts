@@ -1,6 +1,6 @@
 // Parses the annotations that apply to a whole host: `server-alias`, `ssl-ciphers`, `ssl-prefer-server-ciphers` and
-// `ssl-passthrough`. The oldest Ingress that sets one wins, but any can turn on passthrough (host-settings.ts and
-// servers.ts in read/translate/). Also defines `http2-push-preload`, which applies to a location.
+// `ssl-passthrough`. If several Ingresses of a host set one, read/translate/ uses the oldest, except that any of them
+// can turn on passthrough. This file also parses and renders `http2-push-preload`, which applies to a location.
 
 import { quoteFound } from '@kubewire/kube-model'
 import { directive } from '../../language/syntax/node.ts'
@@ -20,9 +20,12 @@ export interface ServerAnnotations {
   readonly passthrough: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access` says whether a change can affect who is admitted (`harmless` if not), and whether the command
+//   `kubewire diff` can show that with simulated requests. `protective` marks an annotation that restricts access.
+// - `unvalidated` is the parser for `--enable-annotation-validation=false`.
+// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
 const serverAlias = defineAnnotation({
   names: ['server-alias'],
   access: 'simulated',
@@ -80,6 +83,7 @@ const sslPassthrough = defineAnnotation({
 
 /**
  * The family (group of annotations that are parsed together) for host-wide settings. It renders nothing in a location.
+ * An empty `gatewayApi` means that the family as a whole has no Gateway API equivalent.
  */
 export const serverAnnotations: BuiltInFamily<ServerAnnotations> = {
   name: 'server',
@@ -96,8 +100,9 @@ export const serverAnnotations: BuiltInFamily<ServerAnnotations> = {
 }
 
 /**
- * Rejects an Ingress that has too many regex aliases, or a slow one. nginx runs regex aliases for every host without an
- * exact server name, including those of other namespaces.
+ * Returns the aliases unchanged, or rejects the Ingress and returns none if it has too many regex aliases or a slow
+ * one. nginx tries regex aliases on requests for any host without an exact server name, so they can slow down the hosts
+ * of other namespaces too.
  */
 function checkRegexAliases(aliases: readonly string[], context: ResolveContext): readonly string[] {
   const regexes = aliases.filter((alias) => alias.startsWith('~'))
@@ -105,7 +110,7 @@ function checkRegexAliases(aliases: readonly string[], context: ResolveContext):
     context.refuse(serverAlias, `expected at most ${budgets.regexAliases} regexes, got ${regexes.length}`)
     return []
   }
-  // Estimates the backtracking steps for a host name of 64 characters. nginx matches server names ignoring case.
+  // Estimates the backtracking steps for a host name of 64 characters. `true` ignores case, as nginx does here.
   const slow = regexes.find((alias) => nativePattern(alias.slice(1), true).steps(64) > budgets.aliasSteps)
   if (slow === undefined) return aliases
   context.refuse(
@@ -140,6 +145,6 @@ export const http2Push: BuiltInFamily<boolean> = {
   protections: () => ({}),
   resolve: (read) => read(http2PushPreload) ?? false,
   render: (on, { options }) =>
-    // The release that added the `http2` directive also removed server push.
+    // nginx 1.25.1 both added the `http2` directive and removed server push. `response` is a section of the location.
     on && !hasHttp2Directive(options) ? [at('response', directive('http2_push_preload', 'on'))] : [],
 }

@@ -1,7 +1,7 @@
 // Parses the data of the main ConfigMap into `Settings`, for translation and the admission webhook. An invalid value is
 // reported, and its key keeps the default unless it defines a replacement (`Setting.invalid`). If a key that restricts
-// access (`Setting.protective`) is in use and has no usable value, the Ingresses that it protects answer 503. Unknown
-// keys are ignored as in ingress-nginx, but with a warning.
+// access (`Setting.protective`) is in use and has no usable value, the problem is an error, and translation then makes
+// the Ingresses that it protects answer 503. Unknown keys are ignored as in ingress-nginx, but with a warning.
 //
 // `fallback` has two meanings: a `Setting`'s is its default value, and a `Problem`'s says what happens instead.
 
@@ -44,8 +44,8 @@ export const defaultSettings: Settings = Object.fromEntries(
  * unknown, invalid or needs a missing module.
  *
  * @param data - the ConfigMap's `data`, or `undefined` if there is no ConfigMap
- * @param modules - the optional nginx modules that are installed. Default: none.
  * @param object - the ConfigMap that the problems refer to (`NGX_SETTING_VALUE`, `NGX_SETTING_UNAVAILABLE`)
+ * @param modules - the optional nginx modules that are installed. Default: none.
  */
 export function parseSettings(
   data: { readonly [key: string]: string } | undefined,
@@ -73,9 +73,9 @@ export function parseSettings(
       continue
     }
     values[key] = value
-    // Of the keys that need an optional module, only a switch that is turned on is reported.
+    // A missing module is reported only for a boolean key that turns its feature on, such as `enable-modsecurity`.
     if (value === true && setting.module !== undefined && !hasModule(modules, setting.module)) {
-      // ModSecurity rules that would block requests restrict access, so without the module they fail closed.
+      // Without ModSecurity, the requests that its rules should block would get through, so that is an error.
       const wouldBlock = key === 'enable-modsecurity' && hasBlockingRules
       const problem = unavailableProblem(object, key, missingModuleMessages[setting.module])
       problems.push(wouldBlock ? failClosed(problem) : problem)
@@ -99,6 +99,7 @@ function coreRulesProblems(
   const enablesCoreRules = parsed['enable-owasp-modsecurity-crs']
   const snippet = parsed['modsecurity-snippet']
   const problems: Problem[] = []
+  // If ModSecurity itself is missing, `parseSettings` reports that instead.
   const lacksCoreRules = modsecurity !== undefined && modsecurity.coreRules === undefined
   if (enablesCoreRules && lacksCoreRules) {
     const problem = unavailableProblem(object, 'enable-owasp-modsecurity-crs', missingCoreRules)
@@ -124,8 +125,8 @@ function failClosed(problem: Problem): Problem {
 }
 
 /**
- * A marker that replaces the value of an access-restricting key after nginx rejected that value. It is invalid for
- * every key.
+ * A marker that the controller passes in place of the value of an access-restricting key after nginx rejected that
+ * value. It is invalid for every key, so the rejection is handled like any other invalid value.
  */
 export const rejectedValue = '\0'
 
@@ -154,8 +155,8 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   if (text.includes(rejectedValue)) return undefined
   if (setting.value.multiline) return setting.value.parse(text)
   const trimmed = text.trim()
-  // COMPAT: an empty value does not always mean the default (`fallback`). For a boolean it means false, because
-  // ingress-nginx decodes it with mapstructure in weakly typed mode.
+  // An empty value is parsed like any other, and gives the default if it is invalid. COMPAT: for a boolean key (parsed
+  // by `flag`) it means false, because ingress-nginx decodes it with Go's mapstructure in weakly typed mode.
   if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
   // `false` turns off the character restrictions of `--enable-annotation-validation`, which are only for annotations.
   return parseValue(setting.value, trimmed, false)

@@ -1,4 +1,5 @@
-// The types and helpers with which annotations are defined, both in read/annotations/ and in extensions.
+// The types and helpers with which annotations are defined, both the built-in ones in read/annotations/ and those of
+// extensions (plug-in modules that users write).
 //
 // A family is a group of related annotations, such as all `cors-*` ones. Its `resolve` combines their parsed values,
 // and any objects that they refer to, into plain data, which the model stores under the family's name. Its `render`
@@ -56,7 +57,10 @@ export interface Annotation<T> {
    * setting.
    */
   readonly protective?: boolean
-  /** Whether changing the annotation can affect access. If an extension omits this, it counts as `not-simulated`. */
+  /**
+   * Whether changing the annotation can affect access, and whether the command `kubewire diff` can show the effect with
+   * simulated requests. If it is omitted, `not-simulated` applies: `kubewire diff` reports a change as not compared.
+   */
   readonly access?: AccessEffect
   /** A description of the default, shown in the reference and in the problem that reports an ignored value. */
   readonly fallback: string
@@ -86,7 +90,8 @@ export type AnnotationReader = <T>(annotation: Annotation<T>) => T | undefined
 /** The inputs of a family's `resolve`, and its methods for reporting errors. */
 export interface ResolveContext {
   /**
-   * Whether this is the built-in `/` location of the catch-all server, to which the ConfigMap's defaults do not apply.
+   * Whether this is the `/` location of the catch-all server, which no Ingress defines. Several ConfigMap settings,
+   * such as source ranges and global authentication, do not apply to it.
    */
   readonly isBuiltIn: boolean
   /** The Ingress being read. `undefined` for the built-in `/` location of the catch-all server. */
@@ -112,7 +117,7 @@ export interface ResolveContext {
   deny(annotation: Annotation<unknown>, reason: string | AnnotationFault, effect?: string): void
   /** Rejects the whole Ingress. */
   refuse(annotation: Annotation<unknown>, reason: string | AnnotationFault): void
-  /** Adds a file to `Model.files` and returns its name. */
+  /** Registers a file for nginx to read, and returns its name. A `pair` is a certificate with its private key. */
   addFile(kind: 'passwd' | 'ca' | 'crl' | 'pair', content: string): string
 }
 
@@ -122,15 +127,15 @@ export interface RenderContext {
   readonly server: Server
   readonly settings: Settings
   readonly options: ControllerOptions
-  /** Returns the path on disk of a file of `Model.files`. */
+  /** Returns the path on disk of a file, given the name that `addFile` returned. */
   readonly filePath: (name: string) => string
   /** The directory for nginx's temporary files. */
   readonly tempDir: string
   /** The directive that sets a request header in this location, which depends on the backend protocol. */
   readonly setHeader: 'grpc_set_header' | 'proxy_set_header'
   /**
-   * True when rendering a settings class: a named location that many routes share under dynamic routing. Values that
-   * differ between those routes can then be stored in the routing table.
+   * Whether Lua applies settings such as timeouts and source ranges from the routing table, so that `render` can leave
+   * them out of the directives. It can be true only with dynamic routing.
    */
   readonly hasRouteData?: boolean
   /** Whether Lua may enforce `limit-connections` instead of nginx. */
@@ -138,8 +143,8 @@ export interface RenderContext {
 }
 
 /**
- * The sections of a location, in the order in which they are printed. nginx runs the directives of the rewrite phase in
- * file order, so this is also the order in which they take effect.
+ * The sections of a location, in the order in which they are printed. The order matters for `set`, `if`, `return` and
+ * `rewrite`, which nginx runs in file order. `pass` holds `proxy_pass` or its equivalent.
  */
 export const slots = [
   'variables',

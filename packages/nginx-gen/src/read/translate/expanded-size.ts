@@ -24,8 +24,8 @@ export const settingsBytes: (features: FeatureValues) => number = oncePerObject(
 )
 
 /**
- * Returns why an Ingress is too large, or `undefined` if it is not. `annotationBytes` counts once for each host and
- * path.
+ * Returns why an Ingress is too large, or `undefined` if it is not. `annotationBytes` is the size of the settings from
+ * its annotations, which is counted once for each host and once for each path.
  */
 export function whyIngressTooLarge({ spec }: Ingress, annotationBytes: number): string | undefined {
   const { rules = [] } = spec ?? {}
@@ -53,11 +53,11 @@ function comparisonBytes(spec: Ingress['spec']): number {
 }
 
 /**
- * Returns why a route is too large, or `undefined` if it is not.
+ * Returns why a Gateway API route is too large, or `undefined` if it is not.
  *
  * @param copies - the number of listener and hostname pairs to which the route attaches
- * @param rewriteBytes - returns the size of the ExtensionRef settings among `filters` if they have a `rewrite-target`,
- * otherwise 0
+ * @param rewriteBytes - returns the size of the annotation-style settings that ExtensionRef filters attach to a
+ * backend, if those settings include `rewrite-target`, and otherwise 0
  */
 export function whyRouteTooLarge(
   rules: readonly ResolvedRule[],
@@ -66,7 +66,8 @@ export function whyRouteTooLarge(
 ): string | undefined {
   const { perCopy, once } = bytesOfRules(rules)
   let bytes = copies * perCopy + once
-  // A rewrite uses the path as its pattern, so its settings are rendered and stored once for each match.
+  // `rewrite-target` uses the matched path as its regex, so the matches of a rule cannot share such settings. Each
+  // match gets its own copy for each target (backend of the rule).
   for (const { matches, targets } of rules)
     for (const { filters } of targets) bytes += matches.length * copies * rewriteBytes(filters)
   return whyTooLarge(bytes, 'split it, or give it fewer hostnames or parents')
@@ -84,6 +85,7 @@ const bytesOfRules = oncePerObject((rules: readonly ResolvedRule[]) => {
   }
 })
 
+/** Estimates the stored size of one backend's filters. The numbers 64, 128 and 4 are rough allowances for overhead. */
 function filterBytes({
   requestHeaders,
   responseHeaders,
