@@ -94,6 +94,7 @@ function readSection(
     const key = name.includes('.') ? `[${name}]` : name
     const path = prefix === '' ? key : `${prefix}.${key}`
     if (path === 'apiVersion' || path === 'kind') continue
+    // A known path is either a field, such as `iptables.syncPeriod`, or a section of fields, such as `iptables`.
     const field = fieldAt(path)
     if (field === undefined && !isSection(path)) {
       addProblem('IPT_CONFIG_FIELD', 'warning', path, `unknown field ${quoteFound(path)}`)
@@ -142,6 +143,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
     case 'float':
       return typeof value === 'number' ? value : undefined
     case 'duration':
+      // `logging.flushFrequency` accepts an integer number of nanoseconds as well as a string such as `5s`.
       if (field.takesNanoseconds && Number.isInteger(value)) return Number(value) / 1e6
       return typeof value === 'string' ? parseGoDuration(value) : undefined
     case 'strings':
@@ -155,7 +157,7 @@ function readValue(field: ConfigField, value: unknown): FieldValue | undefined {
   }
 }
 
-// Reads the `featureGates` mapping. A null value counts as false, as in Go's decoder.
+// Reads the `featureGates` mapping. A null value counts as false, as it does in kube-proxy.
 function readGates(value: unknown): FieldValue | undefined {
   if (!isMapping(value)) return undefined
   const gates = Object.entries(value).map(([name, gate]) => [name, gate ?? false] as const)

@@ -69,15 +69,17 @@ export function hasAddressType(packet: PacketState, end: 'source' | 'destination
   const ip = packet[end]
   if (contains(multicastRanges[ip.family], ip)) return types.includes('MULTICAST')
   if (ip.text === '255.255.255.255' || ip.text === '0.0.0.0') return types.includes('BROADCAST')
-  // In IPv6, UNICAST describes the address and not its route (xt_addrtype.c).
+  // In IPv6, the kernel tests UNICAST on the address alone, so even a local address has that type (xt_addrtype.c). A
+  // list that combines UNICAST with other types is not modelled.
   if (ip.family === 6 && types.includes('UNICAST')) return types.length === 1 ? true : undefined
+  // The REDIRECT target changes the destination to an address of this host.
   if (isLocalAddress(packet.machine, ip) || (end === 'destination' && packet.isRedirected))
     return types.includes('LOCAL')
   // A broadcast address has its two lowest bits set, because the smallest subnet that has one is a /30.
   const mayBeBroadcast = (ip.value & 0b11n) === 0b11n
   const impossibleTypes = mayBeBroadcast ? ['LOCAL', 'MULTICAST'] : ['LOCAL', 'MULTICAST', 'BROADCAST']
   if (types.every((type) => impossibleTypes.includes(type))) return false
-  // The remaining cases depend on the routing table. `presuming` returns `undefined` unless the caller told the
-  // simulator to assume unicast addresses.
+  // The remaining cases depend on the routing table. The result is `undefined`, unless the simulator was told to assume
+  // that such addresses are unicast.
   return presuming(packet, 'unicast', types.includes('UNICAST'))
 }

@@ -17,6 +17,7 @@ export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
   options: { '--mark': 1 },
   print: (match, { form }) => {
     const option = `${not(match.negated)}--mark`
+    // kube-proxy pads the numbers in its iptables-restore input. iptables-save does not, and omits a mask of all ones.
     if (form === 'restore') return `${option} ${longHex(match.value)}/${longHex(match.mask)}`
     return `${option} ${match.mask === 0xffffffff ? shortHex(match.value) : printMark(match.value, match.mask)}`
   },
@@ -26,13 +27,14 @@ export const mark: MatchDefinition<MarkMatch> = defineMatch<MarkMatch>({
     return option?.negated ? { kind: 'mark', negated: true, ...parsed } : { kind: 'mark', ...parsed }
   },
   evaluate: (match, packet) => {
+    // `&` returns a signed integer, and `>>> 0` makes it unsigned, like `match.value`.
     const isEqual = (packet.mark & match.mask) >>> 0 === match.value
     return match.negated ? !isEqual : isEqual
   },
   describe: (match) => `mark ${match.negated ? 'is not' : 'is'} ${printMark(match.value, match.mask)}`,
 })
 
-/** Prints a mark and its mask as iptables-save does, such as `0x4000/0x4000`. */
+/** Prints a mark and its mask in hex without padding, such as `0x4000/0x4000`. */
 export function printMark(value: number, mask: number): string {
   return `${shortHex(value)}/${shortHex(mask)}`
 }

@@ -39,7 +39,12 @@ export type Match =
   | StatisticMatch
   | OpaqueMatch
 
-/** All match definitions. The header matches (`-s` to `-p`) are in the order in which iptables-save prints them. */
+/**
+ * All match definitions. The first five are the "header" matches, which need no `-m` module: `-s`, `-d`, `-i`, `-o` and
+ * `-p`, in the order in which iptables-save prints them. `opaque` stands for any unsupported match.
+ *
+ * Each definition accepts only its own kind of match. The cast hides that, so use `matchDefinition` to pick one.
+ */
 export const matches: readonly MatchDefinition<Match>[] = [
   source,
   destination,

@@ -9,8 +9,8 @@ import { type NftPath, nftPaths } from './simulate.ts'
 import type { TraceableTable } from './traceable.ts'
 
 /**
- * The result of `traceNftPacket`. Only `explanation` lists the rules, because the steps of a `Trace` can hold only
- * iptables rules.
+ * The result of `traceNftPacket`. `trace` has the outcome of each path but no steps, because a `Trace` step can hold
+ * only an iptables rule. `explanation` is the readable form, and includes the nftables rules.
  */
 export interface NftTrace {
   readonly trace: Trace
@@ -18,36 +18,40 @@ export interface NftTrace {
 }
 
 /**
- * Traces the first packet of a connection through an nftables table. Random choices give it several possible paths, and
- * the explanation's first line lists the assumptions of all of them.
+ * Traces the first packet of a connection through an nftables table. A random choice of endpoint gives the packet
+ * several possible paths. A path may rest on assumptions, made about rules that the simulator cannot evaluate. The
+ * explanation's first line lists the assumptions of all paths.
  */
 export function traceNftPacket(table: TraceableTable, packet: Packet, machine: Machine): NftTrace {
   const paths = nftPaths(table, packet, machine)
   const traceOf = (selectedPaths: readonly NftPath[]): Trace => ({
     packet,
     outcomes: selectedPaths.map((path) => outcomeOf(path, packet)),
+    // `isCut` would tell the reader that some paths were not followed.
     isCut: false,
   })
   // Reuse the iptables summary, but without assumptions, which are appended once below.
   const summarize = (selectedPaths: readonly NftPath[]): Explanation =>
     explainPacket(traceOf(selectedPaths.map((path) => ({ ...path, assumptions: [] }))))
+  // `where` names the packet's protocol and addresses, and `what` says what happens to it.
   const { where, what } = summarize(paths)
   const assumptions = [...new Set(paths.flatMap((path) => path.assumptions))].map(
     (assumption) => `assuming that ${assumption}`,
   )
-  const lines = paths.map((path) => [
+  const stepsByPath = paths.map((path) => [
     ...path.steps,
     { where: 'result', what: summarize([path]).what, probability: path.probability },
   ])
   return {
     trace: traceOf(paths),
-    explanation: { where, what: [what, ...assumptions].join('; '), steps: treeOf(lines) },
+    explanation: { where, what: [what, ...assumptions].join('; '), steps: treeOf(stepsByPath) },
   }
 }
 
 function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { entry }: Packet): Outcome {
-  const leaving = entry === 'local' ? 'output' : 'forward'
-  return { verdict, probability, packet, assumptions, path: isForThisMachine(packet) ? 'input' : leaving, steps: [] }
+  // The outcome's `path` is the packet's route through the host. `entry` is `local` if the host itself sent it.
+  const outboundPath = entry === 'local' ? 'output' : 'forward'
+  return { verdict, probability, packet, assumptions, path: isForThisMachine(packet) ? 'input' : outboundPath, steps: [] }
 }
 
 // Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.

@@ -18,7 +18,10 @@ export function listRanges(cidrs: readonly Cidr[]): string {
   return cidrs.length === 1 ? merged.join() : `{ ${merged.join(', ')} }`
 }
 
-/** Prints the prefixes that no other prefix covers, because the kernel rejects overlapping elements in a named set. */
+/**
+ * Prints CIDRs as the elements of a named set. The kernel rejects overlapping elements there, so a CIDR that lies
+ * inside another is omitted.
+ */
 export function listDisjointPrefixes(cidrs: readonly Cidr[]): readonly string[] {
   const kept: Cidr[] = []
   // Sorted by start and then widest first, a prefix is covered exactly if it starts inside the last one kept.
@@ -48,6 +51,7 @@ function printRange({ first, last }: Range, family: IpFamily): string {
   const isPrefix = (size & (size - 1n)) === 0n && first % size === 0n
   const start = ipOf(family, first).text
   if (!isPrefix) return `${start}-${ipOf(family, last).text}`
+  // The base-2 logarithm of the size: 8 addresses are `1000` in binary, which gives 3 host bits.
   const hostBits = size.toString(2).length - 1
   return hostBits === 0 ? start : `${start}/${familyBits(family) - hostBits}`
 }

@@ -1,5 +1,6 @@
 // Parses the `kube-proxy` table from the output of `nft list ruleset` or `nft list table`, so that the simulator can
-// trace packets through it. Anything that the parser skips is reported as an assumption.
+// trace packets through it. Where the listing is incomplete or unsupported, the parser records an "assumption": a
+// sentence such as "the other tables (ip filter) have no effect", which is shown with the trace.
 
 import { type IpFamily, quoteFound } from '@kubewire/kube-model'
 import { isEndpointMap } from './changes.ts'
@@ -28,10 +29,11 @@ export function isNftRuleset(text: string): boolean {
  */
 export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRuleset | undefined {
   const [ip, otherIp] = family === 4 ? ['ip', 'ip6'] : ['ip6', 'ip']
+  // Tables of the other IP family never see the packet, but those of families such as `inet` may.
   const tables = blocksOf(text).filter(({ head }) => !head.startsWith(`table ${otherIp} `))
   const proxyTable = tables.findLast(({ head }) => head === `table ${ip} ${nftTableName}`)
   if (proxyTable === undefined) return undefined
-  const containers = containersIn(proxyTable, family)
+  const containers = parseSetsAndMaps(proxyTable, family)
   const assumptions: string[] = []
   const chains = proxyTable.blocks
     .filter(({ head }) => head.startsWith('chain '))
@@ -41,6 +43,7 @@ export function parseNftRuleset(text: string, family: IpFamily): ParsedNftRulese
     .map(({ head }) => head.replace('table ', ''))
   if (otherTableNames.length > 0) assumptions.push(`the other tables (${otherTableNames.join(', ')}) have no effect`)
   if (!proxyTable.isClosed) assumptions.push('the missing end of the table has no effect')
+  // kube-proxy's table normally has nat base chains and set elements, so a listing without them may be incomplete.
   if (!chains.some(({ hook }) => hook?.type === 'nat')) assumptions.push('the table really has no nat base chain')
   if (!text.includes('elements = {'))
     assumptions.push('the sets and maps really are empty (nft --terse omits their elements)')
@@ -108,8 +111,11 @@ function withoutHashComment(line: string): string {
   return line.replaceAll(/("[^"]*")|#.*/g, '$1')
 }
 
-/** Parses the sets and maps of a table, and skips those that are not supported. */
-function containersIn({ blocks }: Block, family: IpFamily): Containers {
+/**
+ * Parses the sets and maps ("containers") of a table, and skips those that are not supported. Maps whose values are
+ * endpoint addresses are returned separately, as `endpointMaps`.
+ */
+function parseSetsAndMaps({ blocks }: Block, family: IpFamily): Containers {
   const sets = new Map<string, NftSet>()
   const maps = new Map<string, NftMap>()
   const endpointMaps = new Map<string, NftEndpointMap>()
@@ -124,6 +130,7 @@ function containersIn({ blocks }: Block, family: IpFamily): Containers {
   return { family, sets, maps, endpointMaps }
 }
 
+/** Parses a chain. If it is a base chain with an unsupported hook or priority, appends that to `assumptions`. */
 function parseChain({ head, lines }: Block, containers: Containers, assumptions: string[]): TraceableChain {
   const name = head.replace('chain ', '')
   const hookLine = lines.find((line) => line.startsWith('type '))

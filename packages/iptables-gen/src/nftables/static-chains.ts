@@ -1,6 +1,6 @@
-// The base chains and other nftables chains that exist regardless of Services. Used by both layouts of the table
-// (kube-proxy's and the flat one). Priorities are written as numbers, because nft 1.0.6 does not accept `dstnat` at the
-// output hook. Source: kube-proxy 1.36 pkg/proxy/nftables/proxier.go.
+// The base chains and other nftables chains that exist regardless of Services. Hook priorities are written as
+// numbers, because nft 1.0.6 does not accept the name `dstnat` at the output hook: -100 is `dstnat`, 0 is `filter` and
+// 100 is `srcnat`. Source: kube-proxy 1.36 pkg/proxy/nftables/proxier.go.
 
 import type { Cidr } from '@kubewire/kube-model'
 import { parseCidr } from '@kubewire/kube-model'
@@ -77,6 +77,8 @@ function checkChains(options: NftOptions): readonly NftChain[] {
 
 /** Returns the chains that dispatch to Services and masquerade. `mark` is the packet mark for masquerading. */
 function natChains(options: NftOptions, mark: number): readonly NftChain[] {
+  // A NodePort applies only to the node's own addresses. If they are all allowed, no set lists them, so the rule must
+  // test that the destination is local.
   const toLocalAddress: readonly NftCondition[] =
     options.nodePortAddresses.kind === 'all' ? [{ kind: 'local-address', field: 'daddr' }] : []
   const services = [
@@ -91,7 +93,9 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
     set: 'hairpin-connections',
   }
   const masquerading: readonly NftRule[] = [
+    // Masquerade a marked packet, and clear its mark.
     { when: [{ kind: 'marked', mark }], action: { kind: 'masquerade', clears: mark } },
+    // `translated` matches a connection to which DNAT was applied.
     { when: [{ kind: 'translated' }, hairpin], action: { kind: 'masquerade' } },
   ]
   return [
@@ -131,7 +135,7 @@ function toNodePortAddress({ nodePortAddresses, family }: NftOptions): NftCondit
     : { kind: 'in-set', fields: ['daddr'], set: 'nodeport-ips' }
 }
 
-/** Returns the condition that matches traffic from Pods. */
+/** Returns the condition that matches traffic from Pods, which kube-proxy calls local (`--detect-local-mode`). */
 export function localTraffic(detector: LocalDetector): NftCondition {
   return detector.kind === 'cidr'
     ? { kind: 'address', field: 'saddr', cidr: detector.cidr }

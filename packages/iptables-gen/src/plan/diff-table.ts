@@ -1,4 +1,5 @@
-// Computes the difference between an installed and a desired iptables table, for `planRestore`.
+// Computes the difference between an installed and a desired iptables table. `planRestore` turns it into one or more
+// transactions for iptables-restore.
 //
 // A table has one of two forms. A plain `Table`, such as one read from the kernel, maps names to chains. A generated
 // table (`PartTable`) creates its rules only on demand, and consists of:
@@ -62,7 +63,10 @@ export interface DiffOptions {
 /** A mutable `TableDiff`, to which the functions below append. */
 type Draft = { -readonly [key in Exclude<keyof TableDiff, 'table'>]: TableDiff[key][number][] }
 
-/** Returns the changes that turn `installed` into `wanted`, or `undefined` if there are none. */
+/**
+ * Returns the changes that turn `installed` into `wanted`, or `undefined` if there are none. Without `wanted`, the
+ * table is left as it is.
+ */
 export function diffTable(
   table: TableName,
   installed: Table | undefined,
@@ -103,7 +107,8 @@ function diffGeneratedTables<P extends TablePart>(
     if (before !== undefined) appendByChain(oldRules, installed.generator.sharedRules(before))
     if (after !== undefined) appendByChain(newRules, wanted.generator.sharedRules(after))
   }
-  // `staticChains` omits the Services' rules, and `generateStaticChain` includes them.
+  // `staticChains` holds each chain without the Services' rules. If that is unchanged, only the rules collected above
+  // can differ. Otherwise generate both versions of the chain with the rules of all Services, and compare them.
   for (const [name, staticChain] of wanted.staticChains) {
     if (deepEqual(installed.staticChains.get(name), staticChain)) {
       const edits = diffRules(oldRules.get(name) ?? [], newRules.get(name) ?? [], context.family)
@@ -162,6 +167,7 @@ function removeStale(
   wantedChains: ReadonlyMap<string, unknown>,
   draft: Draft,
 ): void {
+  // A chain belongs to kube-proxy if it is a per-Service chain or a wanted one, unless it is built in.
   const isProxyOwned = ({ name }: Chain): boolean => isHashedChain(name) || wantedChains.has(name)
   // Only built-in chains have a policy.
   const foreign = [...installed.values()].filter((chain) => chain.policy !== undefined || !isProxyOwned(chain))
@@ -213,8 +219,8 @@ function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft)
   add(from, parts.length, count)
 }
 
-// Compares the static chains. Services add rules only to the dispatch chains. If those are missing, generating their
-// rules is deferred to the last transaction, so that the kernel can start on the earlier ones.
+// Compares the static chains. A dispatch chain is expensive to generate, because it has rules from all Services. A
+// missing one is generated only when its transaction is printed, so that the kernel can start on earlier transactions.
 function diffStaticChains(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
   const missingDispatch = new Set<string>()
@@ -269,7 +275,8 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Conte
   const edits = diffRules(before.rules, chain.rules, family)
   const changedRules = [...edits.added, ...edits.removed]
   if (changedRules.length === 0) return
-  // A rule without an `origin` is a static rule, or was read from the kernel.
+  // The jump to KUBE-NODEPORTS must stay the last rule, so the chain is rewritten if that jump changes. `origin` is the
+  // object that a rule was generated for, and the jump has none.
   const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
   if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
   else draft.rewrites.push(rewritten(chain))
@@ -329,7 +336,6 @@ function pushEdits(chain: string, { added, removed }: RuleEdits, draft: Draft): 
   for (const rule of removed) draft.deletes.push({ chain, rule })
 }
 
-// The jump to KUBE-NODEPORTS must be the last rule, so the chain is rewritten when that jump changes.
 function isNodePortJump(rule: Rule): boolean {
   return rule.target?.kind === 'jump' && rule.target.chain === 'KUBE-NODEPORTS'
 }

@@ -20,7 +20,7 @@ export const chainNames = {
 export interface ServiceChains {
   /** KUBE-SVC-…, which picks an endpoint under the Cluster traffic policy. */
   readonly cluster: string
-  /** KUBE-SVL-…, which picks an endpoint on this node. */
+  /** KUBE-SVL-…, which picks an endpoint on this node, under the Local traffic policy. */
   readonly local: string
   /** KUBE-EXT-…, which applies the external traffic policy. */
   readonly external: string
@@ -46,8 +46,8 @@ export function serviceChains(servicePort: string, protocol: string): ServiceCha
 }
 
 /**
- * Returns the 16-character hash that ends the names of a Service port's chains. `digest` replaces the portable SHA-256
- * implementation with a faster one.
+ * Returns the 16-character hash that ends the names of a Service port's chains. Here and below, `digest` is an optional
+ * SHA-256 function to use instead of the default one, which is written in JavaScript and slower than Node's.
  */
 export function servicePortHash(servicePort: string, protocol: string, digest?: TextDigest): string {
   return hashName(servicePort + protocol.toLowerCase(), 16, digest)

@@ -1,18 +1,22 @@
-// Finds the problems that are new in a sync, so that the daemon logs each problem only once.
+// Generating kube-proxy's rules also reports problems in Services and EndpointSlices. This file finds those that the
+// previous sync did not have, so that the daemon does not log a lasting problem on every sync.
 
 import type { Problem } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedServices } from './build-ruleset.ts'
 
 /**
- * Returns the problems of `after` that `before` does not have. Both must come from the same builder.
+ * Returns the problems of `after` that `before` does not have. Both must come from the same `RulesetBuilder`,
+ * because its results share the objects of unchanged Services, which is how the changed ones are found.
  *
- * @param isFull - compares all Services instead of only the changed ones
+ * @param before - the result of the previous sync, or `undefined` on the first one
+ * @param isFull - compares all problems instead of only those of the changed Services
  */
 export function newProblems(
   before: BuiltRuleset | undefined,
   after: BuiltRuleset,
   isFull: boolean,
 ): readonly Problem[] {
+  // Each pair is two versions of the whole ruleset or of one Service. Both kinds have a `problems` list.
   const changes = isFull || before === undefined ? [{ before, after }] : changedServices(before, after)
   return changes.flatMap((change) => {
     const problems = change.after?.problems ?? []
@@ -22,7 +26,7 @@ export function newProblems(
   })
 }
 
-// The path is omitted, because its index changes when other endpoints are added or removed.
+// Omits the problem's field path, such as `endpoints[3]`, whose index changes when other endpoints come and go.
 function identityOf({ code, object, message }: Problem): string {
   return `${code} ${object.kind} ${object.namespace}/${object.name} ${message}`
 }

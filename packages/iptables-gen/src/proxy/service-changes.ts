@@ -1,6 +1,6 @@
-// Tracks which Services have changed since the last successful sync, so that the daemon knows when to sync. Only fields
-// that affect rules are compared, and a change that is reverted before it was applied does not count. Source:
-// kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
+// Tracks which Services have changed since the caller last applied them, so that it knows when to sync kube-proxy's
+// rules. Only fields that affect rules are compared, and a change that is reverted before it was applied does not
+// count. Source: kube-proxy 1.36 pkg/proxy/servicechangetracker.go.
 
 import { deepEqual, type IpFamily, keyOf, type Service } from '@kubewire/kube-model'
 import { type ServicePortInfo, servicePorts } from './service-port.ts'
@@ -18,15 +18,15 @@ export interface ServiceChanges {
   ports(): readonly string[]
   /**
    * Marks the pending changes as applied, and returns the `namespace/name` of their Services. If the caller then fails
-   * to install the rules, its next sync must be a full one.
+   * to install the rules, it must sync all Services next time, because these changes are not reported again.
    */
   accept(): readonly string[]
 }
 
 /** Creates a tracker in which no Service has been applied yet. */
 export function createServiceChanges(family: IpFamily): ServiceChanges {
-  // Keep the Service objects, which the informer's store holds anyway, and derive their ports again when an event needs
-  // them.
+  // The applied state of each Service, by `namespace/name`. To save memory, this holds the Service objects, which the
+  // caller's informer keeps anyway, and `portsOf` derives the fields that affect rules for each comparison.
   const applied = new Map<string, Service>()
   // The latest state of each changed Service. `undefined` marks a deleted one.
   const pending = new Map<string, Service | undefined>()

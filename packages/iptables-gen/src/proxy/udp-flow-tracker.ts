@@ -2,8 +2,9 @@
 // which ones are stale. Unlike kube-proxy 1.37, it also reacts when only the Service changes, and it remembers removed
 // destinations until their entries have been deleted.
 //
-// A destination is an `address:port` or a NodePort number, and its "front ends" are the Service ports reachable there.
-// An entry is stale if it sends a destination's packets to anything other than a serving endpoint of those ports.
+// A destination is an `address:port` or a NodePort number. A "front end" is a Service port that is reachable there,
+// together with its serving endpoints. A conntrack entry ("flow") is stale if it sends a current destination's packets
+// to anything but those endpoints, or if it still applies DNAT for a removed destination.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
@@ -27,12 +28,12 @@ export interface UdpFlowTracker {
   inherit(listing: string): void
   /**
    * Records that the kernel accepted these rules, and returns whether a conntrack cleanup is needed. All rulesets must
-   * come from the same builder. With `isFull` (a full sync), all Service ports count as changed.
+   * come from one `RulesetBuilder`. With `isFull` (a full sync), all Service ports count as changed.
    */
   installed(built: BuiltRuleset, isFull: boolean): boolean
   /**
    * Returns a function that checks a conntrack entry against the installed rules. It gives the Service port's name if
-   * the entry is stale, and otherwise `undefined`.
+   * the entry is stale, and otherwise `undefined`. `isNodePortAddress` reports whether an address serves NodePorts.
    */
   staleFinder(isNodePortAddress: AddressTest): (flow: TrackedFlow) => string | undefined
   /**
@@ -84,7 +85,7 @@ export function createUdpFlowTracker(): UdpFlowTracker {
     staleFinder(isNodePortAddress) {
       const ports = lastInstalled?.ports.filter(isUdp) ?? []
       const current = frontEndsOf(ports)
-      // Unlike `current`, this includes the NodePorts without a serving endpoint.
+      // `current` omits NodePorts that have no serving endpoint. This set has all NodePorts.
       const nodePorts = new Set(ports.map(({ facts: portInfo }) => portInfo.nodePort))
       return (flow) => {
         const currentFrontEnds = frontEndsAt(flow, current, isNodePortAddress)
@@ -117,6 +118,7 @@ function removedServicePort(
 ): string | undefined {
   const destination = joinHostPort(flow.destination, flow.destinationPort)
   const wasTranslated = joinHostPort(flow.replySource, flow.replySourcePort) !== destination
+  // An entry without DNAT does not point to a former endpoint, so it is kept.
   if (!wasTranslated) return undefined
   const byAddress = removedDestinations.get(destination)
   if (byAddress !== undefined) return byAddress[0]?.servicePort

@@ -29,6 +29,7 @@ const maxForks = 2000
  * simulatePacket(ruleset, packet, { localAddresses: [] }).outcomes.map((o) => o.packet.destination.text)
  */
 export function simulatePacket(ruleset: Ruleset, packet: Packet, machine: Machine): Trace {
+  // All branches share and update this object, which bounds the work of the whole simulation.
   const limits: WalkLimits = { forksLeft: maxForks, isCut: false, matchCount: 0 }
   const run: Run = { ruleset, limits, outcomes: [] }
   const start: PacketBranch = {
@@ -76,8 +77,8 @@ function runOutgoing(run: Run, start: PacketBranch): void {
   }
 }
 
-// Sets the output interface, which is `lo` for a local destination. It is called again after OUTPUT, because DNAT there
-// reroutes the packet.
+// Sets the output interface: `lo` for a local destination, and otherwise the interface that the packet had at `start`.
+// It is called both before and after OUTPUT, because DNAT there reroutes the packet.
 function withOutInterface(branch: PacketBranch, start: PacketBranch): PacketBranch {
   const outInterface = isForThisMachine(branch.packet) ? 'lo' : start.packet.outInterface
   return { ...branch, packet: { ...branch.packet, outInterface } }
@@ -114,12 +115,13 @@ function runStage(run: Run, stage: HookStage, branch: PacketBranch): readonly Ch
   const startsConnection = branch.packet.connection === 'NEW' && !branch.packet.isUntracked
   const isSkipped = stage.table === 'nat' && !startsConnection
   if (table === undefined || chain === undefined || isSkipped) return [{ branch, end: 'fall-through' }]
-  // Drop the previous stage's `isBeforeTracking`, which each stage sets for itself.
+  // `isBeforeTracking` means that conntrack has not seen the packet yet. Discard the previous stage's value.
   const { isBeforeTracking: _, ...rest } = branch.packet
   // The raw table runs before conntrack, except for a packet that comes back over loopback and is already tracked.
   const precedesConntrack = stage.table === 'raw' && !loopback.includes(stage)
   const packet: PacketState = { ...rest, hook: stage.hook, ...(precedesConntrack ? { isBeforeTracking: true } : {}) }
   return walkChain(table, chain, { ...branch, packet }, stage, run.limits).map((result) => {
+    // A packet that gets no verdict from the rules falls through to the chain's policy, which matters only if DROP.
     if (result.end !== 'fall-through' || chain.policy !== 'DROP') return result
     const step: TraceStep = {
       table: stage.table,
@@ -148,6 +150,7 @@ function outcome(branch: PacketBranch, path: Outcome['path'], verdict: Outcome['
   return { verdict, probability: branch.probability, packet: branch.packet, path, steps, assumptions }
 }
 
+// A `StepList` is linked from the newest step to the oldest. This returns the steps oldest first.
 function toArray(list: StepList | undefined): readonly TraceStep[] {
   const steps: TraceStep[] = []
   for (let entry = list; entry !== undefined; entry = entry.previous) steps.push(entry.step)

@@ -1,18 +1,22 @@
 // The fallback for iptables targets that have no definition of their own. The parser keeps their arguments, so that
-// they can be printed unchanged and shown in traces. foreign.ts simulates the common ones.
+// they can be printed unchanged and shown in traces. Common ones that other programs use, such as SNAT and TPROXY, are
+// still simulated, by the functions in `foreignTargets`. The effect of any other is unknown.
 
 import { quoteArgument } from '../words.ts'
 import { defineTarget, type TargetDefinition } from './define.ts'
 import { foreignTargets } from './foreign.ts'
 
-/** An unsupported target, with its arguments. */
+/** A target kept as text. `-j SNAT --to-source 10.0.0.1` has the `name` SNAT, and the rest are its `words`. */
 export interface OpaqueTarget {
   readonly kind: 'opaque'
   readonly name: string
   readonly words: readonly string[]
 }
 
-/** The definition for every target that no other definition can parse. */
+/**
+ * Prints and simulates an `OpaqueTarget`. It has no `names` or `options`, and its `parse` accepts nothing, because the
+ * rule parser builds an `OpaqueTarget` itself when no other definition applies.
+ */
 export const opaqueTarget: TargetDefinition<OpaqueTarget> = defineTarget<OpaqueTarget>({
   kind: 'opaque',
   names: [],

@@ -102,13 +102,13 @@ export function matchPacket(setup: PacketSetup, expectation: Expectation, rules?
   const source = connectionEndOf(from.replace(/^node( +|$)/, '') || nodeAddress, input).ip
   if (serviceReference.test(from)) throw new Error(`a Service cannot be the client, found ${quoteFound(from)}`)
   const match = (client: Client): MatchResult => matchFrom(client, setup, input, expectation, rules)
+  // A client that is not a bare IP address is either the node, or a Pod or workload.
   const isNamedClient = parseIp(from) === undefined
   if (isNamedClient) return match({ source, isPod: !from.startsWith('node'), usesLoadBalancer: false })
   const isPod = isPodAddress(source, setup, snapshot)
   if (isPod !== undefined) return match({ source, isPod, usesLoadBalancer: !isPod })
-  // It is not known whether the address is a Pod's. First simulate a client that is not a Pod and uses the cluster IP.
-  // If that fails, try a Pod, and an external client that uses the load balancer. If either passes, the result is
-  // inconclusive, so throw.
+  // It is not known whether the address is a Pod's. The test passes if it does for a client that is not a Pod and uses
+  // the cluster IP. If it passes only for a Pod, or only through the load balancer, it is inconclusive, so throw.
   const result = match({ source, isPod: false, usesLoadBalancer: false })
   if (result.pass) return result
   const passesAsPod = match({ source, isPod: true, usesLoadBalancer: false }).pass
@@ -127,6 +127,7 @@ function matchFrom(
 ): MatchResult {
   const { snapshot, problems } = input
   const { destination, protocol, service, loadBalancer } = resolveDestination(to, { source, usesLoadBalancer }, input)
+  // `loadBalancer` is a copy of the Service with a load balancer IP. It has the same name, so it replaces the original.
   const { services } = loadBalancer ? snapshotOf([...snapshot.services, loadBalancer]) : snapshot
   const expectedResults = landsOn
     .trim()
@@ -153,8 +154,8 @@ function matchFrom(
   const areAllFound = expectedResults.every((matches) => actualResults.some(matches))
   const isSourceAsExpected = isSourceRewritten === undefined || isSourceRewritten === isMasqueraded
   const pass = areAllExpected && areAllFound && isSourceAsExpected
-  // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. A test
-  // that expects `rejected` and passes is conclusive, because it asserts that the Service has no Pods.
+  // A dropped or rejected packet may only mean that the manifests lack something, such as the Service's Pods. The
+  // exception is a passing test that expects `rejected`: it states that the Service is meant to have no endpoints.
   const mayBeInconclusive = actualResults.includes('dropped') || (actualResults.includes('rejected') && !pass)
   if (mayBeInconclusive && rules === undefined && service) {
     const isExternal = loadBalancer !== undefined
@@ -205,7 +206,10 @@ function withPodNetworkOf(podIp: Ip, setup: PacketSetup): PacketSetup {
   return { ...setup, podCidr: `${podIp.text}/${familyBits(podIp.family)}` }
 }
 
-/** Prints the last two steps that belong to a Service, and the warning of each traversed Service that has no Pods. */
+/**
+ * Prints a short excerpt of the trace for a failure message: the last two rules that were generated for a Service, and
+ * the warning (`CLI_NO_PODS`) for each Service on the path whose selector matches no Pods.
+ */
 function printServiceSteps(explanation: Explanation, problems: readonly Problem[]): string {
   const steps = serviceSteps(explanation)
   const tracedServices = new Set(steps.flatMap(({ origin = [] }) => origin.map(printRef)))
@@ -263,7 +267,7 @@ function withPodName(result: string, { endpointSlices }: ClusterSnapshot): strin
   return name === undefined ? result : `${result} (pod/${namespace}/${name})`
 }
 
-/** Returns the steps of an explanation, at any depth, that belong to a Service. */
+/** Returns the steps, at any depth, that have an `origin`: the Service that the step's rule was generated for. */
 function serviceSteps(step: Explanation): readonly Explanation[] {
   return [...(step.origin?.length ? [step] : []), ...(step.steps ?? []).flatMap(serviceSteps)]
 }

@@ -1,6 +1,6 @@
 // Generates the KUBE-FIREWALL rule that blocks other hosts from reaching 127.0.0.0/8. It is needed because localhost
-// NodePorts set `route_localnet`, which makes the kernel route that range. registry.ts lists it with the other rule
-// generators. Source: kube-proxy 1.36, KUBE-FIREWALL; CVE-2020-8558.
+// NodePorts set `route_localnet`, which makes the kernel route that range.
+// Source: kube-proxy 1.36, KUBE-FIREWALL; CVE-2020-8558.
 
 import { type Cidr, parseCidr } from '@kubewire/kube-model'
 import { rule } from '../../ruleset/rule.ts'
@@ -11,8 +11,8 @@ import { commentOf, inChain, type StaticSection } from './section.ts'
 export const localnet: Cidr = parseCidr('127.0.0.0/8') as Cidr
 
 /**
- * If `localhostNodePorts` is on, drops new connections to loopback addresses from non-loopback sources, except those
- * that DNAT sent there.
+ * Returns the rule if `localhostNodePorts` is on, and otherwise no rules. The rule drops new connections to loopback
+ * addresses from non-loopback sources, except those that DNAT sent there.
  */
 export const localnetGuardSection: StaticSection = ({ options }) =>
   options.localhostNodePorts
