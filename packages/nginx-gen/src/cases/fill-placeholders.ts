@@ -1,5 +1,5 @@
-// Expands the placeholders in the strings of a test scenario. Used by run-ingress-case.ts. Any other text in double
-// braces is left unchanged.
+// Expands the following placeholders in the strings of a test scenario, for run-ingress-case.ts. A placeholder without
+// a supplied value, and any other text in double braces, is left unchanged.
 // - `{{cert:NAME}}`, `{{key:NAME}}`: the PEM certificate or key of that name, in base64
 // - `{{n}}`: the number of the current repetition of a request
 // - `{{repeat:TEXT:COUNT}}`: TEXT, repeated COUNT times

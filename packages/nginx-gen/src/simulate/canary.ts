@@ -1,5 +1,5 @@
-// Decides whether a simulated request goes to a backend or to its canary. This is a TypeScript copy of
-// lua/kubewire/canary.lua that returns probabilities instead of a random choice.
+// Predicts, without running nginx, whether a request goes to a backend or to its canary, which an Ingress with the
+// `canary` annotation defines. It mirrors lua/kubewire/canary.lua, but returns probabilities instead of choosing.
 
 import { md5 } from '@noble/hashes/legacy.js'
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js'
@@ -12,7 +12,7 @@ import { fullRequest, type SimulatedRequest } from './request.ts'
 export interface ServingBackend {
   readonly backend: Backend
   readonly probability: number
-  /** The reason for the choice. Set only if there is a canary. */
+  /** The reason for the choice. Absent if the backend has no usable canary. */
   readonly why?: string
   /** True if the canary's weight decides, rather than a header or a cookie. */
   readonly isByWeight?: boolean
@@ -55,16 +55,19 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
 /** The probability that the canary gets the request, with the reason. */
 type CanaryShare = Omit<ServingBackend, 'backend'>
 
-/** Decides by the affinity cookie. Its value has the form `ENDPOINT|BACKEND`, and keeps a client on that backend. */
+/**
+ * Decides by the session affinity cookie, which keeps a client on one backend. Its value is `ENDPOINT|BACKEND`, where
+ * BACKEND is a hash of the backend's name. Returns `undefined` if the cookie names neither backend.
+ */
 function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): CanaryShare | undefined {
-  const hash = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
+  const md5Hex = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
   const pinnedBackend = [main, canaryBackend].find(({ name, affinity, endpoints }) => {
     if (endpoints.length === 0) return false
     const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
-    // The label is the backend's name without the suffix that tells colliding names apart.
+    // Backends whose names would collide get a `~…` suffix. The cookie uses the name without it.
     const label = backendLabel(name)
-    // The cookie names a backend by the same double MD5 hash as in lua/kubewire/backends.lua.
-    return value !== undefined && /\|(.*)/.exec(value)?.[1] === hash(hash(label) + label)
+    // The hash must be the one that lua/kubewire/backends.lua computes for the cookie.
+    return value !== undefined && /\|(.*)/.exec(value)?.[1] === md5Hex(md5Hex(label) + label)
   })
   return (
     pinnedBackend && {
@@ -76,11 +79,12 @@ function affinityShare(main: Backend, canaryBackend: Backend, request: Simulated
 
 /**
  * Returns the probability that the canary gets the request. `canary-by-header` takes precedence over
- * `canary-by-cookie`, and that over the weight.
+ * `canary-by-cookie`, and that over the weight. Returns `undefined` if the backend has no canary settings.
  */
 function canaryShare({ canary }: Backend, request: SimulatedRequest): CanaryShare | undefined {
   if (canary === undefined) return undefined
   const { headers } = fullRequest(request)
+  // nginx reads the header through a `$http_…` variable, whose name has `_` for each `-`.
   const header = canary.header === undefined ? undefined : headers.get(canary.header.toLowerCase().replaceAll('_', '-'))
   if (canary.header !== undefined && header !== undefined) {
     const probabilityByHeader = headerDecision(header, canary.headerValue, canary.headerPattern)

@@ -1,5 +1,5 @@
-// Evaluates nginx variables for the simulator: built-in variables, those from `set` and regex captures, and those
-// defined by `map` and `geo`.
+// Evaluates nginx variables for the simulator, which predicts how an nginx.conf handles a request without running
+// nginx. It covers built-in variables, those from `set` and regex captures, and those defined by `map` and `geo`.
 // Source: nginx ngx_http_variables.c, ngx_http_map_module, ngx_http_geo_module.
 
 import { contains, parseIp } from '@kubewire/kube-model'
@@ -11,6 +11,7 @@ import { childrenNamed, type SourceNode } from './source-tree.ts'
 /** The mutable state of one simulated request. */
 export interface RequestState {
   readonly request: FullRequest
+  /** The parsed directives of the `http` block, which has the `map` and `geo` definitions. */
   readonly http: readonly SourceNode[]
   serverName: string
   uri: string
@@ -27,8 +28,8 @@ export interface RequestState {
   /** The variables that were read but that the simulator does not know. They are treated as empty. */
   readonly unknown: Set<string>
   /**
-   * With dynamic routing, the `allow` and `deny` rules that the Lua router has for the route. They are checked after
-   * those in nginx.conf.
+   * The `allow` and `deny` rules of the matched path that Lua enforces from shared memory, so that they can change
+   * without a reload. They are checked after those in nginx.conf.
    */
   routeRules?: readonly SourceNode[]
 }
@@ -134,6 +135,7 @@ function mapValue(map: SourceNode, state: RequestState): string {
   const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === lowerKey)
   if (exact !== undefined && exact.name !== 'default') return expand(exact.args[0] ?? '', state)
   if (map.children.some((entry) => entry.name === 'hostnames')) {
+    // Only leading wildcards (`*.example.com` and `.example.com`) are simulated, as suffixes. The longest one wins.
     const wildcards = entries.filter(
       (entry) => /^\*?\./.test(entry.name) && lowerKey.endsWith(entry.name.replace(/^\*/, '')),
     )
@@ -168,6 +170,7 @@ function plainKey(name: string): string {
 
 /** Evaluates a `geo` block: the smallest range that contains the address wins. */
 function geoValue(geo: SourceNode, state: RequestState): string {
+  // `geo $address $result` tests `$address`, and `geo $result` tests the client's address.
   const source = geo.args.length > 1 ? expand(geo.args[0] ?? '', state) : state.request.clientAddress
   const address = parseIp(source)
   let best: { readonly size: bigint; readonly value: string } | undefined

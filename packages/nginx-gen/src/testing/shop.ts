@@ -12,16 +12,20 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 /** The parts of the fixture that a test can change. */
 export interface ShopOptions {
   readonly annotations?: { readonly [name: string]: string }
-  /** The data of the main ConfigMap. */
+  /** The data of the controller's ConfigMap. */
   readonly configMap?: { readonly [key: string]: string }
   readonly path?: string
   readonly pathType?: string
   readonly host?: string
+  /** Further Kubernetes objects, such as Secrets or other Ingresses. */
   readonly objects?: readonly KubeObject[]
   readonly options?: Partial<ControllerOptions>
 }
 
-/** The fixture's translation, problems and rendered configuration. */
+/**
+ * What the controller makes of the fixture: its model of servers and backends (`translation`), the warnings and errors
+ * (`problems`), and nginx.conf as a syntax `tree` and as `text`.
+ */
 export interface Shop {
   readonly translation: Translation
   readonly problems: readonly Problem[]
@@ -76,7 +80,8 @@ type BlockNode = Extract<ConfigNode, { kind: 'block' }>
 function serverOf({ tree }: Shop, host: string): ConfigTree {
   const http = blocksIn(tree, 'http')[0]
   const server = blocksIn(http?.children ?? [], 'server').find(({ children }) =>
-    // The host is the first argument of `server_name`.
+    // Looks for `server_name HOST`, but accepts any directive whose first argument is the host. `linesOf` prints only
+    // a block's children, so the name `x` is arbitrary.
     linesOf({ kind: 'block', name: 'x', args: [], children }).some((line) => line.split(/[ ;]/)[1] === host),
   )
   return server?.children ?? []

@@ -1,5 +1,5 @@
 // Keeps serving the last good certificate and key of a TLS Secret whose current pair is unusable, for example halfway
-// through a rotation. The pipeline reads all Secrets through this.
+// through a rotation. The ingress controller looks Secrets up through `withLastGoodPairs`.
 //
 // Source: ingress-nginx 1.15 store/backend_ssl.go (syncSecret), which also keeps the old pair.
 
@@ -10,7 +10,7 @@ import { readPair } from '../../read/translate/tls.ts'
 
 /**
  * Wraps the Secrets so that `get` substitutes the last good pair for an unusable one, and reports a warning. A Secret
- * that lacks `tls.crt` or `tls.key` gets no substitute.
+ * that lacks `tls.crt` or `tls.key` gets no substitute. Iteration always yields the Secrets unchanged.
  *
  * @param lastGood - the last version of each Secret that had a usable pair; `get` keeps it up to date
  */
@@ -20,7 +20,8 @@ export function withLastGoodPairs(
   options: ControllerOptions,
   report: (problem: Problem) => void,
 ): ObjectCollection<Secret> {
-  // Caches the merged Secret for each combination of current and last good version, so that it keeps its identity.
+  // `withPairOf(current)(lastGoodSecret)` is the current Secret with the last good certificate and key. It is
+  // memoized, so the same two versions give the same object, and caches that are keyed by that object stay valid.
   const withPairOf = oncePerObject((secret: Secret) =>
     oncePerObject(({ data }: Secret): Secret => ({ ...secret, data: { ...secret.data, ...pairOf(data) } })),
   )
@@ -31,6 +32,7 @@ export function withLastGoodPairs(
       lastGood.delete(key)
       return secret
     }
+    // `readPair` returns an error message if the pair is malformed or the key does not belong to the certificate.
     const pairOrError = readPair(secret, options)
     if (typeof pairOrError !== 'string') {
       lastGood.set(key, secret)
@@ -57,8 +59,11 @@ export function withLastGoodPairs(
 }
 
 /**
- * Returns the error in the latest version of a Secret if `served` carries the last good pair instead, and otherwise
+ * Returns why the latest pair of a Secret is unusable, if an older pair is being served in its place. Otherwise returns
  * `undefined`.
+ *
+ * @param served - the Secret as `withLastGoodPairs` returned it
+ * @param latest - the Secrets as they are in the cluster
  */
 export function renewalErrorOf(
   served: Secret,

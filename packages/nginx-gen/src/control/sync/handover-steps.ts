@@ -1,14 +1,19 @@
-// Plans the steps that start or reload nginx without losing requests or the data in its shared memory. ingress-ts
-// carries them out.
+// Plans the steps that start or reload nginx without losing requests or the data in its shared memory. The ingress
+// controller carries them out.
+//
+// nginx keeps backends, certificates and routes in Lua shared dictionaries, which the controller updates ("pushes" to)
+// over a socket. nginx can outlive a controller process, and accepts pushes only from its *owner*, the process that
+// took it over last. A reload preserves a dictionary unless its size changes, in which case it is recreated empty.
 
 /**
  * One step. The less obvious ones are:
  *
- * - `check-owner`: verify that no other controller process has taken nginx over;
- * - `push-data`: send this controller's dynamic data, except the routes, to the shared dictionaries of the running
- *   nginx;
- * - `seed`: write the data to a file, from which nginx fills the shared dictionaries that the reload recreates;
- * - `take-over`: make this process the controller of nginx.
+ * - `remove-sockets`: delete the Unix sockets of an nginx that has exited, so that a new one can bind them;
+ * - `check-owner`: fail if this process is no longer the owner;
+ * - `push-data`: push this process's backends and certificates, because those in the running nginx are unknown;
+ * - `write-files`: write the files that nginx.conf needs, including one from which nginx loads the routes;
+ * - `seed`: write the backends and certificates to a file, from which nginx fills the recreated dictionaries;
+ * - `take-over`: make this process the owner.
  */
 export type HandoverStep =
   | 'remove-sockets'
@@ -38,11 +43,12 @@ export function handoverSteps(
   if (resizesDictionaries) steps.push('seed')
   steps.push('reload')
   // Wait until the old workers stop accepting connections. Data that is pushed to one of them would end up in the old
-  // dictionaries, or be handled by the Lua code of another release.
+  // dictionaries, or be handled by Lua code from a different version of the controller.
   if (resizesDictionaries || running.isForeign) steps.push('await-old-workers', 'take-over')
   return steps
 }
 
+/** Returns the `lua_shared_dict NAME SIZE` lines of an nginx.conf as one string, for comparison. */
 function dictionariesOf(text: string): string | undefined {
   return text.match(/^ *lua_shared_dict .*/gm)?.join()
 }

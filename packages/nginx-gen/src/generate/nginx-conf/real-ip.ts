@@ -8,7 +8,8 @@
 // With SSL passthrough, a stream server (the "hop", see passthrough.ts) accepts all HTTPS connections. It forwards them
 // to the HTTPS server over loopback, with the address of its own peer in a PROXY header.
 //
-// Each port is in one of three cases:
+// A port that takes the address from a proxy is in one of three cases. A *forwarding header* is an HTTP header such as
+// X-Forwarded-For.
 //
 // 1. One source: the first try reads it, and there is no second try.
 // 2. A forwarding header behind the hop (`isHiddenByHop`): the first try reads the header. If that does not replace the
@@ -24,6 +25,7 @@ import { headerVariable } from './request-headers.ts'
 
 /** How a port learns the client's address, and which proxies it trusts to report that address. */
 export interface ClientSource {
+  /** The addresses and CIDR ranges of the trusted proxies. */
   readonly trusted: readonly string[]
   readonly usesProxyProtocol: boolean
   /**
@@ -41,7 +43,7 @@ export interface ClientSource {
  */
 const hopAddresses = { trusted: '127.0.4.44', untrusted: '127.0.4.45', both: '127.0.4.44/31' }
 
-/** Returns the client source of the address that Ingresses are served on, according to the ConfigMap. */
+/** Returns the client source of the HTTP and HTTPS ports that serve Ingresses, according to the ConfigMap. */
 export function ingressAddressSource({ settings, options }: Pick<Model, 'settings' | 'options'>): ClientSource {
   const usesProxyProtocol = settings['use-proxy-protocol']
   const readsHeader = settings['use-forwarded-headers'] || (settings['enable-real-ip'] && !usesProxyProtocol)
@@ -97,12 +99,15 @@ export function renderPeerTrust(source: ClientSource, variable: string): ConfigN
  * @param peerTrustVariable - the variable that `renderPeerTrust` sets; it is read only with the PROXY protocol
  */
 export function renderSenderTrust(source: ClientSource, variable: string, peerTrustVariable: string): ConfigNode {
-  // With two sources or the hop, `$remote_addr` is not final before the second try, and nginx would cache it too early.
+  // Cases 2 and 3 (see above) must not read `$remote_addr`: nginx would cache it before the second try has set it.
   if (usesProtocolAndHeader(source)) {
-    // Both the peer and the address in its PROXY header must be trusted (see `renderInternalHeader`).
+    // Both the peer and the address in its PROXY header must be trusted. `renderInternalHeader` defines
+    // `$proxy_protocol_addr_trusted`.
     const entries = [directive('default', 0), directive('1:1', 1)]
     return block('map', [interpolated(`${peerTrustVariable}:$proxy_protocol_addr_trusted`), variable], entries)
   }
+  // `$realip_remote_addr` is the connection's peer. Its `$kubewire_` variant is the hop's peer instead of the hop. With
+  // the PROXY protocol, the sender is the address in the PROXY header, which the first try has put in `$remote_addr`.
   const peer = isHiddenByHop(source) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   return renderIsInRanges(source.usesProxyProtocol ? '$remote_addr' : peer, variable, source.trusted)
 }

@@ -1,6 +1,9 @@
 // Renders the variables for the scheme and port that the client used at a proxy in front of nginx, for
 // gateway-servers.ts. A Gateway API route accepts the forwarded values only from trusted proxies, whereas an Ingress
 // accepts them from any peer.
+//
+// A Gateway either shares the controller's HTTP and HTTPS ports with the Ingresses, or has a Service and ports of its
+// own. In both cases, Lua code (the *router*) matches each request to a route.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayPort } from '../../read/model/gateway.ts'
@@ -8,8 +11,8 @@ import type { Model } from '../../read/model/model.ts'
 import { type ClientSource, ingressAddressSource, renderPeerTrust, renderSenderTrust } from '../nginx-conf/real-ip.ts'
 
 /**
- * Renders the maps for the address that Gateways share with Ingresses. The same Lua router serves both there, so
- * lua/kubewire/route.lua reads the maps only after it has matched a Gateway API route.
+ * Renders the `map` blocks for the ports that Gateways share with Ingresses. The router reads their variables only
+ * after it has matched a Gateway API route, so they do not affect Ingresses.
  */
 export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
   const source = ingressAddressSource(model)
@@ -17,8 +20,10 @@ export function renderSharedOrigin(model: Model): readonly ConfigNode[] {
 }
 
 /**
- * Renders the maps for the `http` block, and the directives that precede the Lua router, for a port of a Gateway that
- * has its own address.
+ * Renders the configuration for one of a Gateway's own ports: `map` blocks for the `http` block, and `set` directives
+ * that run before the router.
+ *
+ * @param source - the proxies that the port trusts, and whether it uses the PROXY protocol
  */
 export function renderForwardedOrigin(
   { parameters, localPort, isAssumedShared }: GatewayPort,
@@ -28,6 +33,8 @@ export function renderForwardedOrigin(
   const usesForwardedProto = parameters?.usesForwardedProto === true
   if (!usesForwardedProto && !settings['use-forwarded-headers']) return { http: [], router: [] }
   const id = String(localPort)
+  // The ConfigMap's `use-proxy-protocol` makes the destination port in the PROXY header a fallback. A Gateway with the
+  // parameter `use-forwarded-proto` goes by the X-Forwarded-* headers alone.
   const usesGlobalProxyProtocol = settings['use-proxy-protocol'] && source.usesProxyProtocol
   const readsProxyPort = usesGlobalProxyProtocol && !usesForwardedProto
   const forRedirects = [
@@ -36,9 +43,9 @@ export function renderForwardedOrigin(
   ]
   return {
     http: renderMaps(id, source, readsProxyPort),
-    // By itself, `use-forwarded-headers` changes only the scheme that is sent to backends. Redirects also use the
-    // forwarded values if the Gateway's parameters set `use-forwarded-proto`, or if an offline tool assumes that the
-    // Gateway shares the address of the Ingresses.
+    // `$pass_access_scheme` is sent to backends as X-Forwarded-Proto. Redirects use the forwarded values only with
+    // `use-forwarded-proto` or `isAssumedShared`. Tools that run without a cluster set the latter: they give every
+    // Gateway its own ports, even one that would really use the shared ports, and must then behave as those do.
     router: [
       directive('set', '$pass_access_scheme', `$gateway_scheme_${id}`),
       ...(usesForwardedProto || isAssumedShared ? forRedirects : []),

@@ -1,8 +1,9 @@
-// Decides whether a host can be "routed" (served by the Lua router from the routing table) or needs its own `server`
-// block, and gives the reason. Used by base-config.ts and by the controller's pipeline.
+// Decides whether a host needs its own `server` block in nginx.conf, and gives the reason. Other hosts are *routed*:
+// they share one server block, in which Lua code (the *router*) looks each request up in a *routing table* in shared
+// memory and jumps to a named location. The table can change without a reload.
 //
-// A host needs a block if it has settings that nginx reads before the request arrives, or that nginx supports only per
-// server.
+// A host needs a block if it has settings that nginx reads before the request arrives, that nginx supports only per
+// server, or that would behave differently in a named location.
 
 import type { Argument, ConfigNode } from '../../language/syntax/node.ts'
 import { namedGroups } from '../../language/syntax/snippet.ts'
@@ -37,12 +38,18 @@ export function whyNoRouter(model: Model): string | undefined {
   return whySnippetsNeedServerBlocks(model)
 }
 
-/** Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table. */
+/**
+ * Returns the reason why a server needs its own block, or `undefined` if it can be served from the routing table.
+ *
+ * @param rendered - for each of the server's locations, the directives inside it (`body`), those that it adds to the
+ * server block (`server`), and its host-wide `redirects`, such as that of `app-root`
+ */
 export function whyStatic(server: Server, model: Model, rendered: readonly RenderedSettings[]): string | undefined {
   if (server.clientAuth !== undefined) return 'client certificates are requested per server block'
   if (server.ciphers !== undefined || server.prefersServerCiphers !== undefined) return 'ciphers are set per server'
   if (server.snippet !== undefined) return 'it has a server-snippet'
   if (server.aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return 'an alias is a pattern'
+  // `features` has a location's parsed annotations. The `location` of its snippets is the `configuration-snippet`.
   for (const { features } of server.locations) {
     const reason = whyNoNamedLocation(featureOf(features, snippets).location)
     if (reason !== undefined) return `its configuration-snippet ${reason}`
@@ -55,6 +62,7 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
   if (rendered.some(({ body }) => body.some((node) => node.kind === 'directive' && node.name === 'modsecurity'))) {
     return 'ModSecurity inspects a request in the location that it enters first'
   }
+  // Additional locations are the only server-level configuration that a routed host can have.
   const serverNodes = rendered.flatMap((settings) => settings.server)
   if (serverNodes.some((node) => node.kind !== 'block' || node.name !== 'location')) {
     return 'a feature adds directives to its server'
@@ -63,16 +71,16 @@ export function whyStatic(server: Server, model: Model, rendered: readonly Rende
 }
 
 /**
- * Reports whether www redirects need their own server blocks. They do if the ConfigMap has a `server-snippet`, because
- * the router's server includes that snippet and redirects must not run it.
+ * Reports whether the redirects of `from-to-www-redirect` need their own server blocks. They do if the ConfigMap has a
+ * `server-snippet`, because the router's server block includes that snippet and redirects must not run it.
  */
 export function wwwRedirectsNeedBlocks({ settings }: Model): boolean {
   return settings['server-snippet'] !== ''
 }
 
 // Reports whether the settings read capture groups of the location's regex, such as `$1`. A routed host cannot provide
-// them, because it is served by named locations, which have no regex. `rewrite` directives, and values that the routing
-// table stores together with a pattern, do not count, because they use the groups of their own pattern.
+// them, because it is served by named locations, which have no regex. A `rewrite` directive does not count, because it
+// uses the groups of its own regex.
 const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettings): boolean => {
   const reads = (node: ConfigNode): boolean => {
     if (node.kind === 'raw') return readsCaptures(node.text)
@@ -83,8 +91,9 @@ const needsCaptures = oncePerObject(({ body, server, redirects }: RenderedSettin
   return body.some(reads) || server.some(reads) || redirects.some(({ target }) => readsCaptures(target.text))
 })
 
-// A `carrier` marks an argument that is stored with the route in the routing table, instead of in nginx.conf. If it has
-// a `pattern`, the router matches that regex itself, and so can fill in the groups.
+// An argument with a `carrier` is stored in the routing table instead of in nginx.conf. If the carrier has a `pattern`,
+// the argument does not count, because the router matches that regex itself and fills in the groups. A `list` is one
+// argument joined from several parts. Its parts are checked only if the first one has a carrier.
 function argumentReadsCaptures(arg: Argument): boolean {
   if (arg.kind === 'list') return arg.items[0]?.carrier !== undefined && arg.items.some(argumentReadsCaptures)
   const hasOwnPattern = arg.carrier?.kind === 'variable' && Boolean(arg.carrier.pattern)

@@ -5,6 +5,7 @@
 import { decodeBase64Bytes } from './base64.ts'
 import { childrenOf, type DerElement, readElements, readOid, readText, readTime } from './der.ts'
 
+// Certificates and keys are encoded in DER, as nested elements that each have a tag (the type) and content bytes.
 const tags = {
   integer: 0x02,
   octetString: 0x04,
@@ -17,6 +18,7 @@ const tags = {
   ecPublicKey: 0xa1,
 }
 
+// The object identifiers (OIDs) of name attributes, an extension, and key algorithms.
 const oids = {
   commonName: '2.5.4.3',
   organization: '2.5.4.10',
@@ -36,8 +38,8 @@ export function pemBlocks(pem: string, label: RegExp): Uint8Array[] {
 }
 
 /**
- * Reports whether a PEM bundle has a block with this label, and all its certificates and CRLs are complete. OpenSSL
- * rejects the whole file if one block is damaged.
+ * Reports whether a PEM bundle has a block with this label, has at least one certificate or CRL, and has none that is
+ * truncated or otherwise undecodable. OpenSSL rejects the whole file if one block is damaged.
  */
 export function isCompleteBundle(pem: string, label: RegExp): boolean {
   const isComplete = (der: Uint8Array): boolean => {
@@ -66,9 +68,9 @@ export function readCertificate(pem: string): CertificateFacts | undefined {
 }
 
 /**
- * Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. For a key that does
- * not include its public half (Ed25519 and some EC keys), only the algorithm is compared. `createKeyMatcher` can check
- * every key.
+ * Reports whether `keyPem` contains the private key of the first certificate in `certificatePem`. It compares the
+ * public key that is embedded in the private key. If there is none (Ed25519 and some EC keys), at most the algorithm is
+ * compared, so a wrong key can pass. An encrypted or unreadable key never matches. key-matcher.ts has a complete check.
  */
 export function keyMatches(certificatePem: string, keyPem: string): boolean {
   try {
@@ -92,9 +94,7 @@ export function coversHost(facts: CertificateFacts, host: string): boolean {
   return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), normalizeHost(host))
 }
 
-/**
- * Reports whether a subject alternative name matches `host`. Go's verification ignores the common name in the same way.
- */
+/** Reports whether a subject alternative name matches `host`. Unlike `coversHost`, it ignores the common name. */
 export function listsHost(certificate: CertificateFacts, host: string): boolean {
   const name = normalizeHost(host)
   return (
@@ -107,7 +107,7 @@ function normalizeHost(host: string): string {
   return host.toLowerCase().replace(/\.$/, '')
 }
 
-/** Matches a host against a certificate name as Go implements RFC 6125: `*` matches exactly the whole first label. */
+/** Matches a host against a certificate name (RFC 6125). A `*` matches only as the whole first label. */
 function matchesName(pattern: string, host: string): boolean {
   if (pattern === host) return true
   if (!pattern.startsWith('*.')) return false
@@ -120,7 +120,7 @@ function firstElementFields(der: Uint8Array): DerElement[] {
   return childrenOf(readElements(der)[0])
 }
 
-/** The first byte of a BIT STRING only counts the unused bits. */
+/** Returns the data of a BIT STRING, without the first byte, which only counts the unused bits. */
 function bitStringBytes(content: Uint8Array): Uint8Array {
   return content.subarray(1)
 }
@@ -160,6 +160,7 @@ function describeCertificate(fields: readonly DerElement[]): CertificateFacts {
   return certificate
 }
 
+/** Returns the public key info, which is the sixth of the `certificateFields`. It has the algorithm and the key. */
 function publicKeyInfo(fields: readonly DerElement[]): DerElement | undefined {
   return fields[5]
 }
@@ -171,7 +172,7 @@ function algorithmOf(info: DerElement | undefined): CertificateFacts['publicKeyA
   return oid === oids.ed25519 ? 'Ed25519' : 'unknown'
 }
 
-/** Returns an attribute of a distinguished name. */
+/** Returns an attribute of a subject or issuer name, which is a sequence of sets of (OID, value) pairs. */
 function attribute(name: DerElement | undefined, oid: string): string | undefined {
   for (const set of childrenOf(name)) {
     for (const pair of childrenOf(set)) {

@@ -28,6 +28,7 @@ const posixClasses: ReadonlyMap<string, string> = new Map(
   }),
 )
 
+/** The JavaScript equivalents of PCRE2 escapes outside a character class. */
 const escapes: { readonly [text: string]: string } = {
   '\\A': '^',
   '\\z': '$',
@@ -39,8 +40,12 @@ const escapes: { readonly [text: string]: string } = {
   '\\N': '.',
 }
 
-// Matches the tokens that may need rewriting: a `\Q…\E` run, an escape, a character class, the start of a special
-// group, or a possessive quantifier.
+// Matches the tokens that may need rewriting. Its alternatives are, in order:
+// - quoted text: `\Q…\E`
+// - an escape with braces, such as `\p{L}`, and then any other escape
+// - a character class, such as `[^[:alpha:]_]`
+// - `(?i)`, `(?i:`, `(?P<`, `(?>`, `(?'name'` or `(?#comment)`
+// - a possessive quantifier, such as `*+`
 const tokenPattern =
   /\\Q.*?(?:\\E|$)|\\[pPx]\{[^}]{0,40}\}|\\.|\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]\\])*\]?|\(\?(?:[imsxJU-]+[):]|P<|>|'\w+'|#[^)]*\))|[*+?}]\+/gs
 
@@ -59,18 +64,21 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   }
   const rewriteEscape = (text: string): string => {
     if (text.startsWith('\\Q')) return text.slice(2).replace(/\\E$/, '').replaceAll(/\W/g, '\\$&')
-    // Reject unknown escapes, `\C`, `\g`, and Unicode properties other than the general categories.
+    // Reject `\C`, `\g`, the other listed letters (which are not PCRE2 escapes), and Unicode properties other than
+    // general categories such as `\p{Lu}`.
     if (/^\\[FIJLMOTUYijlmquyCg]|^\\[pP]\{(?!\^?[CLMNPSZ][a-z]?\})/.test(text)) isValid = false
     const isPcreOnly = /^\\(?:[pPKRXGvVE]|x\{)/.test(text)
     return isPcreOnly ? approximate('.') : (escapes[text] ?? text)
   }
   const rewriteClass = (text: string): string => {
-    // PCRE2 rejects a POSIX class name outside a class, a collating element, and an unterminated class.
+    // PCRE2 rejects a POSIX name outside a class (`[:alpha:]`), a collating element (`[[.a.]]` or `[[=a=]]`), and the
+    // unterminated classes `[]` and `[^]`.
     if (/^\[([:.=]).*\1\]$|\[([.=])[^\]]*\2\]|^\[\^?\]$/s.test(text)) isValid = false
     return (
       text
         // PCRE2 takes a `]` at the start of a class literally, but JavaScript needs it escaped.
         .replace(/^(\[\^?)\]/, '$1\\]')
+        // Expand POSIX names such as `[:digit:]`. Escapes are kept, but some mean something else in JavaScript.
         .replaceAll(/\\.|\[:(\^?)([a-z]+):\]/gs, (part, negation?: string, name?: string) => {
           if (name === undefined) return /[pPhHvVQEea]/.test(part) ? approximate(part) : part
           const members = posixClasses.get(name)
@@ -87,7 +95,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
     if (!text.endsWith(')')) return approximate('(?:')
     // An inline flag such as `(?i)` applies from its position onwards, but JavaScript's flags apply to the whole
     // pattern. So only `i`, `m` and `s` translate exactly, and only if nothing but `^`, `/` or other flags precedes
-    // them.
+    // them. A leading `^` or `/` is accepted because path patterns begin that way, and `/` has no case.
     const isSupportedFlag = /^\(\?[ims]+\)$/.test(text)
     const isAtStart = /^(?:[\^/]|\(\?[ims]+\))*$/.test(pattern.slice(0, offset))
     if (!isSupportedFlag || !isAtStart) return approximate('')
@@ -103,7 +111,7 @@ export function pcreSource(pattern: string): PcreSource | undefined {
   return isValid ? { source, flags, isExact } : undefined
 }
 
-/** Returns the contents of a character class that matches everything except `members`. */
+/** Returns the contents of a character class that matches everything except `members`, which must be ASCII. */
 function complementOf(members: string): string {
   const inside = new RegExp(`[${members}]`)
   const codes = Array.from({ length: 128 }, (_, code) => code).filter((code) => !inside.test(String.fromCharCode(code)))

@@ -1,21 +1,26 @@
 -- Turns off keep-alive for HTTP/1 clients shortly before a reload. nginx closes idle connections when it reloads, and a
 -- client that has just sent a request on one would see a reset. For HTTP/2, and in an exiting worker, nginx notifies
 -- the client itself.
+--
+-- The controller announces the reload, which calls `start`. Until the announced time has passed, nginx is *draining*.
+-- Most hosts share one server block, in which Lua code (the *router*) picks the location; `must_restart` is for their
+-- requests. `announce` is for hosts that have a server block of their own.
 
 local configuration = ngx.shared.configuration_data
 local http_version = ngx.req.http_version
 local now = ngx.now
 
+-- This worker's copy of the time at which draining ends, or nil.
 local until_time
 
 local _M = {}
 
--- Rereads when draining ends. backends.lua calls this whenever the version of the pushed data changes.
+-- Updates `until_time` from shared memory. Each worker calls this when it sees that the shared key "version" changed.
 function _M.refresh()
   until_time = configuration:get("drain_until")
 end
 
--- Starts draining in all workers for this many seconds.
+-- Starts draining in all workers for this many seconds. Raising "version" makes each of them call `refresh`.
 function _M.start(seconds)
   configuration:set("drain_until", now() + seconds, seconds)
   configuration:incr("version", 1, 0)
@@ -28,7 +33,8 @@ local function is_draining_request()
   return until_time and http_version() < 2
 end
 
--- Reports whether the router must restart the request in the location `@drain`, which disables keep-alive.
+-- Reports whether the router must restart the request in the location `@drain`, which disables keep-alive. A
+-- request that has already restarted counts as internal, so it does not restart again.
 function _M.must_restart()
   return is_draining_request() and not ngx.req.is_internal()
 end
@@ -41,6 +47,7 @@ function _M.announce()
   end
   -- Only the Lua router sets $route_host.
   local has_server_block = (ngx.var.route_host or "") == ""
+  -- An upgrade, such as to WebSocket, needs the connection to stay open.
   if has_server_block and not ngx.var.http_upgrade then
     ngx.header["Connection"] = "close"
   end

@@ -1,11 +1,16 @@
--- The router. It looks a request up in the routing table in shared memory, following nginx's rules for server names and
--- locations. It then sets the route's variables and jumps to its *settings class*: a named location that all paths with
--- equal settings share. A host's *entry* in the table lists its routes; the entry "_" is that of the catch-all server.
--- A route has the name of its `class`, and the variables to `set` as a flat list: name, value, name, value, and so on.
+-- The router, which lets hosts and paths change without a reload. It looks a request up in the routing table that the
+-- controller pushes into shared memory, following nginx's rules for server names and locations. It then sets the
+-- route's variables and jumps to its *settings class*: a named location that all paths with equal settings share.
 --
--- For Gateway API, a `socket` says where the request arrived, and a `site` has the listener and rules for that socket
--- and the request's host (see gateway_match.lua). A *solver* is an HTTPRoute that answers ACME HTTP-01 challenges for a
--- host of an Ingress.
+-- A host's *entry* in the table lists its routes; the entry "_" is that of the catch-all server. A route has the name
+-- of its `class`, and the variables to `set` as a flat list: name, value, name, value, and so on.
+--
+-- A Gateway either shares the ports of the Ingresses (the *shared address*) or has ports of its own. For Gateway API:
+--
+-- - A *socket* is "http" or "https" on the shared address, or else the number of the Gateway's own port.
+-- - A *site* is the list of the rule sets that cover one socket and host, with fields that describe its listener.
+-- - A *solver* is an HTTPRoute that answers ACME HTTP-01 challenges for a host of an Ingress. Solvers are stored under
+--   the special socket "acme".
 --
 -- `version` is the version of the routing table, which every push from the controller raises. It is nil before the
 -- first push. `var` is always `ngx.var`.
@@ -58,7 +63,8 @@ local function set_route_variables(var, set)
   end
 end
 
--- Sets a route's variables and jumps to its settings class.
+-- Sets a route's variables and jumps to its settings class. `lacks_slash` means that the request is for /app while the
+-- route is for /app/, so it must be redirected.
 local function jump_to_route(var, route, uri, lacks_slash)
   -- nginx checks the body size and the trailing slash before a location sets its variables, so check them first here
   -- too. $route_too_large makes the settings class answer 413, and $route_slash makes it redirect.
@@ -79,6 +85,7 @@ local function jump_to_route(var, route, uri, lacks_slash)
     if route.fill then
       fill_templates(var, route, uri)
     end
+    -- Lets the settings class find the route's source ranges, CORS origins and timeouts.
     route_data.hand_over(var, route)
   end
   return ngx.exec(route.class)
@@ -111,8 +118,8 @@ function _M.route()
   if not route then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   elseif route.set[1] and denied_paths.denies_host(var, entry.name, uri, version) then
-    -- The path has gained an access check that a failing reload keeps nginx from applying. nginx's own paths, such as
-    -- /healthz, set no variables and are never denied.
+    -- The path has gained an access check that needs a reload, but reloads are failing. Deny it rather than serve it
+    -- unprotected. `route.set[1]` exempts nginx's own paths, such as /healthz, which set no variables.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not route_data.load(route, version) then
     -- The entry with the route's source ranges, CORS origins and timeouts is missing. A push may have replaced the
@@ -129,14 +136,16 @@ function _M.route()
   return jump_to_route(var, route, uri, lacks_slash)
 end
 
--- Reports whether the TLS handshake selected a different listener than the request's host does (RFC 9113, 9.1.1).
+-- Reports whether the TLS handshake selected a different listener than the request's host does (RFC 9113, 9.1.1),
+-- or the host belongs to a TLS passthrough listener.
 local function is_misdirected(var, socket, site, version)
   local name = var.ssl_server_name
   return site.is_passthrough
     or name and gateway_match.site(socket, hostnames.normalize(name), version).listener ~= site.listener
 end
 
--- Returns the target's WebSocket or gRPC variant, if it has one and the request needs it.
+-- Returns the WebSocket or gRPC variant of a target (a backendRef) if it has one that the request needs, and otherwise
+-- the target itself. SPDY upgrades use the WebSocket variant too.
 local function variant_for_protocol(var, target)
   local upgrade = target.websocket and (var.http_upgrade or ""):lower()
   if upgrade and (upgrade == "websocket" or upgrade:find("^spdy/")) then
@@ -165,7 +174,7 @@ local function apply_shared_origin(var, site)
 end
 
 -- Routes a request to a Gateway API rule. It calls `unmatched(...)` if no rule matches, and `restart(...)` if the
--- routing table changed during the lookup. `...` is the two arguments of `route_ingress`, which are only passed on.
+-- routing table changed during the lookup. It does not read the extra arguments `...` itself.
 local function route_site(var, socket, site, version, restart, unmatched, ...)
   -- Every socket other than "http" may have TLS.
   if socket ~= "http" and site.listener and is_misdirected(var, socket, site, version) then
@@ -198,7 +207,7 @@ local function route_site(var, socket, site, version, restart, unmatched, ...)
   elseif not is_complete then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif hostname == "*" and gateway_match.is_foreign(site, rule.source[2], version) then
-    -- Another namespace owns the host. `rule.source[2]` is the namespace of the route.
+    -- A route without hostnames must not serve a host that another namespace owns. `rule.source[2]` is its namespace.
     return ngx.exit(ngx.HTTP_NOT_FOUND)
   end
   -- Remove headers that a client could spoof: other spellings of those that nginx sets (`reserved`), and the
@@ -276,6 +285,7 @@ function _M.route_shared(...)
   elseif site.has_solver then
     return route_solver(_M.route_shared, route_ingress, ...)
   elseif site.is_ingress or (site.challenges and site.challenges[var.uri]) then
+    -- Ingresses serve the whole host, or this ACME challenge path of it.
     return route_ingress(...)
   elseif site.is_passthrough then
     -- The host belongs to a TLS passthrough listener, so its requests are misdirected here.

@@ -1,6 +1,5 @@
 // Parses and renders the annotations for basic authentication: `auth-type`, `auth-secret`, `auth-secret-type` and
 // `auth-realm`. They fail closed: if the Secret is missing or unusable, the paths of the Ingress return 503.
-// registry.ts lists this family (group of related annotations).
 // Source: ingress-nginx 1.15 annotations/auth.
 
 import { decodeBase64 } from '../../language/encoding/base64.ts'
@@ -16,15 +15,21 @@ import { foreignObject, missingObject } from './reference-errors.ts'
 /** The basic authentication of a location. */
 export interface BasicAuth {
   readonly realm: string
-  /** The name of the htpasswd file in `Model.files`. */
+  /** The name of the generated htpasswd file. */
   readonly file: string
-  /** Whether authentication is required even on the paths that `no-auth-locations` exempts. */
+  /**
+   * Whether authentication is required even on the paths that the ConfigMap's `no-auth-locations` exempts. It is set
+   * when a Gateway imposes authentication on its routes.
+   */
   readonly isMandatory?: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `refuse` the whole Ingress, or `deny` its paths with 503.
+// - `access` is `harmless` if a change cannot affect who is admitted. It is `simulated` if it can, and the command
+//   `kubewire diff`, which compares two versions of the manifests, shows the effect by simulating requests.
+// - `protective` marks an annotation that restricts access.
+// - `fallback` describes the default, and `tier` ranks the annotation from common (1) to rare (3).
 const authType = defineAnnotation({
   names: ['auth-type'],
   access: 'simulated',
@@ -80,14 +85,17 @@ const authRealm = defineAnnotation({
   tier: 1,
 })
 
-/** The annotation family for basic authentication. Its value is `undefined` if the Ingress does not use it. */
+/**
+ * The four annotations as one group. `resolve` turns them into a `BasicAuth`, or `undefined` if the Ingress does not
+ * use them or its paths are denied. `render` turns that value into the directives of a location.
+ */
 export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   name: 'basic-auth',
   annotations: [authType, authSecret, authSecretType, authRealm],
   gatewayApi: "HTTPRoute: an ExtensionRef of ingress-ts, or the Gateway's parametersRef",
   changesBackends: () => false,
-  // `kubewire diff` compares these hashes between two versions of a rule. `isExempt` is true if
-  // `no-auth-locations` exempts the rule's path from authentication.
+  // `kubewire diff` compares these hashes, of the file and of each entry, to detect a change of the passwords.
+  // `isExempt` is true if `no-auth-locations` exempts the rule's path from authentication.
   protections: (value, { isExempt, readFile }) => {
     if (value === undefined || (isExempt && !value.isMandatory)) return {}
     const text = readFile(value.file)
@@ -116,7 +124,8 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
     if (value === undefined || (isExempt && !value.isMandatory)) return []
-    // With dynamic routing, a `perRoute` value is stored in the routing table, so changing it needs no reload.
+    // `at` names the section of the location that gets the directives. `perRoute` lets Lua supply the value through
+    // the named nginx variable, so that changing it needs no reload.
     return [
       at(
         'auth',
@@ -137,7 +146,10 @@ function escapeRealmOff(realm: string): string {
   return realm === 'off' ? 'off ' : realm
 }
 
-/** Removes the htpasswd entries whose hash is more expensive than `--max-password-cost`, and warns about them. */
+/**
+ * Removes the htpasswd entries that take longer to verify than `--max-password-cost` allows, and warns about them.
+ * Verifying a password blocks an nginx worker, which other Ingresses need too.
+ */
 function withoutCostlyHashes(entries: string, context: ResolveContext): string {
   const { maxPasswordCost = budgets.passwordCost } = context.options
   const lines = entries.split('\n')

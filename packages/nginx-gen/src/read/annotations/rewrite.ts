@@ -1,5 +1,5 @@
-// Parses and renders the annotations `rewrite-target`, `use-regex`, `app-root` and `x-forwarded-prefix`. Translation
-// also uses this file to decide whether a host's paths are regexes.
+// Parses and renders the annotations `rewrite-target`, `use-regex`, `app-root` and `x-forwarded-prefix`. It also
+// has the checks for whether these annotations turn a host's paths into regexes, and whether a path is a valid regex.
 // Source: ingress-nginx 1.15 annotations/rewrite, template buildProxyPass.
 
 import { quoteFound } from '@kubewire/kube-model'
@@ -28,9 +28,12 @@ export interface Rewrite {
   readonly forwardedPrefix: string | undefined
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `access` is `harmless` if a change cannot affect who is admitted. It is `simulated` if it can, and the command
+//   `kubewire diff`, which compares two versions of the manifests, shows the effect by simulating requests.
+// - `fallback` describes the default, and `tier` ranks the annotation from common (1) to rare (3).
+// - `gatewayApi` describes the Gateway API equivalent. ingress-ts is the name of this controller.
 const rewriteTarget = defineAnnotation({
   names: ['rewrite-target'],
   access: 'simulated',
@@ -70,6 +73,7 @@ const appRoot = defineAnnotation({
   value: {
     expected: 'an absolute path',
     parse: (text) => (text.startsWith('/') ? pathWithCaptures.parse(text) : undefined),
+    // Replaces `parse` with `--enable-annotation-validation=false`.
     unvalidated: textOf(/^\/\S*$/, 'an absolute path'),
   },
   invalid: 'ignore',
@@ -93,7 +97,11 @@ const forwardedPrefix = defineAnnotation({
   gatewayApi: 'HTTPRoute: RequestHeaderModifier filter, or an ExtensionRef of ingress-ts',
 })
 
-/** The annotation family for rewrites. It rejects an Ingress whose paths become regexes but do not compile. */
+/**
+ * The four annotations as one group. `resolve` turns them into a `Rewrite`, and `render` turns that into the directives
+ * of a location. `resolve` rejects an Ingress that uses an unknown nginx variable in them, or whose paths become
+ * regexes but do not compile.
+ */
 export const rewrite: BuiltInFamily<Rewrite> = {
   name: 'rewrite',
   annotations: [rewriteTarget, useRegex, appRoot, forwardedPrefix],
@@ -107,7 +115,7 @@ export const rewrite: BuiltInFamily<Rewrite> = {
       appRoot: withKnownVariables(appRoot, read(appRoot), context),
       forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
-    // `read` covers only this family's annotations, so those for affinity are taken from the Ingress.
+    // `read` covers only the four annotations above, so those for affinity are taken directly from the Ingress.
     const annotationText = (name: string): string | undefined =>
       context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
     if (value.usesRegex && annotationText('affinity') === 'cookie' && !annotationText('session-cookie-path'))
@@ -131,13 +139,13 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     }
     const path = location.route.match === 'regex' ? location.route.path : location.route.rulePath
     if (value.target === undefined || value.target === path) return placed
-    // COMPAT: the pattern is not anchored (template buildProxyPass). Named capture groups get generated names, so that
-    // they cannot shadow other nginx variables.
+    // COMPAT: as in ingress-nginx (buildProxyPass), the pattern is not anchored. Named capture groups get generated
+    // names, so that they cannot shadow other nginx variables.
     const pattern = `(?i)${withGeneratedGroupNames(path)}`
     const target = interpolated(value.target)
-    // `perRoute` lets Lua supply a value from its routing table, so that it changes without a reload. That is
-    // impossible for an absolute URL: it turns the rewrite into a redirect, which nginx detects when it parses the
-    // file.
+    // `matchedPerRoute` and `perRoute` allow Lua to match the pattern and supply the new URI in `$route_uri`, so that
+    // both can change without a reload. An absolute URL must stay in nginx.conf: it turns the rewrite into a redirect,
+    // and nginx detects that when it parses the file.
     const isAbsoluteUrl = /^(?:https?:\/\/|\$scheme)/.test(value.target)
     const uri = isAbsoluteUrl ? target : perRoute('route_uri', target, pattern)
     const matched = isAbsoluteUrl ? regex(pattern) : matchedPerRoute(regex(pattern))

@@ -1,5 +1,4 @@
-// Defines the keys of the main ConfigMap for the access log, the error log and syslog. registry.ts merges them with the
-// other keys.
+// Defines the keys of the ingress controller's ConfigMap for the access log, the error log and syslog.
 
 import { cidrList, flag, integerFrom, oneOf, textOf } from '../../language/values/values.ts'
 import { harmless, type SettingTable } from './define.ts'
@@ -31,6 +30,7 @@ export interface LoggingSettings {
 const logPath = textOf(/^(?:\/[A-Za-z0-9_./-]*|stderr|stdout|syslog:[A-Za-z0-9_.:=,/[\]-]+)$/, 'an absolute path')
 const hostText = textOf(/^[A-Za-z0-9_.:[\]-]*$/, 'a host')
 
+/** The default of `log-format-upstream`, which despite its name is the format of the whole HTTP access log. */
 const upstreamFormat = [
   '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"',
   '$request_length $request_time [$proxy_upstream_name] [$proxy_alternative_upstream_name] $upstream_addr',
@@ -38,8 +38,9 @@ const upstreamFormat = [
 ].join(' ')
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted, so `kubewire diff` need not compare its effect.
+ * The definition of each key, as `plain(parser, default, description)`. The parser `flag` reads a boolean, and
+ * `textOf(regex, expected)` reads text that matches the regex. `harmless` records that changing the key cannot affect
+ * which requests are allowed or denied.
  */
 export const loggingSettings: SettingTable<LoggingSettings> = {
   'disable-access-log': harmless(plain(flag, false, 'logs no requests at all')),

@@ -1,9 +1,9 @@
-// Describes the nginx modules that may or may not be installed. The ConfigMap parser and the annotation families use it
-// to report a setting that needs a missing module.
+// Describes the nginx modules that may or may not be installed. The ingress controller uses this to report a ConfigMap
+// key or an annotation that needs a missing module.
 
 /**
- * The modules that settings and annotations can require. Debian has no suitable `opentelemetry` module, so it is never
- * available.
+ * The modules that settings and annotations can require. The controller uses Debian's nginx packages, which have no
+ * suitable `opentelemetry` module, so that one is never available.
  */
 export type OptionalModule = 'brotli' | 'modsecurity' | 'geoip2' | 'opentelemetry'
 

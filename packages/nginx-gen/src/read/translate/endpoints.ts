@@ -1,5 +1,6 @@
 // Computes the endpoints of a Service port from EndpointSlices or an ExternalName, for HTTP backends and streams.
-// Addresses that nginx is not allowed to connect to (`whyForbidden`) are dropped.
+// Addresses that `whyForbidden` rejects are dropped, so that a Service cannot point nginx at a loopback or link-local
+// address or at the controller's own ports.
 // Source: ingress-nginx 1.15 internal/ingress/controller/endpointslices.go and serviceEndpoints.
 
 import {
@@ -15,7 +16,7 @@ import { whyForbidden } from '../destinations/policy.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
 import type { BackendEndpoint } from '../model/backend.ts'
 
-/** Returns the EndpointSlices of a Service. `indexSlices` builds this function once per translation. */
+/** Returns the EndpointSlices of a Service. `indexSlices` builds this function. */
 export type SlicesOf = (namespace: string, service: string) => readonly EndpointSlice[]
 
 /** Indexes the slices of a snapshot by the Service they belong to. */
@@ -80,7 +81,7 @@ function allowedExternalTarget(
   options: ControllerOptions,
 ): readonly BackendEndpoint[] {
   return externalTarget(service, port).filter((target) => {
-    // A DNS name is checked when it is resolved.
+    // The addresses of a DNS name are not known yet. They are checked at run time, when the name is resolved.
     const isDnsName = parseIp(target.address) === undefined
     return isDnsName || whyForbidden({ ...target, use: 'endpoint' }, options) === undefined
   })
@@ -89,11 +90,12 @@ function allowedExternalTarget(
 const dnsName = /^(?=.{1,253}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/
 
 /**
- * Returns the name or address that an ExternalName Service points to, even if it is forbidden. Returns an empty list if
- * it is malformed.
+ * Returns the name or address that an ExternalName Service points to, even if it is forbidden, as a list of one. The
+ * list is empty if the name is malformed. The port is the numeric `targetPort`, or else the Service port.
  */
 export function externalTarget(service: Service, port: ServicePort): readonly BackendEndpoint[] {
   const externalName = service.spec?.externalName ?? ''
+  // `localhost` becomes an IP address, so that the check for loopback addresses applies to it.
   const name = externalName.replace(/\.$/, '').replace(/^localhost$/, '127.0.0.1')
   const target = Number(port.targetPort ?? port.port)
   const portNumber = Number.isInteger(target) && target > 0 ? target : port.port
@@ -105,9 +107,12 @@ export function externalTarget(service: Service, port: ServicePort): readonly Ba
 }
 
 /**
- * Returns the port numbers to connect to on a slice's endpoints. A slice port gives its own number if it has the
- * Service port's name, or if the Service port is unnamed. Any other slice port, and a slice without ports, gives the
- * Service's numeric `targetPort`, if it has one.
+ * Returns the port numbers to connect to on a slice's endpoints. Each slice port with the right protocol contributes:
+ *
+ * - its own number, if it has the Service port's name or the Service port is unnamed;
+ * - otherwise the Service's `targetPort`, if that is a number.
+ *
+ * For a slice without ports, only a numeric `targetPort` is returned.
  */
 function slicePorts(slice: EndpointSlice, port: ServicePort, protocol: 'TCP' | 'UDP'): readonly number[] {
   const target = typeof port.targetPort === 'number' ? port.targetPort : undefined
@@ -142,7 +147,8 @@ function hintedEndpoints(
   // Hints are used only if every endpoint of the slice has one.
   if (zone === undefined || endpoints.some((endpoint) => zonesOf(endpoint).length === 0)) return endpoints
   const inZone = endpoints.filter((endpoint) => zonesOf(endpoint).includes(zone))
-  // With `trafficDistribution: PreferClose`, a zone without endpoints falls back to all endpoints.
+  // If the slice has no endpoint for the zone, `trafficDistribution: PreferClose` falls back to all its endpoints. The
+  // `topology-mode` annotation has no such fallback.
   return inZone.length === 0 && service.spec?.trafficDistribution === 'PreferClose' ? endpoints : inZone
 }
 
