@@ -129,7 +129,7 @@ function printResult({ outcome, steps }: Trace): string {
   return printOutcome(outcome) + (cause === undefined ? '' : `: ${cause.what} (add its workload or an EndpointSlice)`)
 }
 
-/** The keys of `expect` that only a running nginx can evaluate. */
+/** The keys of `expect` that only a running nginx can evaluate. A probe with one is skipped, unless it fails. */
 const runtimeKeys: readonly (keyof ExpectSpec)[] = [
   'seen',
   'notSeen',
@@ -216,6 +216,7 @@ function whyUndecided(decision: Decision, { outcome }: Trace): string | undefine
 }
 
 // Returns why the real result may differ from the simulated one (TLS handshake, rate limits, …), or `undefined`.
+// `trace.location` lists the matched location blocks, outermost first.
 function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEnvironment): string | undefined {
   if (trace.server?.children.some((node) => node.name === 'ssl_verify_client'))
     return 'the TLS handshake needs a running nginx'
@@ -229,11 +230,13 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEn
   )
   if (isForwarded && (settings['use-forwarded-headers'] || settings['enable-real-ip']))
     return 'the real-IP module needs a running nginx'
-  // The paths are read from the model, because with dynamic routing they are not in the configuration tree.
+  // A regex has no known result if PCRE may give up at its match limit. The paths are read from the model, because
+  // they may be in the Lua routing table instead of nginx.conf.
   const paths = model.servers.find(({ host, usesRegex }) => usesRegex && host === spec.host)?.locations ?? []
   if (paths.some(({ route }) => mayHitMatchLimit(route.path, spec.path ?? ''))) return 'a regex cannot be simulated'
 
   if (trace.outcome.kind !== 'proxy') return undefined
+  // If ModSecurity inspects the request, an expected 403 may come from its rules, which are not simulated.
   if (isInspected(model, trace) && [spec.expect?.status].flat().includes(403))
     return 'ModSecurity rules need a running nginx'
   // The header `X-Echo-Status` makes an echo server respond with that status.

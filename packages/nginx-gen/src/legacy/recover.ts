@@ -25,8 +25,9 @@ import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
  * accepts it.
  */
 export interface RecoveryParts<R extends Rejection> {
+  /** Renders states, and remembers the last valid ("good") version of each Ingress and ConfigMap value. */
   readonly renderer: StateRenderer
-  /** The cluster's objects. They must not change during the search; see `frozenSnapshot`. */
+  /** The cluster's objects. They must not change during the search. */
   readonly snapshot: ClusterSnapshot
   /** The main ConfigMap, as `namespace/name`. */
   readonly configMap: ObjectKey | undefined
@@ -105,7 +106,7 @@ function createIngressTest<R extends Rejection>(
 
 /**
  * Looks for one ConfigMap value that nginx rejects, and adds it to `leftOut`. Returns false if nginx accepts the
- * ConfigMap.
+ * ConfigMap, and throws if it rejects it but no value can be discarded.
  */
 async function rejectSetting<R extends Rejection>(
   parts: RecoveryParts<R>,
@@ -128,7 +129,7 @@ async function rejectSetting<R extends Rejection>(
   const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
   if (found === undefined || value === undefined) throw error
   const isAlreadyRejected = parts.leftOut.get(found.item) === value
-  // Without a last valid value, there is nothing left to discard.
+  // The value is already rejected and no last valid value replaces it, so there is nothing left to discard.
   if (isAlreadyRejected && !parts.renderer.goodSettings[found.item]) throw error
   // The value was already replaced by its last valid one, so nginx has now rejected that too.
   if (isAlreadyRejected) parts.renderer.forgetSetting(found.item)
@@ -142,6 +143,7 @@ async function rejectInvalid<R extends Rejection>(
   parts: RecoveryParts<R>,
   served: readonly Ingress[],
 ): Promise<boolean> {
+  // New and changed Ingresses are the likely cause. If there are none, all Ingresses are searched.
   const notYetAccepted = served.filter((one) => !parts.renderer.isAccepted(one))
   const invalid = await isolateInvalid(
     notYetAccepted.length > 0 ? notYetAccepted : served,
@@ -153,7 +155,8 @@ async function rejectInvalid<R extends Rejection>(
 }
 
 /**
- * Reports whether the state has unused settings classes, and nginx accepts it without them. `renderOnly` keeps none.
+ * Reports whether the state has unused settings classes, and nginx accepts it without them. The test uses `renderOnly`,
+ * which renders only the classes in use.
  */
 async function isValidWithoutUnusedClasses<R extends Rejection>(
   parts: RecoveryParts<R>,

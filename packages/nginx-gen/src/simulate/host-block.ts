@@ -1,6 +1,7 @@
-// With dynamic routing, hosts are entries of a Lua routing table. They share one `server` block and its locations,
-// which name no host, path, Ingress or settings. So that a trace can show those, this file renders a host as the
-// equivalent `server` block, the one that `renderConfig` would produce. No request is simulated in that block.
+// Helps to explain a simulated request, whose record is a `Trace`. With dynamic routing, hosts are entries of a Lua
+// routing table and share one generic `server` block, which shows no host, path, Ingress or settings. `hostBlock`
+// therefore renders the `server` block that a host would have without that table; no request is simulated in it.
+// `effectiveArgument` looks up a directive that applied to the request.
 
 import { mayHoist } from '../generate/nginx-conf/inherit.ts'
 import { defaultConfigPaths } from '../generate/nginx-conf/paths.ts'
@@ -17,11 +18,12 @@ import { effectiveDirectives, httpLevel, sourceTree } from './source-tree.ts'
 import type { Trace } from './trace.ts'
 
 /**
- * The data for the server blocks of one model. `inherited` has the location defaults that are written once in the
- * `http` block.
+ * Returns the data for the server blocks of a model, cached per model. `inherited` has the default directives of
+ * locations that are written once in the `http` block, which is done only if `mayHoist` finds it safe. `blockFor`
+ * renders a host, or a `from-to-www-redirect` redirect, which is recognized by its field `from`.
  */
 const hostBlocks = oncePerObject((model: Model) => {
-  const render = renderModelOf(model, defaultConfigPaths, undefined, mayHoist(model))
+  const render = renderModelOf(model, defaultConfigPaths, /* previous */ undefined, mayHoist(model))
   return {
     inherited: sourceTree(render.defaults, 'http'),
     redirects: new Map(model.wwwRedirects.map((redirect) => [redirect.from, redirect])),
@@ -47,6 +49,7 @@ export function hostBlock(model: Model, host: string, routeHost: string = hostNa
  * Returns the first argument of a directive in the location that served the traced request, including an inherited one.
  */
 export function effectiveArgument(model: Model, { server, location }: Trace, name: string): string | undefined {
+  // The blocks are listed outermost first. As in nginx, the innermost one that has the directive wins.
   const httpLevels = [httpLevel(runningConfig(model).nodes), hostBlocks(model).inherited]
   const serverAndLocationLevels = [server, ...location].map((node) => node?.children ?? [])
   return effectiveDirectives([...httpLevels, ...serverAndLocationLevels], name).at(-1)?.args[0]

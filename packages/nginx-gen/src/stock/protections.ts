@@ -26,8 +26,9 @@ import { decidesAccess } from './main-config-map.ts'
 import { entriesOf, fieldOf, matchesNoRequest } from './unread-values.ts'
 
 /**
- * Returns the callback with which `readObjects` checks each object. It reports whether the object has access rules,
- * which of them are misplaced, and which other mistakes would weaken them.
+ * Returns a function that checks one input object. It reports whether the object has access rules (`isProtected`),
+ * which of them are `misplaced`, and which other `mistakes` would admit more clients. It returns `undefined` for kinds
+ * other than Ingress and ConfigMap.
  */
 export function createProtectionFinder(
   annotationsPrefix: string = defaultExtendedOptions.annotationsPrefix,
@@ -76,6 +77,7 @@ function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKey
   const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
   if (isProtected && misplaced.length === 0) {
     // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
+    // `lostProtections` returns an error for each given key that is misspelled or outside `expectedPath`.
     const classKeys = ingress.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']
     misplaced = lostProtections(decoded, expectedPath, [`${prefix}use-regex`, `${prefix}rewrite-target`, ...classKeys])
   }
@@ -83,8 +85,8 @@ function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKey
 }
 
 /**
- * Returns the access rules that are under `labels`. If there are none, it returns those that are misspelled or
- * elsewhere outside `expectedPath`. `entries` is the content of the field at `expectedPath`.
+ * Returns the access rules that are under `labels` and not also in `entries`, the content of the field at
+ * `expectedPath`. If there are none, it returns those that are misspelled or elsewhere outside `expectedPath`.
  */
 function misplacedRules(
   decoded: DecodedFields,
@@ -154,7 +156,8 @@ function lostFields(
 
 /**
  * Returns the labels and annotations that may be wrongly indented fields of the Ingress: values that are not strings,
- * and a `path` entry that starts with `/`. Such an annotation counts only if a rule lacks a path that its type needs.
+ * and an entry named `path` whose value starts with `/`. An annotation named `path` counts only if the Ingress has a
+ * path entry that lacks `path` and whose type is not `ImplementationSpecific`.
  */
 function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingress): DecodedFields['unknown'] {
   // No field is defined in labels or annotations, so there are no known names to suggest.

@@ -1,5 +1,5 @@
-// Two stages of the incremental pipeline (../graph/graph.ts), which gateway-stages.ts adds. Each has one *cell*, or
-// unit of recomputation, for each Gateway API route, keyed by `KIND namespace/name`.
+// Turns Gateway API routes into status and routing data, in two stages of the incremental pipeline (../graph/graph.ts).
+// A stage runs separately for each route, keyed by `KIND namespace/name`, and again when the key is marked `dirty`.
 //
 // - `routes` attaches the route to its listeners and claims its host names.
 // - `served-routes` runs when the owners of all host names are known. It hands the route to the stages that compute its
@@ -8,7 +8,7 @@
 // A route "claims" a host name by recording that it wants it. The `ownership` stage, which runs in between, decides
 // among the Ingresses and routes that want the same name. A listener's `socket` is the name of its port in the routing
 // table, such as `http`. Results are published with `put`, into `tables` (those of the Gateway API stages) or `outputs`
-// (those of the whole pipeline).
+// (those of the whole pipeline). A table with a single value stores it under the key `''`.
 
 import { printRef } from '@kubewire/kube-model'
 import {
@@ -52,7 +52,7 @@ interface RouteConsumers {
   readonly putEntries: (served: ServedRoute) => void
 }
 
-/** Adds the stages, and returns `routes`, whose cells the pipeline marks dirty when a route changes. */
+/** Adds the stages, and returns the stage `routes`, in which the pipeline marks each changed route as dirty. */
 export function addRouteStages(parts: GatewayStageParts): PipelineStage {
   const { graph } = parts
   const consumers = { putStatus: addStatusStage(parts), putEntries: addEntryStages(parts) }
@@ -69,7 +69,7 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
 
 /**
  * Resolves a route against its parents, and records the host names that it claims. Returns undefined if the route is
- * deleted, malformed or not watched.
+ * deleted, malformed or in an unwatched namespace, or if Gateway API is not served.
  */
 function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
@@ -77,8 +77,7 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   const found = objectOf(view.snapshot()[gatewayKinds[kind]], name)
   const [object] = wellFormed<GatewayRoute>(kind, found ? [found] : [])
   if (!object) return undefined
-  // The scope has the options and indexes for resolving routes. It is the only entry of its table, under the key `''`,
-  // and is absent if Gateway API is not served.
+  // The scope has the options and indexes for resolving routes. It is absent if Gateway API is not served.
   const scope = tables.scopes.get('')
   if (!scope) return undefined
   const isUnwatched = scope.options.watches?.(object.metadata?.namespace ?? '') === false
@@ -99,8 +98,8 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
 }
 
 /**
- * Records the host names that a route claims on the shared address (that of the Ingresses), where it competes with
- * Ingresses and with other namespaces.
+ * Records the host names that a route claims on the "shared address": the IP address at which the controller serves
+ * Ingresses, and some Gateways too. There the route competes with Ingresses and with other namespaces.
  */
 function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, attached: AttachedRoute): void {
   const sharedListeners = attached.listeners.flatMap((listener) => {
@@ -110,6 +109,7 @@ function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, att
   if (sharedListeners.length === 0) return
   const claimant = routeClaimant(attached.route, sharedListeners)
   outputs.gatewayClaimants.put(key, claimant)
+  // By attaching to a Gateway in another namespace, a route lets that namespace answer ACME challenges for its hosts.
   for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
 }
 
@@ -211,10 +211,11 @@ function putRouteResources(
   { route, listeners, features }: ServedRoute,
   resources: Resources,
 ): void {
+  // `hasEndpoints: false` makes the stage `backends` look up the endpoints.
   for (const [name, backend] of resources.backends)
     outputs.backendDefinitions.put(name, { backend, hasEndpoints: false })
   for (const file of resources.files) outputs.files.put(file.name, file)
-  // The key `''` has the values for a rule without ExtensionRef filters. The table `gateways` already holds those.
+  // In `features`, `''` stands for a rule without ExtensionRef filters. Its values are already published elsewhere.
   for (const [name, values] of Object.entries(features)) if (name !== '') tables.features.put(name, values)
   for (const name of route.hostnames) tables.hostnames.put(name, true)
   for (const listener of listeners) {

@@ -22,14 +22,15 @@ export function decodeSession(value: unknown): Session | undefined {
   const { text, heir: newOwner, ...laterValues } = fieldsOf(value)
   if (typeof text !== 'string') return undefined
   const fields = text.split('\t')
-  // A request begins with `@`, except in the format of release 0.3.0.
+  // The text of an HTTP request begins with `@`. Any other text is a TCP or UDP session, or an HTTP request in the
+  // format of release 0.3.0.
   const session = text.startsWith('@')
     ? decodeRequest(fields, laterValues)
     : (decodeStream(fields) ?? decodeLegacyRequest(fields, laterValues))
   return session && typeof newOwner === 'string' ? { ...session, owner: parseOrigin(newOwner).owner } : session
 }
 
-/** Decodes a TCP or UDP session, in which `name` is the SNI name. Returns `undefined` for any other fields. */
+/** Decodes a TCP or UDP session, in which `name` is the SNI name. Returns `undefined` for another kind of session. */
 function decodeStream([socket = '', protocol, client = '', name = '', origin]: readonly string[]): Session | undefined {
   if ((protocol !== 'TCP' && protocol !== 'UDP') || origin === undefined) return undefined
   return { protocol, port: portOf(socket), client, host: name.toLowerCase().replace(/\.$/, ''), ...parseOrigin(origin) }
@@ -56,7 +57,8 @@ function decodeRequest(
     ruleBackend = '',
     ...pathQueryAndUri
   ] = fields
-  // The rule's path, the query and the URI may contain tabs themselves, so split them at the `?` before the query.
+  // The remaining text is `RULE_PATH<tab>?QUERY<tab>URI`. It is joined and split again at the `?`, because the values
+  // may contain tabs themselves.
   const [, rulePath = '', args = '', uri] = /^(.*?)\t\?(.*?)\t(.*)$/s.exec(pathQueryAndUri.join('\t')) ?? []
   if ((protocol !== 'http' && protocol !== 'https') || uri === undefined) return undefined
   // After the `@` come the protections that the worker applied, such as `basic`, `certificate`, or `any` for
@@ -80,7 +82,7 @@ function decodeRequest(
     // The client's address and the backend can change after the fields were written. The later values take precedence.
     client: typeof client === 'string' ? client : initialClient,
     backend: typeof backend === 'string' ? backend : ruleBackend,
-    // `logins` lists the kinds of authentication that the request has passed.
+    // `logins` lists the kinds of authentication that the request has passed: `basic`, `external` or `certificate`.
     logins: applied.includes('certificate') ? [...authKinds, 'certificate'] : authKinds,
     hasVerifiedCertificate: sslClientVerify === 'SUCCESS',
     headers: headers === undefined ? undefined : decodeHeaders(headers),

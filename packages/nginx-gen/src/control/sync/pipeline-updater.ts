@@ -1,5 +1,8 @@
-// Updates the pipeline, which computes nginx's configuration incrementally, on behalf of the synchronizer. If the
-// user's `--extension` module throws or makes `nginx -t` fail, this reverts to the last module that nginx accepted.
+// Updates the pipeline, which computes nginx's configuration incrementally. The caller, synchronizer.ts, applies the
+// result to nginx; one such pass is a "sync".
+//
+// The "extension" is a user's module that adds to the configuration (flag `--extension`). If an update throws with a
+// new extension, or the caller finds that it fails `nginx -t`, the last extension that nginx accepted is restored.
 
 import type { Pipeline } from '../pipeline/pipeline.ts'
 import type { ConfigCheck } from '../quarantine/confirm-suspects.ts'
@@ -26,9 +29,13 @@ export class PipelineUpdater {
     this.#hasStarted = hasStarted
   }
 
-  /** Updates the pipeline. Resolves to true if there are regexes that nginx has not compiled yet. */
+  /**
+   * Updates the pipeline, and calls `beforeUpdate` before each round. Resolves to true if there are new regexes. The
+   * caller must then have nginx compile them, and commit the table `patterns` itself.
+   */
   async update(beforeUpdate?: () => void): Promise<boolean> {
-    // These tables list the keys that have changed since their last `commit`.
+    // These tables hold the host names of ExternalName Services, and the regexes in use. Each table tracks which keys
+    // have changed since its last `commit`.
     const { externalNames, patterns } = this.#pipeline.outputs
     // Yield first, so that changes which are dispatched together become one update.
     await undefined
@@ -37,7 +44,8 @@ export class PipelineUpdater {
       this.#updateOnce()
       const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()
-      // `settle` waits for the Secrets that the update looked up, and starts resolving the DNS names.
+      // `settle` waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
+      // Until the first sync has completed, it also waits for those DNS results.
       const needsUpdate = await this.#port.settle(names, this.#hasStarted())
       if (!needsUpdate) break
     }
@@ -53,8 +61,9 @@ export class PipelineUpdater {
   }
 
   /**
-   * Replaces a rejected extension with the last one that nginx accepted. If `retest` is given and later passes, the
-   * rejected extension is restored. Returns false if there is no new extension to revert.
+   * Replaces a rejected extension with the last one that nginx accepted. Returns false if there is no new extension to
+   * revert. `retest`, if given, is repeated in the background. If it passes, the rejected extension is restored, unless
+   * another one is in use or has been rejected since.
    */
   revertExtension(message: string, retest?: ConfigCheck): boolean {
     const pipeline = this.#pipeline

@@ -2,7 +2,8 @@
 //
 // nginx prefers any wildcard `server_name` to a regex, and otherwise takes the first regex that matches. The wildcard
 // host of an Ingress or route is rendered as a regex, so an alias that overlaps it is rewritten as a regex too, and
-// placed later.
+// placed later. For example, the alias `*.example.com` would otherwise take `a.shop.example.com` from the host
+// `*.shop.example.com`.
 
 import {
   aliasPatterns,
@@ -23,8 +24,8 @@ export interface ServerOrder {
 }
 
 /**
- * Splits the servers into an early and a late group. `listed` contains the names that are served from the routing
- * table.
+ * Splits the servers into an early and a late group. If any wildcard or regex alias may overlap a wildcard host, all
+ * servers with wildcard or regex aliases go late; otherwise none does. `listed` has the names of the listing block.
  */
 export function orderServers(servers: readonly Server[], listed: readonly NamePattern[]): ServerOrder {
   const aliased = servers.filter((server) => patternAliases(server).length > 0)
@@ -35,8 +36,8 @@ export function orderServers(servers: readonly Server[], listed: readonly NamePa
     wildcards.some((wildcard) => mayOverlap(alias, wildcard))
   if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
   const hasWildcardHost = ({ host }: Server): boolean => ingressHostPattern(host).match === 'one-label'
-  // A server with a wildcard host must stay in the early group, so its wildcard and regex aliases move to a second
-  // server block.
+  // A server with both a wildcard host and such aliases appears in both groups: early for its host and exact aliases,
+  // and late for its wildcard and regex aliases.
   return {
     early: servers.flatMap((server) => {
       if (patternAliases(server).length === 0) return server

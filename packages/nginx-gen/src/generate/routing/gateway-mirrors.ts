@@ -9,8 +9,9 @@ import type { RenderedSettings, RenderModel } from '../nginx-conf/render-model.t
 import { renderPool } from './gateway-upstream.ts'
 
 /**
- * Renders one `mirror` directive for each slot, their internal location and its upstream. The request headers are
- * copied from `body`, the directives of the mirrored location.
+ * Renders one `mirror` directive for each slot, their internal location and its upstream. `body` has the directives of
+ * the mirrored location, from which the request headers are copied. The result groups the new directives by where they
+ * belong: in the mirrored location (`body`), in `server` or in `http`.
  */
 export function renderMirrors(
   slots: number,
@@ -18,7 +19,9 @@ export function renderMirrors(
   render: RenderModel,
 ): Omit<RenderedSettings, 'redirects'> {
   const { model } = render
-  const pool = renderPool('proxy', undefined, render)
+  // `pool` is an `upstream` block in which Lua picks the endpoint.
+  const pool = renderPool('proxy', /* tls */ undefined, render)
+  // A mirror always uses `proxy_pass`, so the headers of a gRPC location are converted.
   const headers = body.flatMap((node) =>
     node.kind === 'directive' && /^(proxy|grpc)_set_header$/.test(node.name)
       ? { ...node, name: 'proxy_set_header' }
@@ -37,6 +40,7 @@ export function renderMirrors(
     ...['connect', 'send', 'read'].map((name) => directive(`proxy_${name}_timeout`, '2s')),
     directive('proxy_pass', `http://${pool.name}$gateway_mirror_target`),
   ]
+  // The hash gives equal mirror locations the same path. Lua reads the slot's number from the end of the URI.
   const path = `/_gateway-mirror-${hashText(JSON.stringify(children))}/`
   return {
     body: Array.from({ length: slots }, (_, index) => directive('mirror', `${path}${index + 1}`)),

@@ -60,14 +60,15 @@ export interface SplitSettings {
 export const earlyResponses = { slash: 'route_slash', tooLarge: 'route_too_large' } as const
 
 /**
- * Splits the settings part of a location into its class and the values that are stored with the route.
+ * Splits the settings of a location into its class and the values that are stored with the route. `settings.body` has
+ * the location's own directives; `settings.server` and `settings.http` have those that it needs in these blocks.
  *
  * @param enclosingDirectives - those of the `http` and `server` blocks, for an inherited `client_max_body_size`
  */
 export function splitSettings(settings: RenderedSettings, enclosingDirectives: readonly ConfigNode[]): SplitSettings {
   const carried: CarriedText[] = []
-  // A snippet with `set` or `if` may change any variable after the router has run. With such a snippet, arguments that
-  // contain variables must stay in the class.
+  // A user's snippet (a `raw` node) with `set` or `if` may change any variable after the router has run. With such a
+  // snippet, arguments that contain variables (kind `interpolated`) must stay in the class.
   const setsVariables = settings.body.some((node) => node.kind === 'raw' && /\b(?:set|if)\b/.test(node.text))
   // A regex and the texts that use its capture groups must either all move to the routing table or all stay.
   const keepsPatterns = setsVariables || mustKeepPattern(settings)
@@ -122,6 +123,7 @@ function hasOnlyFinalVariables({ kind, text }: TextArgument): boolean {
   )
 }
 
+// Reports whether a variable already has its final value when the router runs, as request headers and cookies do.
 function isFinalVariable(name: string): boolean {
   if (/^(?:http|cookie)_/.test(name)) return true
   return /^(?:host|best_http_host|scheme|request_uri|request_method|subdomain|namespace|ingress_name|service_name|service_port|location_path)$/.test(

@@ -46,7 +46,8 @@ function endOfString(text: string, from: number, quote: string): number {
   return text.length
 }
 
-// Returns the offset after a long bracket such as `[==[ … ]==]`, or 0 if none starts at `offset`.
+// Returns the offset after a long bracket such as `[==[ … ]==]`, or 0 if none starts at `offset`. An unclosed one
+// extends to the end of the text. An opening bracket longer than 32 characters is not recognized.
 function endOfLongBracket(text: string, offset: number): number {
   const open = /^\[(=*)\[/.exec(text.slice(offset, offset + 32))
   if (open === null) return 0

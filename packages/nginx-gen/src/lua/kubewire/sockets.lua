@@ -18,6 +18,7 @@ local AF_UNSPEC, AF_INET, AF_INET6 = 0, 2, 10
 local SOL_SOCKET, SO_TYPE, SO_ACCEPTCONN = 1, 3, 30
 local SOCK_STREAM, SHUT_RDWR = 1, 2
 
+-- Output arguments that all libc calls reuse. `buffer` is a `sockaddr_storage`, which begins with the address family.
 local buffer, length, value = ffi.new("unsigned char[128]"), ffi.new("unsigned[1]"), ffi.new("int[1]")
 local family = ffi.cast("unsigned short *", buffer)
 
@@ -32,6 +33,7 @@ local function read_address(call, fd)
   if call(fd, buffer, length) ~= 0 then
     return nil
   end
+  -- The port is at offset 2, in network byte order. The address is at offset 4 in `sockaddr_in`, 8 in `sockaddr_in6`.
   local port = buffer[2] * 256 + buffer[3]
   if family[0] == AF_INET then
     return ffi.string(buffer + 4, 4), port
@@ -67,7 +69,8 @@ function _M.note_listeners()
   end
 end
 
--- Converts the socket name in a session's record to the binary key that `describe` returns. The name has two forms:
+-- Converts a socket's name, as recorded for an open request or connection, to the binary key that `describe` returns
+-- for the same socket. Returns nil for a malformed name. The name has two forms:
 --
 -- - TCP: "PEER-ADDRESS PEER-PORT LOCAL-ADDRESS LOCAL-PORT" of the client's connection
 -- - UDP: "PEER-ADDRESS PEER-PORT fdN LOCAL-PORT" of the socket to the backend, because UDP clients share one socket
@@ -77,6 +80,7 @@ function _M.key_of(name)
   if not peer_bytes then
     return nil
   end
+  -- For UDP, `local_address` is "fdN". It does not parse as an address, so the key ends with it and has no local port.
   local local_bytes = address_ranges.parse(local_address)
   return peer_bytes .. peer_port .. " " .. (local_bytes and local_bytes .. local_port or local_address)
 end

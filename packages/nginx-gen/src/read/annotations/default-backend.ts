@@ -1,6 +1,6 @@
 // Parses and renders the annotations `default-backend`, `custom-http-errors` and `disable-proxy-intercept-errors`. They
 // name a substitute Service, which answers when the Ingress's backend has no endpoints and serves the pages for chosen
-// error codes. read/translate/default-backend.ts resolves that Service to a backend.
+// error codes. A later step, "translation" (read/translate/default-backend.ts), resolves that Service to a backend.
 
 import { directive, literal, word } from '../../language/syntax/node.ts'
 import { flag, textOf, type ValueParser } from '../../language/values/values.ts'
@@ -31,7 +31,7 @@ export interface ErrorHandling {
 
 /**
  * Parses `custom-http-errors`. 499 (client closed the connection) is excluded, because nginx rejects an `error_page`
- * for it.
+ * for it. Codes may be separated by commas, spaces or nothing: `404,503`, `404 503` and `404503` are equivalent.
  */
 const codeList: ValueParser<readonly number[]> = {
   expected: 'comma-separated status codes from 400 to 599, except 499',
@@ -43,7 +43,8 @@ const codeList: ValueParser<readonly number[]> = {
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
 // `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// simulate that. `risk` is compared with the ConfigMap's `annotations-risk-level`, `fallback` describes the default,
+// and `tier` ranks the annotation from 1 (common) to 3 (rare).
 const defaultBackendAnnotation = defineAnnotation({
   names: ['default-backend'],
   access: 'not-simulated',
@@ -83,7 +84,11 @@ const disableProxyInterceptErrors = defineAnnotation({
   tier: 3,
 })
 
-/** The annotation family for substitute backends and custom error pages. */
+/**
+ * The three annotations as one "family": `resolve` reads them from an Ingress, and `render` turns the result into
+ * directives. `at` puts directives into a named section of the location, and `inServer` into the server block.
+ * `gatewayApi` is empty because Gateway API has no equivalent.
+ */
 export const errorHandling: BuiltInFamily<ErrorHandling> = {
   name: 'error-handling',
   annotations: [defaultBackendAnnotation, customHttpErrors, disableProxyInterceptErrors],

@@ -10,7 +10,8 @@ import type { BuiltInFamily } from '../model/built-in-family.ts'
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
 // `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// simulate that. `risk` is compared with the ConfigMap's `annotations-risk-level`, `fallback` describes the default,
+// and `tier` ranks the annotation from 1 (common) to 3 (rare).
 const common = { group: 'other', scope: 'location', fallback: 'as in the ConfigMap' } as const
 
 const enable = defineAnnotation({
@@ -71,7 +72,10 @@ export function declareTraceVariables(): ConfigNode {
   )
 }
 
-/** The annotation family for tracing. Its value is `undefined` if requests are not traced. */
+/**
+ * The three annotations as one "family". `resolve` reads them from an Ingress, and returns `undefined` if requests are
+ * not traced. `render` turns the result into directives. `gatewayApi` is empty because Gateway API has no equivalent.
+ */
 export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsParent: boolean } | undefined> = {
   name: 'tracing',
   annotations: [enable, trustIncomingSpan, operationName],
@@ -83,6 +87,7 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
     const enableAnnotation = read(enable)
     const trustAnnotation = read(trustIncomingSpan)
     const name = read(operationName)
+    // Lua creates the spans, so a configuration for an nginx without Lua cannot trace.
     if (enableAnnotation && !hasLua(options)) context.unavailable(enable, 'requests are not traced')
     if (!hasLua(options) || !(enableAnnotation ?? settings['enable-opentelemetry'])) return undefined
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
@@ -110,7 +115,7 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
   },
 }
 
-/** Returns the fraction of traces to sample: 1 for `AlwaysOn` and 0 for `AlwaysOff`. */
+/** Returns the fraction of traces to sample: the configured ratio, or 1 for `AlwaysOn` and 0 for `AlwaysOff`. */
 function ratioOf(settings: Settings): number {
   const sampler = settings['otel-sampler']
   if (sampler === 'TraceIdRatioBased') return Number(settings['otel-sampler-ratio'])

@@ -1,5 +1,7 @@
 // Constructors and value parsers with which the other files of this directory define ConfigMap keys ("settings"), most
-// of them in one line.
+// of them in one line. In the constructors, `value` parses the key's text, `fallback` is its default, `summary` is its
+// description, and `place` is the nginx context that its directive goes into. A parser returns `undefined` for invalid
+// text, and its `expected` describes valid text for the error message.
 
 import { parseIp } from '@kubewire/kube-model'
 import { lexStatement } from '../../language/syntax/lex.ts'
@@ -20,8 +22,7 @@ import type { OptionalModule } from '../flags/optional-modules.ts'
 import type { Setting, SettingPlace } from './define.ts'
 
 /**
- * Defines a setting that renders no directive itself; other code reads its value. Throughout this file, `fallback` is
- * the key's default, `summary` is its description, and `place` is the nginx context that its directive goes into.
+ * Defines a setting that renders no directive itself; other code reads its value.
  */
 export function plain<T>(value: ValueParser<T>, fallback: T, summary: string): Setting<T> {
   return { value, fallback, summary }
@@ -67,7 +68,10 @@ export function textAs(
   return { value, fallback, summary, place, render: (text) => (text === '' ? [] : [directive(name, literal(text))]) }
 }
 
-/** Accepts any single line, within the length limit of `textOf`. This is safe, because it is quoted in nginx.conf. */
+/**
+ * Accepts any text of up to 3,000 characters. This is safe, because it is quoted in nginx.conf. The caller deals with
+ * line breaks before it runs a parser that is not marked `multiline`.
+ */
 export const anyText: ValueParser<string> = textOf(/^.*$/s, 'text on one line')
 
 /** Accepts any text, including line breaks. */
@@ -151,7 +155,8 @@ export const logFormat: ValueParser<string> = {
     if (text.length > maxLogFormatLength || text.includes('\0')) return undefined
     if (dollarWithoutName.test(text)) return undefined
     // COMPAT: ingress-nginx writes the value between single quotes, so users escape characters and concatenate quoted
-    // parts. Such text is decoded as nginx would decode it.
+    // parts, as in `$host' '$status`. Such text is decoded as nginx would decode it. Text that does not form exactly
+    // one statement when it is quoted this way is used unchanged.
     const statement = `'${text}';`
     const { kind, words: parts, next } = lexStatement(statement, 0)
     const isOneStatement = kind === 'simple' && next === statement.length
@@ -188,8 +193,9 @@ export function protective<T>(setting: Setting<T>): Setting<T> {
 }
 
 /**
- * Defines a list of allowed or trusted addresses. Invalid items are dropped. An empty list would allow all, so if no
- * item is left, the list becomes `[noMatch]`, a value that admits no remote client.
+ * Defines a list of allowed or trusted addresses. If some items are invalid and the key has no earlier valid value,
+ * those items are dropped. An empty list would allow all, so if no item is left, the list becomes `[noMatch]`, a value
+ * that admits no remote client.
  */
 export function allowList(
   item: ValueParser<string>,
@@ -209,8 +215,8 @@ export function allowList(
 }
 
 /**
- * Defines a list of blocked clients. Invalid items are dropped. If every item is invalid and there is no last good
- * value, the Ingresses that the list protects return 503.
+ * Defines a list of blocked clients. If some items are invalid and the key has no earlier valid value, those items are
+ * dropped. If no item is left, the Ingresses that the list protects return 503.
  */
 export function denyList(item: ValueParser<string>, summary: string): Setting<readonly string[]> {
   return protective(lenientList(item, [], summary))

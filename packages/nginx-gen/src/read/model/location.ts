@@ -9,7 +9,7 @@ import type { ObjectRef } from '@kubewire/kube-model'
  */
 export type LocationMatch = 'exact' | 'prefix' | 'regex'
 
-/** The path and backend of a location. With dynamic routing they are stored in the Lua routing table. */
+/** The path and backend of a location, and the Ingress or route rule that they come from. */
 export interface Route {
   readonly match: LocationMatch
   /** The path of the `location` block. For a regex, the leading `^` is omitted. */
@@ -18,6 +18,7 @@ export interface Route {
   readonly rulePath: string
   /** The rule's path type, after normalization. */
   readonly pathType: 'Exact' | 'Prefix'
+  /** The name of the backend that gets the requests. */
   readonly backend: string
   /** The Ingress or Gateway API route that has the rule. `undefined` for the built-in `/` of the catch-all server. */
   readonly ingress: ObjectRef | undefined

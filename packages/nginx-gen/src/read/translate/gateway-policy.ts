@@ -1,6 +1,6 @@
 // Reads a Gateway's policy: the keys of its `parametersRef` ConfigMap that apply to all its routes. These are access
-// rules, with the same keys as an ExtensionRef filter, and compression, with the keys of the main ConfigMap. Used by
-// gateway.ts; gateway-parameters.ts reads the other keys.
+// rules, named like Ingress annotations without the prefix (`auth-url`), and compression settings, named as in the
+// controller's main ConfigMap (`gzip-min-length`). Used by gateway.ts; gateway-parameters.ts reads the other keys.
 
 import { type ConfigMap, keyOf, quoteFound } from '@kubewire/kube-model'
 import { type Fault, type Gateway, isFault } from '@kubewire/kube-model/gateway'
@@ -28,8 +28,9 @@ export interface ParsedPolicy {
 }
 
 /**
- * Returns a Gateway's policy or its first error, or `undefined` if it has none. `readParameters` reports a broken
- * reference.
+ * Returns a Gateway's policy, or its first error as a `Fault`. Returns `undefined` if the ConfigMap has no policy keys
+ * or does not exist; a missing ConfigMap is reported elsewhere. `reader` parses the access rules as it would parse the
+ * annotations of an Ingress.
  */
 export function readPolicy(
   context: ReadContext,
