@@ -1,6 +1,9 @@
-// Renders a cluster snapshot as the complete state that nginx should have: nginx.conf, files and shared memory. If an
-// update of an Ingress is rejected, its last valid version is served. The caller can do the same for an Ingress that
-// nginx rejects, or omit it. Deprecated, and kept for library users.
+// Renders a cluster snapshot as the complete state that nginx should have: nginx.conf, files and shared memory.
+// Deprecated, and kept for library users.
+//
+// The renderer remembers the last valid ("good") version of each Ingress: the one in the last state that nginx
+// accepted. If an update of an Ingress fails validation here, that version is served instead. If nginx rejects an
+// update, the caller chooses between that version and omitting the Ingress.
 
 import {
   type ClusterSnapshot,
@@ -64,7 +67,7 @@ export interface StateRenderer {
   renderOnly(snapshot: ClusterSnapshot, ingresses: readonly Ingress[]): WantedState
   /** The settings that nginx last accepted. */
   readonly goodSettings: SettingTexts
-  /** Discards the last valid value of a setting, because nginx now rejects that value too. */
+  /** Discards the last valid value of a setting. Call it when nginx rejects that value too. */
   forgetSetting(key: string): void
   /** Reports whether nginx has accepted this version of an Ingress. */
   isAccepted(ingress: Ingress): boolean
@@ -92,7 +95,7 @@ export interface StateRenderer {
   giveUpExtension(): NamedExtension | undefined
 }
 
-/** `all` lists the settings classes in the running nginx.conf, and `entered` those that its routes use. */
+/** The initial value. `all` lists the settings classes in the running nginx.conf, and `entered` those in use. */
 const noClasses: RunningClasses = { all: [], entered: [] }
 
 /**
@@ -146,7 +149,7 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   }
   return {
     render: (snapshot, fateOf) =>
-      render(fullRenderer, withQuarantineApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
+      render(fullRenderer, withFatesApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
     renderOnly: (snapshot, ingresses) => render(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noClasses),
     get goodSettings() {
       return goodSettings
@@ -206,6 +209,7 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
     // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing, in
     // which hosts are served from a Lua routing table.
+    // Otherwise `routes: 'data'` enables it.
     const usesRoutingTable = parts.routes === 'data' && extension?.transform === undefined
     const { table, ...form } = usesRoutingTable
       ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
@@ -262,7 +266,7 @@ function servedOf(
   return served
 }
 
-function withQuarantineApplied(
+function withFatesApplied(
   snapshot: ClusterSnapshot,
   fateOf: (ingress: Ingress) => IngressFate,
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,

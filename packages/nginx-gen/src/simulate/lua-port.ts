@@ -1,6 +1,6 @@
-// The interface through which the simulator runs Lua blocks, and its implementation for this project's Lua code. The
-// simulator cannot execute Lua, so the caller supplies a function that models it. `kubewireLua` is a TypeScript copy of
-// the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
+// The simulator predicts how an nginx configuration handles a request, without running nginx. It cannot execute Lua, so
+// its caller supplies a function that models the Lua blocks: a `LuaPort`. `kubewireLua` creates one for this project's
+// Lua code. It is a TypeScript copy of the rewrite phase (lua/kubewire/redirect.lua, canary.lua).
 
 import { matchRoute, type RoutedRequest, type RouteLookup } from '../generate/routing/match.ts'
 import { earlyResponses } from '../generate/routing/settings-class.ts'
@@ -56,8 +56,8 @@ export interface DataPlaneFacts {
 }
 
 /**
- * Creates a model of the Lua code that ingress-ts runs in the rewrite phase: the router, the redirect to HTTPS, and 503
- * for a backend without endpoints. To get one for a model, use `modelLua`.
+ * Creates a `LuaPort` for the Lua code that the controller (ingress-ts) runs in the rewrite phase: the router, the
+ * redirect to HTTPS, and 503 for a backend without endpoints. `modelLua` creates one from translated Ingresses instead.
  */
 export function kubewireLua(dataPlane: DataPlaneFacts): LuaPort {
   return (code, state) => {
@@ -126,9 +126,8 @@ function enterRoute(lookup: RouteLookup, state: RequestState): LuaEffect {
   if (match.kind === 'none') return { kind: 'answer', status: 404, what: 'the table has no route for it' }
   if (match.kind === 'redirect') return { ...match, kind: 'answer', what: 'the host redirects' }
   // `match.set` has the nginx variables of the route, and `earlyResponses` names those that trigger a 413 or a
-  // trailing-slash redirect. nginx sends these responses before a location sets its variables, so the router then
-  // likewise sets only its own `route_` variables. For such an early response,
-  // the router likewise sets only its own `route_` variables.
+  // trailing-slash redirect. With a location for each path, nginx would send these responses before the location sets
+  // its variables. To match that, the router sets only its own `route_` variables for such a response.
   const isEarly = Object.values(earlyResponses).some((name) => name in match.set)
   for (const name of Object.values(earlyResponses)) state.values.set(name, '')
   for (const [name, value] of Object.entries(match.set))

@@ -1,5 +1,6 @@
-// Replaces `more_set_headers` and `more_clear_headers` with directives of stock nginx, for `generateNginx`. Each header
-// is hidden from the backend's response (`proxy_hide_header`) and then added (`add_header`).
+// Replaces `more_set_headers` and `more_clear_headers`, so that a configuration runs on stock nginx, which lacks the
+// headers-more module. Each header is hidden from the backend's response (`proxy_hide_header`) and, unless it is being
+// removed, added with its new value (`add_header`).
 //
 // Inheritance differs. The headers-more directives accumulate through nested blocks, whereas a block with its own
 // `add_header` or `proxy_hide_header` inherits none. Such a block must therefore repeat those of its parents.
@@ -26,7 +27,7 @@ interface Header {
 interface Inherited {
   /** The headers that their headers-more directives set or remove. */
   readonly headers: readonly Header[]
-  /** The `add_header` and `*_hide_header` directives that the enclosing blocks already had. */
+  /** The `add_header` and `*_hide_header` directives that the block inherits in the original tree. */
   readonly native: ConfigTree
 }
 
@@ -37,7 +38,8 @@ const nativeDirectives = ['add_header', ...hideDirectives]
 const writtenByNginx = /^(?:server|date|content-length|connection|transfer-encoding)$/i
 
 /**
- * Reports whether `withoutHeadersMore` can replace a directive. The module's options and wildcards have no equivalent.
+ * Reports whether `withoutHeadersMore` can replace a directive. Every argument must be `Name` or `Name: value`, because
+ * the module's options (`-s 404`) and wildcards (`X-*`) have no equivalent.
  */
 export function hasStockForm({ name, args }: PlainNode): boolean {
   return headersMoreDirectives.includes(name) && args.every((text) => /^\w[\w-]*\s*(?::|$)/.test(text))
@@ -101,7 +103,10 @@ function headersOfProxyingIfBlocks(nodes: ConfigTree): readonly Header[] {
     .flatMap((node) => headersIn(node.children))
 }
 
-/** Returns the directives that replace the backend's values of `headers`, which include the block's `ownHeaders`. */
+/**
+ * Returns the directives that set or remove `headers`, which are the inherited headers merged with the block's
+ * `ownHeaders`. `headersOfIfBlocks` are only hidden here, because each `if` block adds its own values.
+ */
 function nativeDirectivesFor(
   headers: readonly Header[],
   ownHeaders: readonly Header[],

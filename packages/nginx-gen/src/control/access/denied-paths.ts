@@ -1,6 +1,7 @@
-// Builds the routing table entry that makes a path answer 503 when it has gained an access check that needs a reload,
-// and reloads are failing. sync/access-guard.ts pushes the entry to nginx's shared memory, and
-// lua/kubewire/denied_paths.lua reads it.
+// Builds the list of paths that must answer 503. A new access check on a path, such as basic auth, may need an nginx
+// reload. While reloads are failing, the path would stay unprotected, so it is denied instead. The list is one entry of
+// the routing table, which is the data in nginx's shared memory by which Lua routes requests. sync/access-guard.ts
+// pushes the entry, and lua/kubewire/denied_paths.lua reads it.
 //
 // The entry lists every path that an affected host has in the wanted configuration (the one that the reload would
 // load), not only the denied paths. A request is then denied only if the path that it would match after the reload is
@@ -34,7 +35,8 @@ export interface DeniedPaths {
 }
 
 /**
- * Builds the index of an Ingress host. `changes` has one element for each location of the server, in the same order.
+ * Builds the index of an Ingress host. `changes` says how the access checks of each location change, in the order of
+ * `locations`. A path is denied only if it gains a check, not if an existing check is edited.
  */
 export function hostDenials({ locations }: Server, changes: readonly (AccessChange | undefined)[]): DenialIndex {
   const paths = locations.map((location, at): IndexedPath => {
@@ -72,11 +74,12 @@ export function ruleDenials(
     const { next, suffix, method, headers, query } = match
     return { next, suffix, method, headers, query, denies: isDenied(match) ? ('all' as const) : undefined }
   })
-  // `longest` is the length of the longest prefix. A large entry is stored in parts, each with its own `longest`, so
-  // compute it here for the whole entry.
+  // The index needs the byte length of the longest prefix. The routing table splits a large hostname into parts, each
+  // with its own `longest`. This index is not split, so the value is computed over all prefixes.
   const longest = Object.keys(entry.prefix).reduce((max, path) => Math.max(max, byteLength(path)), 0)
   // The path lookup tables are copied unchanged. `odd` lists the prefixes that do not end in a slash.
   const { exact, prefix, odd, patterns } = entry
+  // As for all Gateway API routes, prefixes match whole path segments, and regexes are case-sensitive.
   return { exact, prefix, odd, patterns, longest, routes, isBySegment: true, isCaseSensitive: true }
 }
 

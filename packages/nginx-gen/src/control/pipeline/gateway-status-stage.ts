@@ -1,6 +1,9 @@
-// Publishes the status of each Gateway API route. gateway-route-stages.ts calls this for every route. The status of a
-// GRPCRoute depends on the HTTPRoutes with the same hostname. It therefore has its own pipeline stage, `grpc-ties`,
-// which runs again when those change.
+// Stores each Gateway API route with its final status conditions in `tables.routes`, and reports the route's errors.
+// gateway-route-stages.ts calls this for every route.
+//
+// The controller computes incrementally, with a `graph` of tables and stages. A stage is a function that runs for one
+// key, and runs again when a table entry that it has read changes. GRPCRoutes need a stage of their own, `grpc-ties`,
+// because their status depends on the HTTPRoutes with the same hostname.
 
 import { type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
 import { contendersOf, withLostTies } from '../../generate/routing/grpc-ties.ts'
@@ -14,6 +17,7 @@ export function addStatusStage(parts: GatewayStageParts): (key: string, served: 
   const httpRoutesByHostname = graph.table<ServedRoute>()
   const publish = (key: string, route: ResolvedRoute): void => {
     tables.routes.put(key, route)
+    // `resolutionFaults` lists the errors in a whole set of Gateway API objects, so pass a set with only this route.
     reportErrors(parts, resolutionFaults({ ...emptyResolution, routes: [route] }))
   }
   // A GRPCRoute and an HTTPRoute tie if both match a call with equal precedence. If the HTTPRoute wins such a tie, this

@@ -1,5 +1,6 @@
-// Finds the Ingress rules that match an open request, such as a WebSocket, and checks whether each would still admit
-// its client. reauthorize-session.ts uses them to re-authorize the request after a configuration change.
+// Finds the Ingress rules that match a session (a request that is still open, such as a WebSocket), and checks whether
+// each would still admit its client. reauthorize-session.ts uses them to re-authorize the session after a configuration
+// change. The `session` parameter is what nginx recorded about the request, and `rules` is the current configuration.
 
 import { literalStart } from '../../language/values/literal-start.ts'
 import { compilePattern, mayHitMatchLimit } from '../../language/values/pattern.ts'
@@ -56,7 +57,7 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
   )
-  // `rulePath` is the path as written in the Ingress. The session has that of the rule which nginx chose for it.
+  // `rulePath` is a path as written in an Ingress. `session.rulePath` comes from the rule that nginx originally chose.
   const withSameRulePath = locations.filter(({ route }) => route.rulePath === session.rulePath)
   const ruleOf = (location: Location, isCertain: boolean): MatchingRule => ({
     owner: location.route.ingress,
@@ -64,8 +65,8 @@ function rulesOf(server: SessionServer, session: RequestSession, rules: SessionR
     hasSameService: leadsToService(location.route, session, rules),
     check: () => checkLocation(location, server, session, rules.settings()),
   })
-  // A worker of release 0.3.0 reports the path that the client sent. After an internal redirect, that path no longer
-  // matches the rule.
+  // An nginx worker of release 0.3.0 records no `applied` field, and reports the path that the client sent. After an
+  // internal redirect, that path does not match the rule that nginx chose, so the rule is found by `rulePath` alone.
   const isLegacyWorker = session.applied === undefined
   const mayBeRedirected = isLegacyWorker && !withSameRulePath.some(({ route }) => matchesPath(route, session))
   if (mayBeRedirected && withSameRulePath.length > 0) return withSameRulePath.map((location) => ruleOf(location, true))
@@ -102,11 +103,13 @@ const pathTestOf = oncePerObject(({ path }: Route) => {
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
 })
 
+/** Compiles a PCRE pattern into a test that returns `undefined` if JavaScript cannot predict nginx's result. */
 function compileTest(pattern: string, ignoresCase: boolean): (text: string) => boolean | undefined {
   const compiled = compilePattern(pattern, ignoresCase)
   return (text) => (mayHitMatchLimit(pattern, text) ? undefined : compiled?.test(text))
 }
 
+/** Reports whether the route's backend, or its canary, is the Service that the session is connected to. */
 function leadsToService(route: Route, session: RequestSession, rules: SessionRules): boolean {
   if (hasService(session, serviceOf(route), backendLabel(route.backend))) return true
   const canary = rules.canaryOf(route.backend)
@@ -144,10 +147,11 @@ function lacksCertificate(
   return mode === 'always' || (mode === 'tls' && server.hasCertificate)
 }
 
+/** Reports whether the subject of the client's certificate is known not to match `auth-tls-match-cn`. */
 function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: RequestSession): boolean {
   const pattern = clientAuth?.kind === 'verify' ? clientAuth.matchCn : undefined
   if (pattern === undefined || subject === undefined) return false
-  // `applied` lists the checks that the request passed when it began.
+  // `applied` lists the checks that the request passed when it began. If it names this pattern, nginx has matched it.
   if (applied?.includes(subjectToken(pattern))) return false
   return compileTest(pattern, false)(subject) === false
 }

@@ -1,6 +1,9 @@
-// Renders nginx configurations for subsets of the cluster, so that find-rejected.ts can test them with `nginx -t`. It
-// uses a scratch copy of the pipeline, and leaves the real one untouched. A pipeline skips what its quarantine lists as
-// rejected by nginx, and serves the last good version instead, if there is one.
+// Renders nginx configurations for subsets of the cluster, so that find-rejected.ts can test them with `nginx -t` and
+// find the object that nginx rejects.
+//
+// A `Pipeline` incrementally turns Kubernetes objects into nginx configuration. This file uses a scratch copy, and
+// leaves the controller's own untouched. A pipeline's `quarantine` lists what nginx has rejected. The pipeline skips
+// those items, and serves the "last good" version (the last that nginx accepted) instead, if there is one.
 
 import { type ConfigMap, type Ingress, keyOf, type ObjectCollection, objectKey } from '@kubewire/kube-model'
 import { Pipeline } from '../pipeline/pipeline.ts'
@@ -16,7 +19,7 @@ export interface ClusterSubset {
   readonly settings?: SettingTexts
   /** The keys of the Gateway API Secrets, ConfigMaps and regexes to treat as rejected. */
   readonly excludedContents?: readonly string[]
-  /** Whether to use the last good extension instead of the current one. */
+  /** Whether to use the last good version of the extension (the module that `--extension` loads). */
   readonly usesLastGoodExtension?: boolean
 }
 
@@ -50,13 +53,14 @@ export class SubsetRenderer {
     this.#settings = this.#currentSettings
     this.#pipeline = new Pipeline(
       { snapshot: () => snapshot, slicesOf: source.view.slicesOf, unreadSecrets: () => new Set(), resolve: () => [] },
-      // Skip host ownership: the Ingresses passed to `render` have already lost the host names that they may not use.
+      // `hostOwnership` removes from an Ingress the hosts that it may not use. That is already done for the Ingresses
+      // passed to `render`.
       { ...source.options, options: { ...options, hostOwnership: false } },
     )
     const { quarantine } = this.#pipeline
     this.#extensions = { current: source.extension, lastGood: source.quarantine.lastGood.extension }
-    // Copy the quarantine entries of kind `content`: Secrets, ConfigMaps and regexes. An entry is released when the
-    // current settings differ from its `settings` field. That field is omitted, so that the entry stays in every test.
+    // Keep the rejected Secrets, ConfigMaps and regexes (kind `content`) quarantined in every test. The copies omit the
+    // `settings` field, because an entry that has it is released as soon as a test uses different settings.
     for (const { kind, key, reason } of source.quarantine.list('content')) quarantine.add({ kind, key, reason })
     // Copy the last good certificate and key of each Secret.
     for (const [key, secret] of source.quarantine.lastGood.pairs) quarantine.lastGood.pairs.set(key, secret)
@@ -67,6 +71,7 @@ export class SubsetRenderer {
     return this.#pipeline.quarantine.usedContents()
   }
 
+  /** Returns the text of nginx.conf for a subset, and the files that it refers to. */
   render({
     ingresses,
     settings = this.#currentSettings,
@@ -77,11 +82,12 @@ export class SubsetRenderer {
     const { quarantine, outputs } = pipeline
     const before = this.#ingresses
     this.#ingresses = collectionOf(ingresses)
+    // Notify the pipeline of each Ingress that was added, replaced or removed since the last call.
     for (const ingress of new Set([...before, ...ingresses])) {
       const { name = '', namespace } = ingress.metadata ?? {}
       if (before.get(name, namespace) !== this.#ingresses.get(name, namespace))
         pipeline.note({ kind: 'ingresses', key: keyOf(ingress) })
-      // Register the Ingress as its own last good version, which may use annotations that the ConfigMap now forbids.
+      // The Ingress may use annotations that the ConfigMap now forbids. As a last good version, it is still rendered.
       quarantine.lastGood.ingresses.set(keyOf(ingress), ingress)
     }
     const extension = usesLastGoodExtension ? this.#extensions.lastGood : this.#extensions.current

@@ -2,7 +2,8 @@
 // access rules that admitted it. The controller uses the records to close sessions that newer rules would reject.
 //
 // read/model/session.ts defines the record format, and lua/kubewire/session_watch.lua reports and closes the sessions.
-// In names, *login* means an authentication method: `basic` or `external`. The variables of an HTTP request are:
+// `watchesSessions` reports whether this feature is enabled. In names, *login* means an authentication method: `basic`
+// or `external`. The variables of an HTTP request are:
 //
 // - `$kubewire_session`: the record, as tab-separated fields. The first lists the access rules, such as `@basic any`.
 // - `$kubewire_request`: the last fields of the record, which are the same expression in every location.
@@ -92,8 +93,10 @@ export function renderSessionRecord(context: RenderContext): readonly Placed[] {
 function mayChangeAddress(context: RenderContext): boolean {
   const { settings, options } = context
   if (settings['use-proxy-protocol'] && settings['use-forwarded-headers']) return true
+  // An extension (the module that `--extension` loads) can add any directive, including those of the realip module.
   if ('hasExtension' in options && options.hasExtension === true) return true
   const readsHeader = settings['use-forwarded-headers'] || settings['enable-real-ip']
+  // A snippet can configure realip, or use `more_set_input_headers` to change the header that realip reads.
   return isInSnippets(context, readsHeader ? /real_ip|input_headers/ : /real_ip/)
 }
 
@@ -101,14 +104,15 @@ function mayChangeAddress(context: RenderContext): boolean {
  * Lists the access rules of a location as tokens (short words) for the session record. `requirements.logins` are the
  * location's authentication methods.
  *
- * A list of source ranges is represented by its hash, which is written to nginx.conf. Ranges that are stored in the
- * routing table get no token, because every change to them would then cause a reload. They do not need one, since no
- * snippet affects them and Lua interprets them as the controller does.
+ * The token for a list of source ranges is its hash. Tokens are written to nginx.conf, so ranges that are stored in the
+ * Lua routing table get none: every change to them would otherwise cause a reload. The controller can evaluate those
+ * ranges without a token, since no snippet affects them and Lua interprets them as the controller does.
  */
 function listRuleTokens(requirements: AccessRequirements, context: RenderContext): readonly string[] {
   const { clientAuth } = context.server
   const areRangesInTable =
     sourceRanges.routeData?.(featureOf(context.location.features, sourceRanges), context) !== undefined
+  // `allowed` and `denied` are the location's source ranges, and `blocked` is the ConfigMap's `block-cidrs`.
   const lists: readonly RangeList[] = areRangesInTable ? ['blocked'] : ['allowed', 'denied', 'blocked']
   const tokens = lists
     .filter((list) => requirements[list].length > 0)
@@ -181,7 +185,7 @@ function passthroughNames({ servers, gateway, options }: Model): ReadonlyMap<num
     if (passthrough !== undefined && root?.ingress !== undefined)
       add(options.httpsPort, host, printOrigin(root.ingress, [serviceOf(root)]))
   }
-  // `own` has the ports of a Gateway that does not share the address of the Ingresses.
+  // `own` is set for a Gateway that has its own Service. Other Gateways use the same HTTPS port as Ingresses.
   for (const { own: ownPorts, hosts } of gateway?.passthrough ?? [])
     for (const { hostname, route, targets } of hosts) {
       // The `stream` server that reads the SNI name records the session before a later one picks the backend, so all

@@ -1,9 +1,10 @@
-// Renders the rules of one HTTPRoute or GRPCRoute for the routing table: its matches, the targets and actions (filters
-// as data) that they refer to, and the settings classes (shared named locations) that serve them. Called by
-// gateway-table.ts and by the controller's pipeline.
+// Renders the rules of one HTTPRoute or GRPCRoute for the routing table, which Lua reads from shared memory to route a
+// request. Lua then jumps to a *settings class*: a named location that all routes with the same directives share.
+// Called by gateway-table.ts and by the controller's pipeline.
 //
 // A *target* is one backendRef of a rule. Its *features* are the parsed annotations that apply to it, from ExtensionRef
-// filters and the Gateway's policy. Its *transport* is what else needs directives in nginx.conf, such as backend TLS.
+// filters and the Gateway's `parametersRef`. Its *transport* is what else needs directives in nginx.conf, such as
+// backend TLS. Its *action* is its filters, as data that Lua applies.
 //
 // The result is a chain of references: match → list of targets → action. Each target also names its settings class. The
 // lists and actions are *shared entries*: JSON that the table stores once, under a hash of its text. "Route" means the
@@ -98,7 +99,7 @@ export function renderRoute(route: RestrictedRoute, context: RulesContext): Rend
   // `foreignHosts` are hostnames of other namespaces, which a route without hostnames must not serve.
   const { ref, rules, foreignHosts = [] } = route
   const output = new RouteOutput(context.headers)
-  // Only the presence of these keys matters, so their value is empty.
+  // Each gets a marker in the table. Only the presence of its key matters, so the value is empty.
   for (const name of foreignHosts) output.shared.set(foreignKey(ref.namespace ?? '', name), '{}')
   const targetContext = { ...context, features: context.gateway.features }
   const routeHasAccessRules = hasAccessRules(route, context.gateway.features)
@@ -223,7 +224,7 @@ function renderMatch(
   const part = pattern === undefined ? partOf(match.path) : 0
   const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
     const text = JSON.stringify(fields)
-    // Without an object spread, V8 gives all matches the same hidden class.
+    // For speed, every field is listed rather than spread, so that V8 gives all matches the same hidden class.
     return { match, route, hasAccessRules: routeHasAccessRules, text, exact, prefix, pattern, part, grpcOnlyCopy }
   }
   if (route.kind !== 'GRPCRoute') return render(entry)
@@ -253,7 +254,7 @@ function actionsOf(
       ({ target: { filters, failure, backend } }) =>
         filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
     )
-    // If the target finds only itself, `actions` has no element at that index yet.
+    // Reuse the action of an earlier target. For the first target of its kind, `actions` has no such element yet.
     actions.push(actions[sameActionIndex] ?? storedActionOf(ref, rule, servedTarget, context))
   }
   return actions

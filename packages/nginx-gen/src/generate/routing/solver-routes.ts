@@ -1,6 +1,7 @@
 // Lets a "solver" HTTPRoute answer ACME HTTP-01 challenges for a host that an Ingress still serves, as happens during a
-// migration to Gateway API. The route gets only the challenge paths. Used when routes are resolved, and by
-// base-config.ts.
+// migration to Gateway API. A solver, such as cert-manager creates, matches only exact challenge paths, and gets only
+// those paths of the host. `withChallenges` decides which challenges a route may answer, and `withChallengeLocations`
+// adds them to nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import { coveringHostnames, coversHostname } from '@kubewire/kube-model/gateway'
@@ -24,14 +25,15 @@ export interface SolverContext {
   readonly hosts: IngressHosts
   /** Reports whether any route has this key among its `attachmentKeys`. */
   readonly isAttached: (key: string) => boolean
-  /** Returns the hostnames of the route's HTTP listeners on the address shared with Ingresses. */
+  /** Returns the hostnames of the route's HTTP listeners, on Gateways that use the same IP address as Ingresses. */
   readonly listeners: () => readonly string[]
 }
 
 /**
- * Returns the keys that record where a route attaches outside its own namespace. Each is `ROUTE_NAMESPACE HOSTNAME
- * PARENT_NAMESPACE`, where the parent is a Gateway or ListenerSet. Hostnames that the route uses only for an ACME
- * challenge are skipped.
+ * Returns the keys that record where a route attaches outside its own namespace. `withChallenges` uses them to decide
+ * whether to trust a solver. For example, a route in `shop` for `a.example` whose parent (a Gateway or ListenerSet) is
+ * in `infra` has the key `shop a.example infra`. `claims` are the route's hostnames, of which those used only for an
+ * ACME challenge are skipped. `parents` are the namespaces of its parents.
  */
 export function attachmentKeys({ ref: { namespace = 'default' }, claims, parents = [] }: Claimant): readonly string[] {
   const otherNamespaces = parents.filter((parent) => parent !== namespace)
@@ -72,7 +74,7 @@ export function withChallenges(
   return challenges.length === 0 ? route : { ...route, challenges }
 }
 
-/** Returns the challenges of all solver routes. */
+/** Returns the challenges of all solver routes. The controller supplies the list; otherwise it is collected here. */
 export function challengesOf({ challenges, resolution }: GatewayModel): readonly Challenge[] {
   return challenges ?? resolution.routes.flatMap((route: RestrictedRoute) => route.challenges ?? [])
 }
@@ -130,13 +132,14 @@ function withLocations(
   classes: readonly SettingsClass[],
   model: Model,
 ): readonly ConfigNode[] {
-  // The server for `from-to-www-redirect` returns before a location is selected, so challenge paths must skip that
-  // `return`.
+  // The server for `from-to-www-redirect` has a `return CODE URL`, which runs before a location is selected. Challenge
+  // paths skip it with a `break`.
   const isRedirect = (node: ConfigNode): boolean =>
     node.kind === 'directive' && node.name === 'return' && node.args.length > 1
   const exceptions = paths.map((path) => block('if', ['$uri', '=', literal(path)], [directive('break')]))
   const snippets = server.flatMap((node) => (node.kind === 'raw' ? node.text : []))
-  // The Ingress may already have the same helper locations, and nginx rejects duplicates.
+  // A settings class may need further locations in the server (`settingsClass.server`). Skip those that the server
+  // already has, because nginx rejects duplicates.
   const present = new Set(server.map((node) => JSON.stringify(node)))
   const classNodes = classes
     .toSorted((a, b) => compareText(a.name, b.name))

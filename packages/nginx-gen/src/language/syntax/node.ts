@@ -5,8 +5,8 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
- * The Kubernetes object and field that a node was generated from. It is not printed in nginx.conf, but `explain` shows
- * it.
+ * The Kubernetes object and field that a node was generated from. It is not printed in nginx.conf, but the command
+ * `kubewire explain` shows it.
  */
 export interface Origin {
   readonly object: ObjectRef
@@ -47,8 +47,10 @@ export interface TextArgument {
 }
 
 /**
- * The replacement for a route-specific argument in a shared location. `variable` is a variable that the Lua router
- * fills from the routing table. `matched` marks a regex that the router has already matched.
+ * The replacement for a route-specific argument in a shared location.
+ *
+ * - `variable`: the argument becomes the nginx variable `name`, which Lua sets to the text of the selected route.
+ * - `matched`: the argument is a regex that Lua has already matched when it selected the route.
  */
 export type Carrier =
   | {

@@ -1,8 +1,9 @@
--- Evaluates an `upstream-hash-by` expression: text in which `$name` and `${name}` are nginx variables.
+-- Evaluates the annotation `upstream-hash-by`, whose value for a request is hashed to choose an endpoint. The
+-- expression is text in which `$name` and `${name}` are nginx variables.
 
 local _M = {}
 
--- Parses the expression into a list of strings and `{ name }` tables for variables.
+-- Parses the expression into the `parts` that `_M.value` takes. For example, "id-$host" gives { "id-", { "host" } }.
 function _M.compile(expression)
   local parts = {}
   local at = 1
@@ -23,7 +24,8 @@ function _M.compile(expression)
   return parts
 end
 
--- Hosts in the routing table share one server block, so $serving_name replaces $server_name.
+-- Returns the value of an nginx variable. Hosts that are routed by Lua share one server block, so $server_name does not
+-- identify them. The router puts the host that it matched in $serving_name, which is used instead if it is set.
 local function value_of(name)
   return name == "server_name" and ngx.var.serving_name or ngx.var[name] or ""
 end

@@ -2,9 +2,11 @@
 // redirect to the sign-in page, and the directives of the protected location. Custom error pages never apply to the
 // subrequest, because a page with status 200 would turn a denial into an approval (CVE-2026-24513).
 //
-// In the "destination check", the controller resolves the host of the auth URL at request time and rejects local
-// addresses. With dynamic routing (`hasRouteData`), many routes share one location, and the values that differ between
-// them are stored in a routing table that Lua reads.
+// The "destination check" keeps a tenant's auth URL from reaching loopback or link-local addresses: nginx resolves the
+// URL's host through the controller, which rejects such answers.
+//
+// With dynamic routing (`hasRouteData`), many routes share one location, and the values that differ between them are
+// stored in a routing table that Lua reads.
 //
 // `at`, `inServer` and `inHttp` place directives in a section of the protected location, in its server, or in `http`.
 // `featureOf` returns the location's parsed annotations of another group, such as those for CORS.
@@ -58,8 +60,10 @@ export interface ExternalAuth {
   readonly cacheKey: string | undefined
   /** The arguments of each `proxy_cache_valid` directive, such as `200 202 5m`. */
   readonly cacheDurations: readonly string[]
+  /** Whether a cookie from the auth service is passed to the client even with an error response. */
   readonly alwaysSetCookie: boolean
   readonly snippet: string | undefined
+  /** Set if connections to the auth service are reused. Lua then sends the subrequest, instead of `auth_request`. */
   readonly keepalive: AuthKeepalive | undefined
   /** Whether authentication is required even on the paths that `no-auth-locations` exempts. */
   readonly isMandatory?: boolean
@@ -80,7 +84,8 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
   const urlVariable = subrequest.isDirect ? 'route_auth_direct_url' : 'route_auth_url'
   const target = routeArgument(urlVariable, withPath(value.url), value, context)
   const body = [...renderAuthLocation(value, target, context), ...subrequest.location]
-  // The path is a hash of the directives, so locations with equal settings share one internal location.
+  // The path is a hash of the directives, apart from values in the routing table. Locations with equal settings
+  // therefore share one internal location.
   const path = `/_external-auth-${hashWithoutRouteValues(body)}`
   const placed: Placed[] = [
     inServer(block('location', ['=', literal(path)], body)),
@@ -118,6 +123,7 @@ function routeArgument(name: `route_${string}`, text: string, value: ExternalAut
 function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
   const { settings } = context
   const { url, host, requestRedirect = '', setHeaders, keepalive, snippet = '' } = value
+  // The global URL is not trusted if a variable can change its host or port (`fixedAuthority` is then `undefined`).
   const isGlobal = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
   return {
     use: 'auth',
@@ -169,7 +175,7 @@ function renderAuthLocation(value: ExternalAuth, target: Argument, context: Rend
     directive('internal'),
     ...(settings['enable-auth-access-log'] ? [] : [directive('access_log', 'off')]),
     ...withoutModsecurity(settings, context.options),
-    // A location with an `error_page` inherits none. This one never applies, because nginx never generates status 306.
+    // This placeholder stops the location from inheriting any `error_page`. nginx never generates status 306.
     directive('error_page', 306, '/'),
     directive('proxy_intercept_errors', 'off'),
     ...renderCache(value, context),

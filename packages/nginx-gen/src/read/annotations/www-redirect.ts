@@ -5,9 +5,9 @@ import { flag } from '../../language/values/values.ts'
 import { defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// A malformed value rejects the whole Ingress (`invalid`). The redirect can affect which requests reach a backend, and
+// the command `kubewire diff` can simulate that effect (`access`). `fallback` and `summary` are texts for the
+// annotation reference, and `tier` ranks the annotation from 1 (common) to 3 (rare).
 const fromToWwwRedirect = defineAnnotation({
   names: ['from-to-www-redirect'],
   access: 'simulated',
@@ -21,12 +21,16 @@ const fromToWwwRedirect = defineAnnotation({
   tier: 1,
 })
 
-/** The annotation family for `from-to-www-redirect`. Its value says whether the redirect is enabled. */
+/**
+ * The family (a group of annotations that are parsed into one value) for `from-to-www-redirect`. Its value says whether
+ * the redirect is enabled. `gatewayApi` describes the Gateway API equivalent.
+ */
 export const wwwRedirect: BuiltInFamily<boolean> = {
   name: 'www-redirect',
   annotations: [fromToWwwRedirect],
   gatewayApi: 'HTTPRoute for the other name: RequestRedirect filter with hostname',
   changesBackends: () => false,
+  // The redirect adds no protection, such as authentication, whose removal `kubewire diff` would have to report.
   protections: () => ({}),
   resolve: (read) => read(fromToWwwRedirect) ?? false,
 }

@@ -1,5 +1,6 @@
-// Memoizes functions by object identity, for as long as the object lives. Objects of a snapshot are never mutated, so a
-// result stays valid until its object is replaced. When one of 5,000 Ingresses changes, only that one is recomputed.
+// Memoizes functions by object identity, for as long as the object lives. The object must not be mutated. That is true
+// of Kubernetes objects here, because an update replaces the object. So when one of 5,000 Ingresses changes, only the
+// result for that one is recomputed.
 
 import { deepEqual } from '@kubewire/kube-model'
 

@@ -1,11 +1,12 @@
-// Builds the model's TLS, TCP and UDP ports of Gateways, and decides which route receives the connections for each
-// server name. Used when Gateways are translated.
+// Describes the TLS, TCP and UDP ports of Gateways for the model from which nginx.conf is rendered, and decides which
+// route receives the connections for each server name (SNI).
 //
-// A "socket" is one port of a Gateway. It has the `accepted` listeners on that port, and the `localPort` on which nginx
-// listens, which is `undefined` if the Gateway shares the address of the Ingresses. TLS listeners on an HTTPS port form
-// a second socket, the "passthrough". It gets the connections first, and hands those for HTTPS on.
-// If the HTTPS socket is named `shop/edge:443`, its passthrough is `shop/edge:443/TLS`. The `socket` field of a
-// listener has the first name in both cases.
+// A "socket" is one port of a Gateway, named like `shop/edge:443`. `accepted` lists its accepted listeners, and is
+// never empty. `localPort` is the port on which nginx listens for it. It is `undefined` if the Gateway has no Service
+// of its own, and instead shares the address on which the controller serves Ingresses.
+//
+// TLS listeners on an HTTPS port form a second socket, the "passthrough", named like `shop/edge:443/TLS`. It gets every
+// connection first, and forwards those for HTTPS listeners to the HTTPS socket.
 
 import { compareText, parseIp, refOf } from '@kubewire/kube-model'
 import {
@@ -98,6 +99,7 @@ export function gatewayPassthrough(
       return servedNames.length === 0 ? [] : streamOf(assigned, base, new Map(servedNames), backendOf)
     }
     // On the Gateway's own Service, the other connections go on to the nginx port of its HTTPS listeners.
+    // A listener's `socket` field has no `/TLS` suffix, so it names the HTTPS socket.
     const https = sockets.find(({ socket }) => socket === accepted[0].socket)
     if (https?.localPort === undefined) return []
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
@@ -106,7 +108,10 @@ export function gatewayPassthrough(
   })
 }
 
-/** The cluster IP is preferred: it does not change with the endpoints, so it can be written to nginx.conf. */
+/**
+ * Returns the backend for passed-through connections. It uses the Service's cluster IP if there is one, because that
+ * does not change with the endpoints and can be written to nginx.conf.
+ */
 function passthroughBackend(
   { service, port }: ServiceBackend,
   slicesOf: SlicesOf,
@@ -128,6 +133,7 @@ function passthroughBackend(
   }
 }
 
+/** Reports whether a socket is a passthrough. A listener's own `socket` field never has the `/TLS` suffix. */
 function isPassthrough({ socket, accepted }: AssignedSocket): boolean {
   return socket === passthroughSocket(accepted[0].socket)
 }
