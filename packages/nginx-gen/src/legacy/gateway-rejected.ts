@@ -9,14 +9,18 @@ import { type GatewayOptions, versionKey } from '../read/flags/gateway-options.t
 import type { GatewayModel } from '../read/model/gateway.ts'
 import { regexesOf } from '../read/model/gateway.ts'
 
-/** Maps an object's `versionKey`, or a regex, to the reason why nginx rejects it. */
+/**
+ * Maps a regex, or the `versionKey` (`namespace/name@resourceVersion`) of a Secret or ConfigMap, to the reason why
+ * nginx rejects it.
+ */
 type Rejected = NonNullable<GatewayOptions['rejected']>
 
 /**
  * Finds the Secrets and ConfigMaps of Gateways that make nginx reject the configuration. Returns the entries to add to
  * `GatewayOptions.rejected`, which are empty if the cause lies elsewhere.
  *
- * @param test - runs `nginx -t` on a configuration without Ingresses, in which the given objects are treated as invalid
+ * @param test - runs `nginx -t` on a configuration without Ingresses and without the objects in its argument. It
+ * returns nginx's error, or `undefined` if the test passes.
  *
  * @deprecated Since 0.2.0. Use `findGuilty`.
  */
@@ -28,7 +32,8 @@ export async function findRejectedObjects(
   const suspects = loaded.map(versionKey)
   const rejection = suspects.length === 0 ? undefined : await test({})
   if (rejection === undefined) return {}
-  // `findGuilty` bisects the suspects. To test only those in `kept`, mark all the others as rejected.
+  // `findGuilty` bisects the suspects. To test only those in `kept`, mark all the others as rejected, with a
+  // placeholder as the reason.
   const { guilty: culprits } = await findGuilty(suspects, rejection, (kept) =>
     test(Object.fromEntries(suspects.filter((key) => !kept.includes(key)).map((key) => [key, 'under test']))),
   )
@@ -42,6 +47,7 @@ export async function findRejectedObjects(
  * @deprecated Since 0.2.0. There is no public successor.
  */
 export function createRegexAudit(compiler: PatternCompiler): (model: GatewayModel) => Promise<Rejected> {
+  // Remembers the rule lists of each call in which all regexes compiled, so that later calls skip unchanged routes.
   const accepted = new WeakSet<ResolvedRoute['rules']>()
   return async ({ resolution }) => {
     const uncheckedRules = resolution.routes.map(({ rules }) => rules).filter((rules) => !accepted.has(rules))

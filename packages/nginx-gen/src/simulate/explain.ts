@@ -1,5 +1,5 @@
-// Formats a simulation's trace for people: which blocks the request passed through, what decided each step, and which
-// Kubernetes object caused it. Used by `explain` and by the failure messages of test matchers.
+// Formats the trace of a request that was simulated against an nginx configuration: which blocks it passed through,
+// what decided each step, and which Kubernetes object caused it. Used by `kubewire explain` and in test failures.
 
 import type { Explanation, ObjectRef } from '@kubewire/kube-model'
 import type { ConfigNode } from '../language/syntax/node.ts'
@@ -11,6 +11,7 @@ import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
  */
 export function explainRequest(trace: Trace): Explanation {
   const origin = [...new Set(trace.location.map((node) => originOf(node.source)).filter((ref) => ref !== undefined))]
+  // The simulator does not read the files of `include` directives, so the result states that assumption.
   const includedFiles = trace.steps.flatMap(({ node }) => (node?.name === 'include' ? node.args : []))
   return {
     where: 'request',

@@ -1,6 +1,6 @@
 // `generateNginx`, the main export of this package. It turns Kubernetes objects into a directory of files that nginx
-// can serve without any added module. The configuration is that of `ingress-ts --dynamic=false`, without the parts that
-// need the controller or the headers-more module.
+// can serve without any added module. It renders the configuration that the Ingress controller uses when all routing is
+// in nginx.conf (`ingress-ts --dynamic=false`), and removes what needs the controller or the headers-more module.
 
 import {
   type ClusterSnapshot,
@@ -107,8 +107,9 @@ interface CachedResult extends Translated {
   readonly renderer: Renderer
 }
 
+/** The result of translating the objects into the model of servers and backends (`translation.value`). */
 interface Translated {
-  /** What was translated: the objects, with denying replacements for the unusable ones. */
+  /** The objects that were translated. Unusable ones have been replaced by objects that deny their requests. */
   readonly input: StockInput
   readonly translation: Translation
   /** Warnings about misspelt or blank annotations on the Ingresses that are served. */
@@ -146,7 +147,8 @@ export function generateNginx(objects: ObjectSource, options: GenerateNginxOptio
   const cached = previous && cachedResults.get(previous)
   // The previous result can be reused only if the options are the same.
   const reusable = deepEqual(cached?.flags, flags) ? cached : undefined
-  // `findProtections` finds the access rules of each object, so that a mistake in them denies requests.
+  // `findProtections` tells the parser which parts of an object restrict access. A mistake in such a part then denies
+  // requests, instead of leaving them unprotected.
   const parsed = readObjects(
     objects,
     flags,
@@ -177,7 +179,8 @@ function renderFiles(
   renderer: Renderer,
   resolvers: readonly string[],
 ): readonly ConfigFile[] {
-  // The second argument is the controller's self-signed fallback certificate, which stock nginx does not have.
+  // The empty string replaces the self-signed certificate that the controller uses if no default one is configured.
+  // In that case, no certificate file is returned below.
   const certificate = defaultCertificateFile(model, '')
   const paths = {
     filesDir: '.',
@@ -239,5 +242,6 @@ function toWritable({ name, content, encoding, isSecret }: ConfigFile): Generate
   // other files.
   const mode = isSecret && !name.startsWith('passwd-') ? 0o600 : 0o644
   if (encoding === undefined) return { name, content, mode }
+  // A file with an `encoding` is binary, and its `content` is base64.
   return { name, content: Uint8Array.from(atob(content), (character) => character.charCodeAt(0)), mode }
 }

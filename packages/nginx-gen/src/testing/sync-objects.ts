@@ -1,4 +1,6 @@
 // Concise builders of Kubernetes objects for the tests of this package. Not exported from the package.
+// A `key` parameter is `namespace/name`. Except in `backend`, it may also be a bare name in the namespace `shop`.
+// A `minute` (0 to 9) is the minute of the creationTimestamp, which lets a test decide which object is older.
 
 import type { ConfigMap, Ingress, KubeObject } from '@kubewire/kube-model'
 import { endpointSlice, ingress, service } from '@kubewire/kube-model/testing'
@@ -29,8 +31,7 @@ function metadataOf(key: string, minute = 0): { namespace: string; name: string;
 }
 
 /**
- * Builds an Ingress. `key` is `namespace/name`, or a name in the namespace `shop`. Annotation names without a slash get
- * the ingress-nginx prefix.
+ * Builds an Ingress with one path for each host. Annotation names without a slash get the ingress-nginx prefix.
  */
 export function site(key: string, annotations: Texts = {}, options: SiteOptions = {}): Ingress {
   const metadata = metadataOf(key, options.minute)
@@ -109,7 +110,7 @@ export function backend(key: string, ...addresses: readonly string[]): readonly 
   return [service(key, { clusterIP: '10.96.0.1', ports }), endpointSlice(key, addresses)]
 }
 
-/** Builds the main ConfigMap. */
+/** Builds the ConfigMap `shop/settings`, which tests use as the controller's main ConfigMap. */
 export function settings(data: Texts): ConfigMap {
   return configMap('shop/settings', data)
 }
@@ -118,7 +119,8 @@ export function settings(data: Texts): ConfigMap {
 export const withSnippets: Texts = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' }
 
 /**
- * The Service `tea` with one endpoint. A cluster with only these objects renders much faster than one with a Gateway.
+ * The base objects for Ingress tests: the Service `tea` with one endpoint. They include no Gateway, because a Gateway
+ * makes rendering nginx.conf much slower.
  */
 export const tea: readonly KubeObject[] = backend('shop/tea', '10.20.3.4')
 

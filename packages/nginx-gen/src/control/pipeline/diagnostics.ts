@@ -1,6 +1,6 @@
-// Warnings that explain why an Ingress or route answers 404 or 503, such as an unknown IngressClass or a Service
-// without ready endpoints. Only the running controller reports them. They depend on the live state of the cluster, so
-// they are kept out of the translation of Ingresses, which the admission webhook and the offline tools also use.
+// Warnings that explain why traffic is not served as intended, such as an unknown IngressClass, a Service without ready
+// endpoints or a missing ConfigMap. Only the running controller reports them. They depend on the live state of the
+// cluster, so they are kept out of the Ingress translation, which the admission webhook and offline tools also use.
 
 import {
   type Ingress,
@@ -26,8 +26,8 @@ import { classAnnotation, watchedNamespace } from '../../read/translate/select.t
 type Context = Pick<ReadContext, 'snapshot' | 'options'>
 
 /**
- * Explains why this controller ignores an Ingress. Returns nothing if the Ingress is outside the watched namespaces or
- * clearly belongs to another controller.
+ * Explains why this controller ignores an Ingress. The caller must already know that it is ignored. Returns nothing if
+ * the Ingress is outside the watched namespaces or clearly belongs to another controller.
  */
 export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context): readonly Problem[] {
   if (!watchedNamespace(snapshot, options)(ingress.metadata?.namespace ?? 'default')) return []
@@ -42,6 +42,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
       ?.controller
   const field = 'spec.ingressClassName'
   const name = ingress.spec?.ingressClassName ?? undefined
+  // `hasIngressClasses` is false if the controller cannot read IngressClasses. It then ignores `spec.ingressClassName`.
   if (name !== undefined && options.hasIngressClasses) {
     const controller = controllerOf(name)
     if (controller === undefined)
@@ -52,6 +53,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
   }
   const annotation = ingress.metadata?.annotations?.[classAnnotation]
   if (annotation !== undefined) {
+    // An annotation that names no IngressClass is not known to belong to another controller, so it gets a warning.
     const belongsToOtherController = (controllerOf(annotation) ?? options.controllerClass) !== options.controllerClass
     const message = `expected the class ${quoteFound(options.ingressClass)}, got ${quoteFound(annotation)}`
     return belongsToOtherController
@@ -59,6 +61,7 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
       : ignored(`metadata.annotations["${classAnnotation}"]`, message, 'OtherAnnotation')
   }
   if (name === undefined) return ignored(field, 'it has no class', 'NoClass')
+  // Here the Ingress names a class, but IngressClasses cannot be read.
   return name === options.ingressClass ? ignored(field, 'IngressClasses are not readable', 'ClassesForbidden') : []
 }
 
@@ -78,10 +81,11 @@ export function diagnosePorts(
 }
 
 /**
- * Explains why a backend has no address. Returns nothing if its Service, or the port that an Ingress names, does not
- * exist, which is reported elsewhere.
+ * Explains why a backend has no address. Returns nothing if it has one. It also returns nothing if its Service, or the
+ * port that an Ingress names, does not exist, because that is reported elsewhere.
  *
  * @param ingress - the `namespace/name` of an Ingress that uses the backend
+ * @param resolve - returns the addresses of a DNS name, for an ExternalName Service
  */
 export function diagnoseEndpoints(
   backend: Backend,
@@ -96,19 +100,19 @@ export function diagnoseEndpoints(
   if (endpoints.length > 0 && !isExternal) return []
   if (ingress !== undefined && !hasPort(service, port)) return []
   const fallback = `${ingress === undefined ? 'its requests' : `requests to Ingress ${ingress}`} are answered 503`
-  const unserved = (path: string, message: string, reason: string): readonly Problem[] => [
+  const noEndpointsWarning = (path: string, message: string, reason: string): readonly Problem[] => [
     { ...warning('NGX_NO_ENDPOINTS', ref, path, message, fallback), reason },
   ]
   if (!isExternal) return [noReadyEndpoint(ref, port, fallback)]
   if (context.options.disableExternalName)
-    return unserved('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
-  // `externalTargets` includes addresses that backends may not use. Those are reported elsewhere, so they count as
-  // resolved.
+    return noEndpointsWarning('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
+  // `externalTargets` returns the Service's target even if the controller forbids that destination. A forbidden
+  // destination is reported elsewhere, so it counts as an address here.
   const hasAddress = externalTargets(backend, context).some(
     ({ address }) => parseIp(address) !== undefined || resolve(address).length > 0,
   )
   const message = `${quoteFound(service.spec?.externalName ?? '')} does not resolve`
-  return hasAddress ? [] : unserved('spec.externalName', message, 'Unresolved')
+  return hasAddress ? [] : noEndpointsWarning('spec.externalName', message, 'Unresolved')
 }
 
 /**
@@ -128,9 +132,10 @@ export function diagnoseStreams(
   streams: readonly StreamService[],
   reportedProblems: readonly Problem[],
 ): readonly Problem[] {
-  const explained = new Set(reportedProblems.map(({ path }) => path))
+  const reportedPaths = new Set(reportedProblems.map(({ path }) => path))
+  // Each port is a key of the ConfigMap, so a problem with port 53 has the path `data["53"]`.
   return streams
-    .filter(({ port, endpoints }) => endpoints.length === 0 && !explained.has(`data["${port}"]`))
+    .filter(({ port, endpoints }) => endpoints.length === 0 && !reportedPaths.has(`data["${port}"]`))
     .map(({ service, servicePort, protocol, port }) =>
       noReadyEndpoint(service, servicePort, `${protocol} port ${port} closes its connections`),
     )

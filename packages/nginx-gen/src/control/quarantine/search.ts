@@ -20,11 +20,12 @@ export interface Guilt<T, R> {
 
 /**
  * Finds the items that make a test fail. It bisects for the shortest failing prefix, removes that prefix's last item,
- * and repeats, which costs about log2(n) tests for each item found.
+ * and repeats, which costs about log2(n) tests for each item found. It finds nothing if even the empty list fails.
  *
- * Of two items that conflict, the later one is reported. So put the items that were accepted before first.
+ * Of two items that conflict, the later one is reported. So start the list with the items that are already in use.
  *
- * @param refusal - the error of the test on all items
+ * @param items - the candidates, which must be distinct; the caller has already seen the test fail on the whole list
+ * @param refusal - the error from that failed test
  * @param refusalOf - tests a subset and returns its error, or `undefined` if it passes; it must give consistent results
  * during the search
  * @param limit - the maximum number of items to find; unlimited by default

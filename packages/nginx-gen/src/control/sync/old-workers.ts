@@ -1,6 +1,7 @@
-// Decides which old nginx workers ingress-ts stops. A reload leaves the previous workers running until their
-// connections end, which keeps long sessions alive but uses memory. If `worker-shutdown-timeout` is set, only that
-// timeout limits them. Otherwise a memory budget and a maximum count do.
+// Decides which old nginx workers the Ingress controller stops, and how long it waits for nginx when the Pod stops.
+// A reload leaves the previous workers running until their connections end, which keeps long sessions alive but uses
+// memory. If the ConfigMap sets `worker-shutdown-timeout` above 0, only that timeout limits them. Otherwise a memory
+// budget and a maximum count do.
 
 import { defaultTimeoutMs, msOf } from '../sessions/grace.ts'
 
@@ -42,20 +43,21 @@ export function oldWorkerBudget({ limitBytes, machineBytes, controllerBytes, ngi
 /**
  * Returns the workers to stop, oldest first.
  *
- * @param timeout - `worker-shutdown-timeout`. If it is set, the memory budget and the maximum count do not apply.
+ * @param timeout - `worker-shutdown-timeout` as an nginx time, such as `1m30s`. If it is above 0, the memory budget and
+ * the maximum count do not apply.
  */
 export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, timeout: string): readonly OldWorker[] {
   const byAge = workers.toSorted((a, b) => b.ageMs - a.ageMs)
   const timeoutMs = msOf(timeout)
-  // Workers normally exit by themselves at the timeout, so stop only overdue ones. nginx does not apply the timeout to
-  // a worker that started before it was set. The Lua code then enforces it, but a worker without Lua keeps running.
+  // Workers normally exit by themselves at the timeout, so stop only overdue ones. A worker can overrun if it started
+  // before the timeout was set: nginx does not apply the timeout to it, and it may not run the Lua code that does.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + exitMarginMs)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
-  return byAge.filter(({ bytes, ageMs, isLatest }, at) => {
-    // For its first 240 s, a worker is exempt from the budget if the last reload replaced it, or if there is no memory
-    // limit to exceed.
+  return byAge.filter(({ bytes, ageMs, isLatest }, olderCount) => {
+    // For 240 s after it was replaced (`defaultTimeoutMs`, the default timeout of ingress-nginx), a worker is exempt
+    // from the budget if the last reload replaced it, or if the container has no memory limit.
     const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
-    const exceedsCount = workers.length - at > maxOldWorkers
+    const exceedsCount = workers.length - olderCount > maxOldWorkers
     const mustStop = exceedsCount || (excessBytes > 0 && !isSpared)
     if (mustStop) excessBytes -= bytes
     return mustStop

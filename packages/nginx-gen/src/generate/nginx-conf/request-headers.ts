@@ -1,6 +1,6 @@
 // Builds the headers that nginx sends to backends. The common list is written once in `http`. A location that changes
 // one header repeats the whole list, because nginx inherits `proxy_set_header` directives all together or not at all.
-// Source: ingress-nginx 1.15 template, location part; reference: headers to the upstream.
+// Source: the `location` part of the nginx.conf template of ingress-nginx 1.15.
 
 import { type Argument, type Directive, directive, interpolated, literal, word } from '../../language/syntax/node.ts'
 import type { Model } from '../../read/model/model.ts'
@@ -13,6 +13,8 @@ export interface RequestHeader {
 /** Returns the headers that every backend receives, including those of the `proxy-set-headers` ConfigMap. */
 export function commonRequestHeaders({ settings, global }: Model): readonly RequestHeader[] {
   const appendsForwardedFor = settings['use-forwarded-headers'] && settings['compute-full-forwarded-for']
+  // `$best_http_host`, `$connection_upgrade`, `$req_id`, `$full_x_forwarded_for` and `$pass_*` are not built into
+  // nginx. The generated configuration defines them, under the names that ingress-nginx uses.
   const common: (readonly [string, string])[] = [
     ['Host', '$best_http_host'],
     ['Upgrade', '$http_upgrade'],
@@ -31,6 +33,8 @@ export function commonRequestHeaders({ settings, global }: Model): readonly Requ
     // Clears the header because of httpoxy (CVE-2016-5385): CGI programs would take it as their proxy setting.
     ['Proxy', ''],
   ]
+  // `literal('')` is an empty value, which makes nginx omit the header. nginx expands the variables in `word` and
+  // `interpolated` arguments; only the latter is safe for user input.
   const builtIn = common.map(([name, value]) => ({ name, value: value === '' ? literal('') : word(value) }))
   return withHeaders(
     builtIn,

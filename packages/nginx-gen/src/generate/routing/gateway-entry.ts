@@ -2,7 +2,9 @@
 // Lua reads from shared memory for each request. lua/kubewire/gateway_match.lua reads them in nginx, and
 // gateway-match.ts in the simulator.
 //
-// A "socket" in a key is `http` or `https` on the address shared with Ingresses, or else the local port of a Gateway.
+// A Gateway listens either on the *shared address*, which also serves Ingresses, or on local ports of its own. The
+// *socket* in a key is `http` or `https` in the first case, and the port number in the second.
+//
 // Keys start with a capital letter. Host headers and SNI names are lower-cased before a lookup, so a client cannot
 // request one of these keys. An HTTPRoute for shop.example.org on a listener for `*.example.org` gives:
 //
@@ -67,8 +69,8 @@ export function partKey(key: string, part: number): string {
 }
 
 /**
- * Returns the part that stores the matches for a path. Readers search all parts, so correctness does not depend on this
- * hash.
+ * Returns the part, from 1 to `partCount`, that stores the matches for a path. Readers search all parts, so correctness
+ * does not depend on this hash.
  */
 export function partOf(path: string): number {
   let sum = 0
@@ -77,7 +79,7 @@ export function partOf(path: string): number {
   return 1 + (sum % partCount)
 }
 
-/** The rules for one route hostname, indexed by path. */
+/** The rules for the route hostname `name`, indexed by path. */
 export interface RulesEntry extends PathIndex<MatchEntry> {
   readonly name: string
 }
@@ -125,8 +127,9 @@ export interface TargetEntry extends RouteEntry {
    */
   readonly identity?: IdentityHeaders
   /**
-   * Alternative routes for an h2c backend. `websocket` uses HTTP/1.1, because nginx can upgrade only that. `grpc` has
-   * no mirrors, because a mirror would wait for the end of a gRPC stream.
+   * Alternative settings for WebSocket and gRPC requests to an h2c (cleartext HTTP/2) backend. `websocket` uses
+   * HTTP/1.1, because nginx can upgrade only that. `grpc` has no mirrors, because a mirror would wait for the end of a
+   * gRPC stream.
    */
   readonly websocket?: RouteEntry
   readonly grpc?: RouteEntry
@@ -214,7 +217,8 @@ export interface StoredMatch extends Readonly<Record<'exact' | 'prefix' | 'patte
 }
 
 /**
- * Serializes a `RulesEntry`. Matches with the same path are linked by `next`.
+ * Serializes a `RulesEntry`. Matches with the same path form a chain: `next` is the index of the match to try if a
+ * request fails this one's other conditions, such as its method.
  *
  * @param name - the route hostname
  * @param matches - in order of precedence
@@ -229,8 +233,8 @@ export function printRulesEntry(
 ): string {
   const routes: string[] = []
   const paths: IndexedPath[] = []
-  // A chain holds the matches with the same path. Each regex gets its own chain, because another regex may rank between
-  // two equal ones.
+  // Each regex match is its own group key, and so gets its own chain, because a different regex may have a precedence
+  // between two equal ones.
   const chains = groupBy(matches, (match) => {
     if (match.pattern !== undefined) return match
     return match.exact ?? `prefix ${match.prefix}`
@@ -245,7 +249,8 @@ export function printRulesEntry(
     }
   }
   const index = { ...indexPaths(paths), routes: [], isBySegment: true, isCaseSensitive: true }
-  // The controller's `classesIn` finds an entry's settings classes by searching the text for `"class"` fields.
+  // The controller finds the settings classes that an entry needs by searching its text for `"class"` fields. The
+  // targets, which name the classes, are stored under other keys, so `needs` repeats the names here.
   const needs = classes.map((className) => ({ class: className }))
   // The matches are already JSON, so `routes` is left out here and appended as text.
   const head = JSON.stringify({ name, needs, parts, ...withoutEmptyPaths(index), routes: undefined })
@@ -257,6 +262,7 @@ function indexedPathOf({ exact, prefix, pattern }: StoredMatch, route: number): 
   // `start` is text that a URI must begin with for the regex to be tried. Empty means that it is always tried.
   if (pattern !== undefined) return { start: '', pattern, route }
   if (exact !== undefined) return { match: 'exact', path: exact, route }
+  // The index stores the prefix `/a` as `/a/`. With `isBySegment`, that matches `/a` and `/a/b`, but not `/ab`.
   return { match: 'prefix', path: `${prefix}/`, route }
 }
 
@@ -289,7 +295,8 @@ export function parseRulesEntry(entryKey: string, table: RouteTable): RulesEntry
     if (!parsed.has(key)) parsed.set(key, JSON.parse(table[key] ?? ''))
     return parsed.get(key) as T
   }
-  // `set` is a flat list of the names and values of nginx variables. `$location_path` is restored from the match.
+  // A target's `set` lists the nginx variables to set, as `[name, value, name, value, …]`. Stored targets are shared
+  // between paths and so lack `$location_path`, which is added here from the match.
   const withTargets = ({ path, targets: key, ...match }: PrintedEntry['routes'][number]): MatchEntry => {
     const { source, targets } = readJson<StoredTargets>(key)
     const withPath = targets.map(({ action, ...target }) => ({

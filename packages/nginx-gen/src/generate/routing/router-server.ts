@@ -1,6 +1,7 @@
-// Renders the `server` block for all hosts in the routing table. Its `location /` runs the Lua router, which passes
-// each request to a settings class (a named location shared by routes with equal settings). Everything outside the
-// classes depends only on the ConfigMap and the flags. Used by base-config.ts and gateway-servers.ts.
+// Renders the one `server` block that serves all hosts in the routing table, which is kept in nginx's shared memory.
+// Its `location /` runs the Lua router, which looks the request up in that table and passes it to a settings class: a
+// named location shared by routes with equal settings. Everything outside the settings classes depends only on the
+// ConfigMap and the controller's flags.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
@@ -10,7 +11,7 @@ import { renderServer } from '../nginx-conf/server.ts'
 import type { RouteEntry } from './route.ts'
 import { earlyResponses, type SettingsClass } from './settings-class.ts'
 
-/** The parts of a catch-all server that has no Ingress locations. */
+/** The parts of a server without Ingress paths, from which the router's server is built. */
 export interface RouterParts {
   /** The directives that precede the locations, and the error page locations that all hosts share. */
   readonly head: readonly ConfigNode[]
@@ -26,8 +27,9 @@ export interface RouterParts {
 }
 
 /**
- * A placeholder as the first `server_name` of an additional router server. That server lists hosts of the routing table
- * by name, so that another server's wildcard or regex cannot take their requests (see listed-names.ts).
+ * The first `server_name` of an additional copy of the router's server; it is not a real host. The copy's other names
+ * are hosts of the routing table that another server's wildcard or regex would otherwise match. nginx prefers an exact
+ * name, so their requests still reach the router (see listed-names.ts).
  */
 export const placeholderServerName = 'router.invalid'
 
@@ -58,7 +60,8 @@ export function routerServer(
     ...head,
     // The body size is unlimited here, because the router applies the limit of the matched route.
     block('location', ['/'], [directive('client_max_body_size', 0), ...router]),
-    // Shortly before a reload, the router restarts HTTP/1 requests in this location, which disables keep-alive.
+    // Shortly before a reload, the router sends HTTP/1 requests here to be routed again with keep-alive off, so that
+    // their connections close after the response.
     block('location', ['@drain'], [directive('keepalive_timeout', 0), directive('client_max_body_size', 0), ...router]),
     renderDeclarations(),
     ...unique(sorted.flatMap(({ server }) => server)),
@@ -67,10 +70,14 @@ export function routerServer(
   return { server: block('server', [], unique(children)), http: sorted.flatMap(({ http }) => http) }
 }
 
-/** Renders a location that no request enters. It only declares the variables that the router sets. */
+/**
+ * Renders a location that no request enters. Lua can assign only to variables that nginx.conf declares, so it has a
+ * `set` directive for each variable that the router assigns.
+ */
 function renderDeclarations(): ConfigNode {
   const names = [
     ...['namespace', 'ingress_name', 'service_name', 'service_port', 'location_path', 'proxy_upstream_name'],
+    // The `earlyResponses` variables make a settings class answer at once with a trailing-slash redirect or a 413.
     ...['route_host', 'route_data', 'subdomain', earlyResponses.slash, earlyResponses.tooLarge],
   ]
   return block(
@@ -94,6 +101,7 @@ function builtInLocation(node: ConfigNode, path: string): RouterParts['builtInPa
   const children = node.kind === 'block' ? node.children : []
   const name = `@class-${hashText(JSON.stringify([path, children]))}`
   const location = block('location', [name], children)
+  // The route sets no nginx variables. A `maxBodyBytes` of 0 means no limit.
   return {
     path,
     route: { class: name, set: [] },

@@ -18,7 +18,7 @@ import { argumentText } from './quote.ts'
  * and regexes are not checked.
  *
  * @returns problems with code `NGX_CONFIG_DIRECTIVE`
- * @see nginx 1.22 ngx_conf_handler
+ * @see `ngx_conf_handler` in nginx 1.22, which checks directives in the same way
  */
 export function checkConfig(tree: ConfigTree): readonly Problem[] {
   const problems: Problem[] = []
@@ -52,8 +52,8 @@ interface EnclosingBlock {
   /** The block's directive name. It is empty at the top level of the file. */
   readonly name: string
   /**
-   * The origin of the nearest enclosing block that has one. Nodes that several locations share have no origin of their
-   * own.
+   * The Kubernetes object behind the nearest enclosing block that has one. A problem in a node without an `origin`,
+   * such as a node that several locations share, is attributed to it.
    */
   readonly origin?: Origin
 }
@@ -102,7 +102,7 @@ function checkArguments(node: Directive | Block, parent: string, report: Report)
     const text = argumentText(arg, argPosition)
     if (byteLength(text) >= maxArgumentBytes) report(`argument of ${node.name} is longer than nginx reads (4 KiB)`)
     if (text.includes('\0')) report(`argument of ${node.name} holds a NUL character`)
-    // In a cookie regex, `$` is an anchor.
+    // An argument of `proxy_cookie_*` that starts with `~` is a regex, in which `$` is an anchor and not a variable.
     const isCookieRegex = node.name.startsWith('proxy_cookie_') && text.startsWith('~')
     if (!scriptedDirectives.has(node.name) || isCookieRegex) return
     if (expandsVariables(argPosition) && malformedVariable.test(text))
@@ -113,8 +113,8 @@ function checkArguments(node: Directive | Block, parent: string, report: Report)
 /** Matches a `$` without a variable name, or a `${` that is not closed. */
 const malformedVariable = /\$(?!\{?\w)|\$\{\w*(?![\w}])/
 
-// Directives whose arguments nginx compiles as scripts, and which therefore reject a `$` without a variable name. Only
-// these are checked.
+// Directives in whose arguments nginx expands variables, and which therefore reject a `$` without a variable name. The
+// syntax of variables is checked only in these.
 const scriptedDirectives: ReadonlySet<string> = new Set([
   'add_header',
   'more_set_headers',
@@ -150,6 +150,7 @@ function checkLua(node: LuaBlock, parent: EnclosingBlock, problems: Problem[]): 
   }
 }
 
+/** Returns the context of the directives in the block `name`, which itself is in the context `outer`. */
 function contextInside(name: string, outer: NginxContext): NginxContext {
   const inStream = outer === contexts.stream
   switch (name) {

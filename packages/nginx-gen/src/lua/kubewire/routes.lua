@@ -1,8 +1,11 @@
 -- This worker's cache of the routing table, which has one JSON entry for each host in a shared dictionary. An entry is
 -- decoded on first use, and again when it changes.
 --
--- Pushes are atomic (see stage_routes.lua): new entries are first *staged* under "next:" keys, take effect when the
--- version key changes, and are then *settled* under their permanent "host:" keys.
+-- The controller updates the table atomically (see stage_routes.lua): new entries are first *staged* under "next:"
+-- keys, take effect when the version key changes, and are then *settled* under their permanent "host:" keys.
+--
+-- Each loaded nginx.conf has its own table, under its own key prefix. After a reload, the *old* workers that are still
+-- finishing their connections keep their table, while the *new* workers use another.
 
 local cjson = require("cjson.safe")
 
@@ -13,12 +16,12 @@ local cached_version, cached_at
 local version_key, settled_prefix, staged_prefix
 -- The key prefix of the new workers' table. It is set only in an old worker, after a reload.
 local new_prefix
--- A tiny fraction that is added to the table's version. Raising it invalidates every cache that depends on the version.
--- It activates no staged entry, because the sum stays below the next whole number.
+-- A tiny fraction that is added to the table's version, which is an integer. `compare_with` raises it, so that all
+-- cached entries look outdated. No staged entry takes effect early while the fraction stays below 1.
 local version_offset = 0
 
--- Defaults for the empty fields that the controller omits (generate/routing/table.ts). A metatable supplies them,
--- because extra fields in thousands of entries cost CPU cache.
+-- An entry's redirects and path indexes, which the controller omits if they are empty (`odd` lists the path prefixes
+-- that do not end in a slash). A metatable supplies them, because extra fields in thousands of entries cost CPU cache.
 local none = {}
 local empty_fields = { redirects = none, exact = none, prefix = none, odd = none, patterns = none }
 local with_defaults = { __index = empty_fields }
@@ -87,7 +90,7 @@ function _M.compare_with(prefix)
   new_prefix, version_offset, cached_at = prefix, version_offset + 2 ^ -20, nil
 end
 
--- Returns the table's version, read at most once a millisecond; nil before the first push.
+-- Returns the table's version, read at most once a millisecond; nil before the controller's first update.
 function _M.version()
   local time = now()
   if time ~= cached_at then
@@ -98,7 +101,8 @@ function _M.version()
   return cached_version
 end
 
--- Returns the entry with exactly this name, or nil.
+-- Returns the entry with exactly this name, or nil. `version` is the result of `_M.version()`. A cached entry records
+-- the `version` at which it was last checked, and is decoded again only if its stamp has changed.
 function _M.get(name, version)
   local entry = cached_entry(name)
   if entry and entry.version == version then
@@ -127,7 +131,7 @@ function _M.get(name, version)
 end
 
 -- Returns a host's entry, by its exact name or else by a wildcard for its first label. In the second case it also
--- returns that label.
+-- returns that label. An alias entry is replaced by the entry of the host that it refers to.
 function _M.of_host(host, version)
   local entry = _M.get(host, version)
   local label
@@ -145,6 +149,7 @@ end
 function _M.forget_deleted(version)
   for _, entries in ipairs({ recent, older }) do
     for name, entry in pairs(entries) do
+      -- `ttl` tests whether the settled key exists without copying its value. `read` also finds a staged entry.
       if entry.version ~= version and not dict:ttl(settled_prefix .. name) and not read(name, version) then
         entries[name] = nil
       end

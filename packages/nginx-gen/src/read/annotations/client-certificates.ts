@@ -20,9 +20,12 @@ import type { ClientAuth } from '../model/server.ts'
 import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `fallback` describes the default, and `protective` marks an annotation that restricts access.
+// - `access` says whether the command `kubewire diff` can show the effect of a change with simulated requests.
+// - `scope` is the classification of ingress-nginx. It is `location` here, although the effect is on the whole host.
+// - `risk` is compared with the ConfigMap's `annotations-risk-level`, and `tier` ranks from 1 (common) to 3 (rare).
 const authTlsSecret = defineAnnotation({
   names: ['auth-tls-secret'],
   access: 'not-simulated',
@@ -132,6 +135,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
   resolve: (read, context): ClientAuth | undefined => {
     const name = read(authTlsSecret)
     if (name === undefined) {
+      // `has` is also true for a malformed `auth-tls-secret`, which rejects the Ingress and so needs no warning.
       if (!context.has(authTlsSecret) && read(authTlsVerifyClient) === 'on')
         context.warn(authTlsVerifyClient, 'it needs auth-tls-secret', 'client certificates are not verified')
       return undefined
@@ -143,6 +147,7 @@ export const clientCertificates: BuiltInFamily<ClientAuth | undefined> = {
     }
     const verification = {
       verifyClient: read(authTlsVerifyClient) ?? 'on',
+      // A depth that is absent, 0 or negative counts as 1.
       depth: Math.max(read(authTlsVerifyDepth) || 1, 1),
       errorPage: withKnownVariables(authTlsErrorPage, read(authTlsErrorPage), context),
       passCertificate: read(authTlsPassCertificate) ?? false,

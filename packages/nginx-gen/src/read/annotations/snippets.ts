@@ -1,6 +1,6 @@
 // Parses and renders the annotations `configuration-snippet`, `server-snippet` and `stream-snippet`, which contain raw
-// nginx configuration. They are off by default: the ConfigMap must allow snippets and the risk level `Critical`. An
-// Ingress is rejected if a snippet does not parse or has a forbidden directive (see snippet-check.ts).
+// nginx configuration. They are off by default: the ConfigMap must allow snippets and the risk level `Critical`. If
+// they are allowed, a snippet that does not parse or has a forbidden directive causes its Ingress to be rejected.
 
 import { snippetNode } from '../../language/syntax/set-misc.ts'
 import { snippet } from '../../language/values/values.ts'
@@ -15,9 +15,11 @@ export interface Snippets {
   readonly stream: string | undefined
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid: 'refuse'` rejects the whole Ingress if the value is malformed.
+// - `access: 'not-simulated'` means that a change may affect access in a way that `kubewire diff` cannot simulate.
+// - `protective` marks an annotation that can restrict access, and `tier` ranks from 1 (common) to 3 (rare).
+// - `fallback` describes the default, and `difference` how the behaviour differs from ingress-nginx.
 const common = { group: 'other', risk: 'Critical', value: snippet, invalid: 'refuse', fallback: 'nothing' } as const
 
 const configurationSnippet = defineAnnotation({
@@ -52,7 +54,10 @@ const streamSnippet = defineAnnotation({
   difference: snippetDifference,
 })
 
-/** The annotation family for snippets. It renders only the location snippet; generate/ writes the other two. */
+/**
+ * The three annotations as one family (group of related annotations). `resolve` reads and checks them. `render` emits
+ * only the location snippet; the code that renders the `server` and `stream` blocks emits the other two.
+ */
 export const snippets: BuiltInFamily<Snippets> = {
   name: 'snippets',
   annotations: [configurationSnippet, serverSnippet, streamSnippet],

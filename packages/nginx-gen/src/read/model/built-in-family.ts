@@ -5,7 +5,10 @@ import type { Settings } from '../config-map/registry.ts'
 import type { Family, RenderContext } from './annotation.ts'
 import type { RouteData } from './route-data.ts'
 
-/** The access controls and limits of one rule. A value that is absent or 0 means that the protection is not set. */
+/**
+ * The access controls and limits of one rule, which here means one host and path. A value that is absent, empty or 0
+ * means that the protection is not set.
+ */
 export interface Protections {
   /** A hash of the whole htpasswd file. */
   readonly basicAuth: string | undefined
@@ -14,10 +17,12 @@ export interface Protections {
   readonly authUrl: string | undefined
   /** The request headers that are set from the auth service's response, and that a client therefore cannot forge. */
   readonly authHeaders: readonly string[]
+  /** The allowed and the denied ranges of client addresses. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
+  /** Whether passing one access check is enough, as with nginx's `satisfy any`. */
   readonly satisfiesAny: boolean
-  /** The limits by annotation name. */
+  /** The rate, connection and body size limits by annotation name, such as `limit-rps`. */
   readonly limits: { readonly [annotation: string]: number }
   /** Whether the body size limit is only the default for all Ingresses. */
   readonly hasDefaultBodyLimit?: boolean
@@ -32,7 +37,10 @@ export interface ProtectedRule {
   readonly readFile: (name: string) => string
 }
 
-/** An annotation family that is listed in read/annotations/registry.ts, as opposed to one from an extension. */
+/**
+ * An annotation family of this package, as opposed to one from a user's plug-in. `V` is the family's value: the data
+ * that its `resolve` method computes from the annotations of one Ingress.
+ */
 export interface BuiltInFamily<V> extends Family<V> {
   /** The Gateway API equivalent, for annotations that do not state their own. Empty if there is none. */
   readonly gatewayApi: string
@@ -47,7 +55,7 @@ export interface BuiltInFamily<V> extends Family<V> {
   protections(value: V, rule: ProtectedRule): Partial<Protections>
   /**
    * Returns the settings that the family's `render` method leaves out of nginx.conf in this context, because Lua
-   * applies them from the routing table.
+   * applies them to each request from the routing table in nginx's shared memory.
    */
   routeData?(value: V, context: RenderContext): RouteData | undefined
 }

@@ -1,5 +1,7 @@
-// Builds the backends of Gateway API routes, for gateway.ts. Session affinity is a property of a backend, so a rule
-// that enables it gets a backend of its own.
+// Builds the backends (load-balanced groups of endpoints) for the backendRefs of Gateway API routes. Session affinity
+// is a property of a backend, so rules with different affinity settings get separate backends for one Service port.
+//
+// `features` holds a rule's settings in the form of parsed Ingress annotations. `featureOf` returns one group of them.
 
 import { refOf } from '@kubewire/kube-model'
 import type { ServiceBackend } from '@kubewire/kube-model/gateway'
@@ -29,6 +31,7 @@ export function targetBackend(backend: ServiceBackend, features: FeatureValues):
     endpoints: [],
     balancing: featureOf(features, balancing).balancing,
     affinity: affinityOf(backend, features),
+    // These two fields are for canary Ingresses.
     canary: undefined,
     alternatives: [],
   }
@@ -42,7 +45,8 @@ function affinityOf(
   if (!isOn) return undefined
   // The route also accepts the affinity cookies of equivalent Ingress backends. An Ingress can refer to the port by
   // number, name or target port, and each gives a different backend name.
-  const spellings = new Set([port.port, port.name, port.targetPort].filter(Boolean))
-  const ingressBackends = Array.from(spellings, (spelling) => `${metadata?.namespace}-${metadata?.name}-${spelling}`)
+  const portReferences = new Set([port.port, port.name, port.targetPort].filter(Boolean))
+  const ingressBackends = Array.from(portReferences, (portRef) => `${metadata?.namespace}-${metadata?.name}-${portRef}`)
+  // `locations` is empty because a route sets the cookie on every path.
   return { ...cookie, mode, locations: {}, ingressBackends }
 }
