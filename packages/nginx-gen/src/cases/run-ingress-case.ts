@@ -48,6 +48,7 @@ export function runIngressCase(
   routes: 'static' | 'data' = 'static',
 ): readonly ProbeResult[] {
   const scenario = fillPlaceholders(file.data as unknown as IngressCase, { certificates })
+  // `flagErrors` lists flags with which the controller must fail to start.
   if (scenario.flagErrors !== undefined) return [skip('flagErrors', 'needs the running controller')]
   const objects = completeObjects(scenario)
   const rendered = renderObjects(objects, scenario)
@@ -61,7 +62,7 @@ export function runIngressCase(
     return requests.map((spec, index) =>
       checkRequest(
         requestName(spec, `${prefix}requests[${index}]`),
-        // `n` is the number of a repeated request, for the placeholder `{{n}}`.
+        // The placeholder `{{n}}` numbers the repetitions of a request. Here it is always 0.
         fillPlaceholders(spec, { certificates, n: 0 }),
         environment,
         trace,
@@ -172,6 +173,7 @@ function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly
       const next = applied.find((candidate) => isSame(candidate, object))
       return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
     }),
+    // With `objects.length`, the uids and creation times of new objects continue after those of the existing ones.
     ...applied.filter((object) => existingVersionOf(object) === undefined).map(createObjectCompleter(objects.length)),
   ]
 }
@@ -193,6 +195,7 @@ function runAdmission(
     { ...object, metadata: { ...object.metadata, uid } },
     optionsOf(scenario),
   )
+  // `either` means that the scenario accepts both decisions.
   if (reject === 'either') return { probe, outcome: 'passed' }
   const hasExpectedReason = (): boolean => spec.reason === undefined || containsOrMatches(spec.reason, message)
   const isAsExpected = reject ? !isAllowed && hasExpectedReason() : isAllowed
@@ -222,6 +225,7 @@ function optionsOf(scenario: IngressCase): object {
 
 function renderObjects(objects: readonly KubeObject[], scenario: IngressCase): Rendered {
   const snapshot = snapshotOf(objects)
+  // `imageModules` selects the optional nginx modules that the objects enable.
   const { value } = translateCluster(snapshot, { modules: imageModules(snapshot), ...optionsOf(scenario) })
   return renderModel(value)
 }

@@ -1,5 +1,8 @@
 // Compares two complete states of nginx, and decides whether the change needs nothing, a push of shared memory data, or
 // a reload. Deprecated, and kept for library users; ingress-ts uses its incremental pipeline instead.
+//
+// Lua serves most hosts from a routing table in shared memory. Routes with equal settings share one named location in
+// nginx.conf, called a *settings class*, so a route needs a reload if the running nginx lacks its class.
 
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
 import {
@@ -22,7 +25,7 @@ export type UpdatePlan =
   /**
    * After a reload, push all data again: shared dictionaries survive a reload, but are empty after a start. `early` is
    * the part of the change that can be pushed before the reload. It removes nothing, and sends no request to a settings
-   * class (shared named location) that the running nginx lacks.
+   * class that the running nginx lacks.
    */
   | { readonly kind: 'reload'; readonly reasons: readonly string[]; readonly early: DataChange }
 
@@ -91,7 +94,8 @@ function earlyChange(
   { model: before, routed: routingTableHosts }: NginxState,
   { model: after }: NginxState,
 ): DataChange {
-  // If a backend's name now refers to a Service in another namespace, it must not change while old routes still use it.
+  // The backend name `a-b-c-80` can mean the Service `a/b-c` or `a-b/c`. If a name has moved to another namespace, push
+  // nothing early, because old routes still use it.
   const namespaces = new Map(before.backends.map(({ name, service }) => [name, service?.namespace]))
   const hasChangedNamespace = ({ name, service }: Backend): boolean => {
     const oldNamespace = namespaces.get(name)
@@ -114,6 +118,7 @@ function earlyChange(
   }
 }
 
+/** Returns the added and updated entries, without removals (`null`) and those that `mustWait`. */
 function additions(
   entries: { readonly [key: string]: string | null },
   mustWait: (text: string, key: string) => boolean = () => false,

@@ -3,10 +3,11 @@
 //
 // The routing table is the data in which nginx's Lua router looks up a request. The router then jumps to a named
 // location that all routes with equal settings share, called a `class`. A "target" is one weighted backendRef of a
-// rule, and its "action" has its filters. A "solver" is an Ingress or route that answers ACME HTTP-01 challenges.
+// rule, and the target's "action" holds its filters. A "solver" is an Ingress or route that answers ACME HTTP-01
+// challenges.
 //
-// A Gateway either has its own address, or is on the "shared address" of the Ingresses, where it competes with them
-// for requests. A port on the shared address has no `localPort`.
+// A Gateway either has its own address, or uses the "shared address" on which the controller serves Ingresses, and
+// competes with them for requests. A port on the shared address has no `localPort`.
 
 import { type ObjectRef, objectKey, printRef } from '@kubewire/kube-model'
 import {
@@ -125,7 +126,8 @@ function isLeftToIngresses(
   if (rejectsUnknown && !hasRoutes) return true
   const isHostNamed = [listener, ...hostnames].some((name) => name !== anyHostname)
   if (hasRoutes && isHostNamed) return false
-  // No listener or route names this host, so an Ingress's alias or an Ingress without a host takes precedence.
+  // The host has no routes, or only catch-all ones, so an Ingress's alias or an Ingress without a host takes
+  // precedence.
   const aliases = model.servers.flatMap((server) => server.aliases).flatMap(aliasPatterns)
   if (aliases.some((alias) => matchesHost(alias, host))) return true
   // An Ingress that has only ACME challenge paths does not own the rest of its host. Look such a request up on the
@@ -136,8 +138,8 @@ function isLeftToIngresses(
     host: hasSolverIngress ? catchAllHost : host,
     variable: () => '',
   })
-  // The other kinds of match belong to an Ingress: `redirect` comes from one, and `none` means that the server block of
-  // one is the default server.
+  // Any result other than a named location (`class`) belongs to an Ingress: `redirect` is an Ingress's redirect, and
+  // `none` means that an Ingress's server block is the default server.
   if (ingressMatch.kind !== 'class') return true
   // `set` has the route's nginx variables. `$ingress_name` is empty for a location that no Ingress defines.
   return Boolean(ingressMatch.set['ingress_name'])
@@ -192,6 +194,7 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
   if (scheme !== 'https') return false
   const names = coveringHostnames(host)
   return (gateway?.passthrough ?? []).some(({ own: ownPorts, hosts }) => {
+    // The passthrough must be in front of this port. On the shared address, both sides are `undefined`.
     if (ownPorts?.httpsPort !== localPort) return false
     const isPassed = (name: string | undefined): boolean => hosts.some(({ hostname }) => hostname === name)
     // The most specific hostname decides, whether it belongs to a passthrough listener or to an HTTPS one.
@@ -199,7 +202,7 @@ export function isPassedThrough({ gateway }: Model, { scheme, localPort }: Gatew
   })
 }
 
-/** Maps each Ingress host to its ACME challenge paths, or to `undefined` unless those are its only paths. */
+/** Maps each Ingress host that has only ACME challenge paths to those paths, and every other host to `undefined`. */
 const solverPathsByHost = oncePerObject(
   ({ servers }: Model) => new Map(servers.map((server) => [server.host, solverPaths(server)])),
 )
@@ -224,7 +227,7 @@ function reachablePorts(
     .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
 }
 
-/** Returns each port's listener for the request, best first. With `isChallenge`, it needs a matching solver route. */
+/** Returns each port's listener for the request, best first. With `isChallenge`, omits those that no solver matches. */
 function rankListeners(
   ports: readonly GatewayPort[],
   table: RouteTable,

@@ -1,5 +1,6 @@
-// Warnings of `generateNginx` for input that silently has no effect: misspelled annotations and options, and access
-// rules that are blank or incomplete. A misspelled name is not corrected; the warning suggests the nearest known one.
+// Finds input to `generateNginx`, which renders nginx.conf from Ingresses, that would silently have no effect:
+// misspelled annotations and options, and access rules that are blank or incomplete. It only warns, and corrects
+// nothing. In a warning, `fallback` tells the user what happens instead.
 
 import { type Ingress, nearestWord, type Problem, quoteFound, refOf } from '@kubewire/kube-model'
 import { isAccessRule, misspeltOptions } from '@kubewire/kube-model/internal'
@@ -14,6 +15,7 @@ import { defaultExtendedOptions } from '../read/model/extended-options.ts'
  */
 export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
   const known = annotations.flatMap(({ names }) => names)
+  // A `protective` annotation is one that restricts access.
   const accessNames = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
   return ingresses.flatMap((ingress) => {
     const ingressAnnotations = ingress.metadata?.annotations ?? {}
@@ -68,7 +70,7 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
     const hasSecretWithoutType =
       Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
     // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
-    // them. The translation already reports both.
+    // them. Both are already reported when the annotations are parsed.
     const alreadyReported = ['allowlist-source-range']
     if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
     // With `auth-secret`, an empty `auth-type` gets its own warning below.
@@ -83,7 +85,7 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
   })
 }
 
-/** The option names that `generateNginx` recognizes: its own, and the other options of the controller. */
+/** The option names that cause no warning. The list adds the controller's options that the defaults object lacks. */
 export const optionNames: readonly string[] = [
   ...Object.keys(defaultExtendedOptions),
   ...`isPreview resolvers previous keyMatches nginxVersion allowedLocalPorts allowsUnsafeSnippets backlog hostOwnership

@@ -8,10 +8,12 @@ import type { ExpectedAnswer } from './request-row.ts'
 /** The matchers that this module adds to `expect(…)`. */
 export interface RequestMatchers {
   /**
-   * Asserts how the result of `ingressOf(objects)` serves a request. With weighted backends or a canary, any one of
-   * them may match. A malformed argument or an unknown Service throws, even under `.not`.
+   * Asserts how nginx would serve a request. The subject, `front` in the example, is the result of
+   * `ingressOf(objects)`, which simulates the controller for these Kubernetes objects. With weighted backends or a
+   * canary, the assertion passes if any one of them matches. A malformed argument or an unknown Service throws, even
+   * under `.not`.
    *
-   * @param answer - `svc/shop/tea[:PORT]` or `backend shop/tea`, optionally followed by the path that the backend gets;
+   * @param answer - a Service, as `svc/shop/tea[:PORT]` or `backend shop/tea`, optionally followed by the path it gets;
    * a status such as `404`; a redirect such as `301 https://…`; or `refused`
    * @example
    * expect(front).toServe('https://shop.example.org/tea/cups', 'svc/shop/tea:80 /cups')

@@ -8,10 +8,9 @@
 //
 // - The *scope* has the options and indexes for resolving routes. It is absent if Gateway API is not served.
 // - A *parent* is what a route's `parentRefs` name: a Gateway or a ListenerSet.
-// - The *shared address* is that of the Ingresses, which a Gateway without its own Service also uses. There, objects
-//   compete for host names. A *claimant* is an object together with the names that it wants.
+// - The *shared address* is the IP address on which the controller serves Ingresses. A Gateway without its own Service
+//   uses it too, so objects compete for host names there. A *claimant* is an object with the names that it wants.
 // - A *socket* is the name of a listener's port in nginx: `http` or `https` on the shared address, or else a number.
-// - `reader` parses the annotations of an Ingress, with their defaults from the main ConfigMap.
 
 import { printRef } from '@kubewire/kube-model'
 import { type ResolvedListener, type ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -51,6 +50,8 @@ export function addListenerStages(parts: GatewayStageParts): readonly PipelineSt
 /** Publishes the options and indexes for resolving routes, unless Gateway API is not served. */
 function putScope({ settings, tables }: GatewayStageParts): void {
   const { context, reader, snapshot } = settings()
+  // `reader` parses annotations, with defaults from the main ConfigMap. The empty map is a new cache of the
+  // ExtensionRef filters that it has parsed.
   if (servesGateways(context)) tables.scopes.put('', routeScope(snapshot, resolveOptions(context, reader, new Map())))
 }
 
@@ -68,8 +69,8 @@ function putParents({ outputs, settings, tables }: GatewayStageParts): void {
 }
 
 /**
- * Assigns the listeners to nginx's ports. A listener whose hostname belongs to another object (`takenListeners`) is
- * omitted.
+ * Assigns the listeners to nginx's ports. It resolves the Gateways again, now without serving the listeners whose
+ * hostname claim lost to another object (`takenListeners`).
  */
 function putPorts(parts: GatewayStageParts): void {
   const { outputs, settings, tables } = parts
@@ -84,6 +85,7 @@ function putPorts(parts: GatewayStageParts): void {
   // If an access restriction in the main ConfigMap cannot be applied, this says why every route must answer 503. It is
   // read from an Ingress without annotations, which has only what it inherits from the ConfigMap.
   const { denied } = reader({})
+  // This stage handles only listeners, so the result has no routes and no backends.
   const gateway = { resolution, ports, features: resources.features, denied, loaded: [] }
   const modelWithGateways = withGatewayParts(model, gateway, { ...resources, backends: [] })
   tables.gateways.put('', gateway)

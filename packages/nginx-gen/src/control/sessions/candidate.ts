@@ -1,6 +1,6 @@
-// The common form of a "candidate": a rule of an Ingress or Gateway API route that matches an open session, such as a
-// WebSocket. reauthorize-session.ts uses the candidates to decide whether the session may continue after a
-// configuration change.
+// Defines `MatchingRule`, also called a "candidate": a rule of an Ingress or Gateway API route that matches an open
+// session, such as a WebSocket. After a configuration change, reauthorize-session.ts uses the candidates to decide
+// whether the session may continue. The helpers compare a rule's owner and Service with those of the session.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { Session } from '../../read/model/session.ts'
@@ -33,8 +33,10 @@ export function isOwner({ owner }: Session, object: ObjectRef | undefined): bool
 }
 
 /**
- * Reports whether a session is connected to this Service. `backend` is the Service's backend name in an Ingress, which
- * is the only way to recognize a session that went to a canary.
+ * Reports whether a session is connected to this Service. `session.services` has only the Services of the matched rule,
+ * so a session that went to a canary is recognized by its backend name instead.
+ *
+ * @param backend - the name that an Ingress gives to the Service's backend, as `namespace-name-port`
  */
 export function hasService(session: Session, service: ObjectRef | undefined, backend?: string): boolean {
   if (session.services.some((one) => hasSameName(one, service))) return true

@@ -1,6 +1,8 @@
-// Tracks, for the synchronizer, what has not yet been pushed to nginx or reported. Each output table of the pipeline
-// lists in `changes()` the keys that differ from their *committed* value, which is the value last recorded as delivered
-// (see ../graph/graph.ts). `earlyChange` and the function that `checkpoint` returns also commit values.
+// Computes what the controller has not yet pushed to nginx's shared memory, or reported in statuses and Events.
+//
+// The pipeline translates the cluster's objects into key-value tables (see ../graph/graph.ts). To *commit* a value is
+// to record it as delivered, and a table's `changes()` lists the entries that differ from their committed value. Here,
+// only `earlyChange` and the function that `checkpoint` returns commit values.
 //
 // The keys of the routing table, `data.routes`, have these forms (see generate/routing/gateway-entry.ts):
 //
@@ -61,7 +63,8 @@ export function pendingChange(outputs: Outputs): DataChange {
 /**
  * Returns the part of the pending change that can be pushed before a reload. It omits:
  *
- * - routes that need a settings class (a shared named location) that is not in `classes`;
+ * - routes that need a settings class (a named location shared by routes with equal settings) that is not among the
+ *   `classes` that nginx has loaded;
  * - entries that refer to a file that is not written yet, or to one of the `reassignedBackends`;
  * - removals of anything that the running configuration may still use.
  *
@@ -110,7 +113,10 @@ export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V
     .flatMap(([key, value]) => (value === undefined || table.committed(key) !== undefined ? [] : [[key, value]]))
 }
 
-/** Returns the reasons for a reload, for the log. */
+/**
+ * Returns the reasons for a reload, for the log: the hosts that need a settings class that nginx has not `loaded`, and
+ * the changes since `before` in the base configuration, which is the rest of nginx.conf.
+ */
 export function reasonsToReload(
   { outputs, baseConfig }: Pipeline,
   loaded: LoadedConfig,
@@ -125,6 +131,7 @@ export function reasonsToReload(
   if (baseConfig.id === before.id)
     return hosts.length > 0 ? hosts : [{ kind: 'other', text: 'settings of routes are new' }]
 
+  // The hosts in the routing table have no server block, and are covered by `hosts` above.
   const withOnlyServerBlocks = ({ model, routingTableHosts }: WantedBaseConfig): typeof model => ({
     ...model,
     servers: model.servers.filter(({ host }) => !routingTableHosts.has(host)),
@@ -136,6 +143,7 @@ export function reasonsToReload(
 
 /** Returns the hosts whose certificate changes with the pending data, each with its new certificate. */
 export function newCertificates({ outputs, settings }: Pipeline): Accepted['certificates'] {
+  // `data.servers` maps a host to the id of its certificate. A removed host has no id, and is skipped.
   return outputs.data.servers.changes().flatMap(([key, id = '']) => {
     const certificate =
       id === defaultCertificateId ? settings.model.tls.defaultCertificate : outputs.certificates.get(id)

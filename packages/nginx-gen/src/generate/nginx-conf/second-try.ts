@@ -1,6 +1,8 @@
-// Adds realip directives to the locations of a rendered tree, including those in snippets. They serve the "second try":
-// the realip module's second attempt to replace the client address, just before the access checks. real-ip.ts explains
-// when it is needed.
+// Adds realip directives to the locations of a rendered nginx.conf tree, including those in snippets.
+//
+// nginx's realip module tries twice to replace the client address: with the server's directives just after the request
+// is read, and with the location's just before the access checks. This "second try" is needed when a header such as
+// X-Forwarded-For is combined with SSL passthrough or with the PROXY protocol (see real-ip.ts).
 
 import { type Argument, type Block, type ConfigNode, type TextArgument, word } from '../../language/syntax/node.ts'
 import { parseConfig } from '../../language/syntax/parse.ts'
@@ -10,7 +12,8 @@ import { oncePerObjectAndInput } from '../../read/model/once-per-object.ts'
 import { type ClientSource, isHiddenByHop, renderSecondTry } from './real-ip.ts'
 
 /**
- * Returns the nodes with the second try added to each location that does not configure realip itself.
+ * Returns the nodes with the second try added to each location that does not configure realip itself. `source` says how
+ * the port learns the client's address. If it needs no second try, the nodes are returned unchanged.
  *
  * With SSL passthrough, HTTPS connections arrive through a stream server on loopback (the "hop"), so `$remote_addr` can
  * be the hop's address until the second try. In that case, `$remote_addr` is also replaced by `$kubewire_remote_addr`,
@@ -37,6 +40,8 @@ export function withSecondTry(nodes: readonly ConfigNode[], source: ClientSource
     const snippetSetsHeader = node.children.some(
       (child) => child.kind === 'raw' && hasDirective(child, 'real_ip_header'),
     )
+    // The snippet's header replaces the generated one, so nothing nested in this block gets the second try. Behind the
+    // hop, the block is still rewritten, because its `$remote_addr` must be replaced.
     if (snippetSetsHeader && !isAddressHidden) return withTrustedProxies(node, realIpDirectives)
     // nginx rejects a location that has these directives twice.
     const needsDirectives =

@@ -43,8 +43,8 @@ export interface GatewayMatch {
   /** The route hostnames that cover the host, most specific first. */
   readonly hostnames: readonly string[]
   /**
-   * The matches that the request satisfies, in order of precedence. The first one wins. The list is empty if the
-   * winning route has no hostnames and another namespace owns the host.
+   * The matches that the request satisfies, in order of precedence. The first one wins. On the shared address, the list
+   * is also empty if the winning route has no hostnames and another namespace owns the host.
    */
   readonly matches: readonly MatchEntry[]
   /** Returns every match of these hostnames, including those that the request does not satisfy. */
@@ -73,15 +73,15 @@ export const entriesOf: (table: RouteTable) => GatewayEntries = oncePerObject((t
 
 /**
  * Matches a request against the listeners and rules of a socket. Returns `undefined` if no listener covers the host, or
- * if the host's Gateway is rejected.
+ * if the host belongs to a rejected Gateway and no rules other than catch-all ones cover it.
  */
 export function matchGateway(table: RouteTable, socket: string, request: GatewayRequest): GatewayMatch | undefined {
   return matchEntries(entriesOf(table), socket, request, () => false)
 }
 
 /**
- * Like `matchGateway`, for a request whose headers are only partly known. A condition on an unknown header counts as
- * satisfied.
+ * Like `matchGateway`, for a request whose headers are only partly known. A condition on a header for which
+ * `isUnknown` returns true counts as satisfied.
  */
 export function matchEntries(
   { hasEntry, rulesEntry }: GatewayEntries,
@@ -139,7 +139,7 @@ function findMatches(
   const satisfiesParameter = (condition: ValueEntry): boolean =>
     isSatisfied(condition, parameters.get(condition.name) ?? undefined)
   const withMatchingPath = entries.flatMap((entry) => Array.from(candidateRoutes(entry, uri), ({ route }) => route))
-  // `suffix` is `/Method`, for a match on a gRPC method of any service.
+  // A GRPCRoute match that names a method but no service has the `suffix` `/Method`, with which the path must end.
   const matches = withMatchingPath.filter(({ suffix = '', method = request.method, headers = [], query = [] }) => {
     if (!uri.endsWith(suffix) || method !== request.method) return false
     return headers.every(satisfiesHeader) && query.every(satisfiesParameter)
@@ -151,7 +151,10 @@ function namespaceOf({ source: [_kind, namespace] }: MatchEntry): string {
   return namespace
 }
 
-/** Reports whether JavaScript and nginx's PCRE could disagree about whether the pattern matches the text. */
+/**
+ * Reports whether JavaScript and nginx's PCRE could disagree about a match: the pattern has no JavaScript equivalent,
+ * PCRE may stop at its match limit, or the text has a newline, which the engines treat differently.
+ */
 function cannotEvaluate(pattern: string, text: string): boolean {
   return compilePattern(pattern, false) === undefined || mayHitMatchLimit(pattern, text) || text.includes('\n')
 }

@@ -12,8 +12,8 @@ export function withServingName(tree: ConfigTree): ConfigTree {
 }
 
 /**
- * The `http` map that defines `$serving_name`. It falls back to the real `$server_name`, so it must be added after the
- * replacement.
+ * The `http` map that defines `$serving_name` as `$route_host`, the host that the router matched, or as the real
+ * `$server_name` if that is empty. Add it after `withServingName`, which would otherwise replace that fallback too.
  */
 export const servingName: ConfigNode = block(
   'map',
@@ -21,8 +21,10 @@ export const servingName: ConfigNode = block(
   [directive('default', '$route_host'), directive('', '$server_name')],
 )
 
+/** Cached by node, so that a node that is shared between renderings is rewritten only once. */
 const withServingNameIn = oncePerObject(renamedNode)
 
+/** A `raw` node is the unparsed text of a snippet. A `literal` argument is skipped, because it has no variables. */
 function renamedNode(node: ConfigNode): ConfigNode {
   switch (node.kind) {
     case 'raw':

@@ -36,14 +36,15 @@ export function directiveRule(name: string): DirectiveRule | undefined {
 }
 
 /**
- * Reports whether nginx expands variables in this argument. If the table does not say, expansion is assumed, which is
- * safe because `$` is then escaped.
+ * Reports whether nginx expands variables in this argument. For a directive that is not listed below, expansion is
+ * assumed, which is safe because a literal `$` is then escaped.
  */
 export function expandsVariables({ directive, index, parent }: ArgumentPosition): boolean {
-  // Among the key-value blocks, only `map` expands variables, and only in an entry's value.
+  // Among the key-value blocks, only `map` expands variables, and only in an entry's value. An entry is treated as a
+  // directive named after its key, so its value has index 0.
   if (parent === 'map') return directive === 'default' || index === 0
   if (keyedBlocks.has(parent)) return false
-  const literalIndexes = plainArguments[directive]
+  const literalIndexes = literalArguments[directive]
   if (literalIndexes === undefined) return true
   return literalIndexes !== 'all' && !literalIndexes.includes(index)
 }
@@ -58,7 +59,7 @@ const keyedBlocks: ReadonlySet<string> = new Set(['map', 'geo', 'geoip2', 'types
 // For each directive, the indexes of the arguments in which `$` is a literal character. The `if` directive needs no
 // entry: its comparisons with `=` expand variables, and its patterns are passed as `regex` arguments, which are never
 // escaped.
-const plainArguments: { readonly [name: string]: 'all' | readonly number[] } = {
+const literalArguments: { readonly [name: string]: 'all' | readonly number[] } = {
   location: 'all',
   server_name: 'all',
   rewrite: [0],
@@ -100,6 +101,7 @@ const ruleCache = new Map<string, DirectiveRule>()
 
 /**
  * Parses a row of `directiveTable`, such as `MHSLTV 1-`: the contexts, the number of arguments, and `{` for a block.
+ * The number is exact (`2`), a range (`1-3`), a minimum (`1-`), or `flag` for one `on` or `off`.
  */
 function readRow(row: string): DirectiveRule {
   const [contexts = '', count = '', mark = ''] = row.split(' ')

@@ -8,7 +8,7 @@ local response = require("ngx.resp")
 
 local _M = {}
 
--- Headers that describe the service's own response or connection, and are never copied.
+-- Headers that describe the service's own response or connection. They reach neither the backend nor the client.
 local never_copied = {}
 for name in ("host connection keep-alive transfer-encoding te trailer upgrade expect x-ingress-hops"):gmatch("%S+") do
   never_copied[name] = true
@@ -31,13 +31,14 @@ function _M.ask(auth, seconds)
   end
   -- Use $host, which selected the route: an absolute request target overrides the Host header.
   var.gateway_auth_host = auth.host or var.host .. ((var.http_host or ""):match(":%d+$") or "")
-  -- balancer.lua reads these fields. It sets `kubewire_timed_out` if the subrequest runs out of time.
+  -- These fields tell balancer.lua that no endpoint has been tried yet, and that it may retry twice, but not after the
+  -- rule's timeout. It sets `kubewire_timed_out` if the subrequest runs out of time.
   ngx.ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_retries = 2 }
   ngx.ctx.kubewire_action = seconds and { requestTimeout = seconds, endsOnTimeout = true }
 end
 
--- header_filter phase of the subrequest: stores the response. A 5xx status other than a timeout is left as it is, so
--- auth_request answers 500.
+-- header_filter phase of the subrequest: stores the response for `decide`. A 5xx response is not stored, so
+-- auth_request answers 500. The exception is an expired rule timeout, which is stored as 504.
 function _M.note_answer()
   local var, status = ngx.var, ngx.status
   -- `ask` sets `kubewire_action` only if the rule has a timeout.
@@ -48,6 +49,7 @@ function _M.note_answer()
     return
   end
   local headers = {}
+  -- The 0 lifts the limit on the number of headers returned.
   for name, value in pairs(ngx.resp.get_headers(0)) do
     -- Skip the headers that nginx has added.
     if not never_copied[name] and var["upstream_http_" .. name:gsub("-", "_")] then
@@ -59,8 +61,8 @@ function _M.note_answer()
   ngx.status = ngx.HTTP_NO_CONTENT
 end
 
--- Copies a header of the service's response into the request for the backend. For a header that nginx sets itself, it
--- changes the variable in `auth.variables` instead.
+-- Copies a header of the service's response into the request for the backend. A nil `value` removes the header.
+-- nginx sets some headers itself from variables. For those, it sets the variable in `auth.variables` instead.
 local function copy(auth, name, value)
   local variable = auth.variables[name]
   if never_copied[name] then

@@ -5,11 +5,11 @@
 -- 2. `question` puts it into a query to the controller, and `take` stores the decision from the response.
 -- 3. An allowed session costs no work until the rules of its *site* change. It then needs a new decision. A site is a
 --    protocol, port and host, such as "https 443 shop.example".
--- 4. A denied session stays open for a grace period, and then `to_end` returns it. Field names say "refused" for
---    denied.
+-- 4. A denied session stays open for a grace period, and then `to_end` returns it. In names, "refused" means
+--    denied, and "doubt" means the need for a decision.
 
--- How long after its grace period a session that cannot be ended is reported as stuck (see `to_end`). Short requests
--- may keep its HTTP/2 connection busy for a moment, which is not worth a report.
+-- A denied session cannot be ended while other requests use its HTTP/2 connection. It is reported as stuck only this
+-- long after its grace period, because those requests may be short.
 local stuck_after_seconds = 5
 
 local _M = {}
@@ -60,8 +60,8 @@ local function leave_site(self, session)
   end
 end
 
--- Adds a session, which is a table whose `text` describes it to the controller. `socket` is the name of its connection
--- (see `sockets.key_of`). `remove` clears `session.socket`, so a session without that field has ended.
+-- Adds a session, which is a table whose `text` describes it to the controller. `socket` is a string that identifies
+-- its connection. `remove` clears `session.socket`, so a session without that field has ended.
 function _M:add(session, socket)
   session.socket, self.in_doubt[session] = socket, true
   self.count_by_socket[socket] = (self.count_by_socket[socket] or 0) + 1
@@ -117,6 +117,7 @@ function _M:question(submitted)
   local described, emptied_sites = {}, keys_of(self.left)
   for i, session in ipairs(submitted) do
     self.in_doubt[session] = nil
+    -- Apart from `wasRefused` and `heir` (see `store_decision`), this module only passes these fields on.
     described[i] = {
       text = session.text,
       backend = session.backend,
@@ -144,7 +145,8 @@ local function store_decision(self, session, reason, details, now)
     join_site(self, session, details.site or "")
   end
   if not session.socket then
-    -- The session ended while the query was in flight. Joining and leaving its site puts an empty site into `left`.
+    -- The session ended while the query was in flight. It joined its site above so that leaving it now records the
+    -- site in `left`, unless the site has other sessions.
     return leave_site(self, session)
   end
   session.reason, session.cause, session.heir = reason, details.cause or "", details.heir or session.heir
@@ -173,7 +175,8 @@ function _M:take(submitted, response, now)
       self:doubt(session)
     end
   end
-  -- `refusals` has one decision for each submitted session, but ends early if the controller ran out of time.
+  -- `refusals` has the `reason`, and `notes` the `details`, for each submitted session. `refusals` ends early if the
+  -- controller ran out of time, and the remaining sessions are then submitted again.
   for i, session in ipairs(submitted) do
     if response.refusals[i] == nil then
       self:doubt(session)

@@ -1,5 +1,5 @@
 // Parses and renders the annotation `custom-headers`, which adds response headers from a ConfigMap. The administrator
-// must list every header name in `global-allowed-response-headers`. registry.ts lists this annotation family.
+// must list every header name in `global-allowed-response-headers`. That is a key of the main ConfigMap.
 // Source: ingress-nginx 1.15 annotations/customheaders.
 
 import { directive, list, literal } from '../../language/syntax/node.ts'
@@ -8,9 +8,9 @@ import { at, defineAnnotation, referenceOf } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 import { missingObject } from './reference-errors.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// `invalid: 'deny'` makes the Ingress's paths answer 503 if the value is malformed, and `context.deny` below does the
+// same. `access: 'not-simulated'` means that a change can affect who is admitted, but `kubewire diff` cannot show how.
+// `basic` accepts letters, digits and `/-._~:`. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
 const customHeadersAnnotation = defineAnnotation({
   names: ['custom-headers'],
   access: 'not-simulated',
@@ -25,8 +25,8 @@ const customHeadersAnnotation = defineAnnotation({
 })
 
 /**
- * The annotation family for custom headers. Its value is a list of names and values; nginx variables in them are not
- * expanded.
+ * The annotation family (parser and renderer) for custom headers. `resolve` reads the ConfigMap into a list of names
+ * and values, and `render` writes one directive for each. nginx variables in them are not expanded.
  */
 export const customHeaders: BuiltInFamily<readonly (readonly [name: string, value: string])[]> = {
   name: 'custom-headers',
@@ -56,6 +56,7 @@ export const customHeaders: BuiltInFamily<readonly (readonly [name: string, valu
     const [header] = invalid
     context.deny(customHeadersAnnotation, {
       message: `the header ${JSON.stringify(header)} is not allowed or not a header`,
+      // Names the key of the main ConfigMap that would allow the header.
       ...(!allowed.includes(header) && { needsSetting: 'global-allowed-response-headers' }),
     })
     return []

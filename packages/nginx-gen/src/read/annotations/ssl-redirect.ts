@@ -9,20 +9,21 @@ import { hasLua } from '../flags/form.ts'
 import { at, defineAnnotation } from '../model/annotation.ts'
 import type { BuiltInFamily } from '../model/built-in-family.ts'
 
-/**
- * When and how a location redirects to HTTPS. The fields are the values of `ssl-redirect`, `force-ssl-redirect`,
- * `preserve-trailing-slash` and `use-port-in-redirects`, in that order.
- */
+/** When and how a location redirects to HTTPS. */
 export interface SslRedirect {
+  /** `ssl-redirect`: redirect if the host has a certificate. */
   readonly ifCertificate: boolean
+  /** `force-ssl-redirect`: redirect even without a certificate. */
   readonly always: boolean
+  /** `preserve-trailing-slash`: keep the path's trailing slash in the redirect. */
   readonly keepsSlash: boolean
+  /** `use-port-in-redirects`: include the port in the redirect's URL. */
   readonly writesPort: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` describes the
+// default. `access` is `simulated` if a change can affect who is admitted and `kubewire diff` shows how, or `harmless`
+// if it cannot affect that. `tier` ranks how common the annotation is, from 1 (common) to 3 (rare).
 const sslRedirectAnnotation = defineAnnotation({
   names: ['ssl-redirect'],
   access: 'simulated',
@@ -77,7 +78,10 @@ const usePortInRedirects = defineAnnotation({
   tier: 3,
 })
 
-/** The annotation family for redirects to HTTPS. */
+/**
+ * The annotation family (group of related annotations) for redirects to HTTPS. `resolve` combines the annotations with
+ * the main ConfigMap's `settings`. `render` returns a location's directives, and `at` names their section in it.
+ */
 export const sslRedirect: BuiltInFamily<SslRedirect> = {
   name: 'ssl-redirect',
   annotations: [sslRedirectAnnotation, forceSslRedirect, preserveTrailingSlash, usePortInRedirects],
@@ -116,7 +120,8 @@ export function withoutSslRedirect(value: SslRedirect): SslRedirect {
 
 /** Returns whether a location redirects `always`, only if its host has a certificate (`tls`), or never (`off`). */
 export function redirectMode(value: SslRedirect, path: string, settings: Settings): 'always' | 'tls' | 'off' {
-  // COMPAT: the prefixes are compared with the location's path, not the request's (template isLocationInLocationList).
+  // COMPAT: as in ingress-nginx's template function isLocationInLocationList, the prefixes are compared with the
+  // location's path, not the request's.
   if (settings['no-tls-redirect-locations'].some((prefix) => path.startsWith(prefix))) return 'off'
   if (value.always) return 'always'
   return value.ifCertificate ? 'tls' : 'off'

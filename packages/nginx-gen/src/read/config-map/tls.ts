@@ -55,14 +55,15 @@ const cacheSize: ValueParser<string> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `flagAs` and `textAs` also render the
- * value as the named directive.
+ * The definition of each key. `plain(parser, default, description)` only parses the value, and leaves its use to other
+ * modules. `flagAs` and `textAs` also render it as the named directive. In a definition that is written out, `value` is
+ * the parser, `fallback` the default, and `place` the nginx context for the result of `render`.
+ *
+ * A wrapper, or the field `access`, classifies each key for `kubewire diff`, which previews a change:
  *
  * - `harmless`: the key cannot affect which clients are admitted.
  * - `simulated`: it can, and `kubewire diff` shows the effect.
  * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
- * - `protective`: the key restricts access, so an invalid value is replaced by the last good value, or else by the
- *   result of `invalid`.
  */
 export const tlsSettings: SettingTable<TlsSettings> = {
   'ssl-protocols': {
@@ -73,6 +74,7 @@ export const tlsSettings: SettingTable<TlsSettings> = {
     ),
     fallback: 'TLSv1.2 TLSv1.3',
     summary: 'TLS versions that clients may use',
+    // The key restricts access, so an invalid value is replaced by the last valid one, or else by `invalid(text)`.
     protective: true,
     // An invalid value that mentions only TLS 1.3 must not enable TLS 1.2.
     invalid: (text) => (/1\.3/.test(text) && !/1\.2/.test(text) ? 'TLSv1.3' : 'TLSv1.2 TLSv1.3'),

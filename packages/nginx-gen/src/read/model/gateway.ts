@@ -2,9 +2,11 @@
 // and generate/ renders it. The backends, certificates and files of Gateways are in the same `Model` lists as those of
 // Ingresses.
 //
-// A Gateway either shares the address and nginx ports of the Ingresses, or has its own Service and ports. `features`
-// are parsed annotations, by family (group of related annotations). Routes and Gateways get them from ConfigMaps whose
-// keys are annotation names, which an ExtensionRef filter or a `parametersRef` refers to.
+// A Gateway either shares the IP address and nginx ports on which the controller serves Ingresses, or has its own
+// Service and ports.
+//
+// Routes and Gateways can use ingress-nginx annotations: an ExtensionRef filter or a `parametersRef` names a ConfigMap
+// whose keys are annotation names. `features` are the parsed values, by family (group of related annotations).
 
 import type { ConfigMap, KubeObject, ObjectRef } from '@kubewire/kube-model'
 import type {
@@ -62,8 +64,8 @@ export interface GatewayPort {
   /** The port on which nginx listens. `undefined` if the Gateway shares the address of the Ingresses. */
   readonly localPort: number | undefined
   /**
-   * The `socket` of this port's listeners: a key for the address and port on which they are served. The Lua router uses
-   * `socketName` instead.
+   * Identifies the address and port on which the listeners are served, such as `shop/web:443` for the Gateway
+   * `shop/web`. It differs from `socketName`, which is the Lua router's key for the port.
    */
   readonly socket?: string
   /** The listeners on this port that accept traffic. */
@@ -169,8 +171,8 @@ export function extensionKey(namespace: string | undefined, references: readonly
 }
 
 /**
- * A special key in a route's `FeatureValues`. Its value is a list of annotation names: those that an ExtensionRef or a
- * Gateway set explicitly.
+ * A special key in a route's `FeatureValues`. Its value lists the access-related annotations that an ExtensionRef or
+ * a Gateway set explicitly.
  */
 export const explicitKeys = 'given-keys'
 
@@ -181,8 +183,8 @@ export const explicitKeys = 'given-keys'
 export const passCertificateKey = 'auth-tls-pass-certificate-to-upstream'
 
 /**
- * Reports whether an ExtensionRef or a Gateway explicitly set any of these annotations, rather than inheriting it from
- * the main ConfigMap.
+ * Reports whether an ExtensionRef or a Gateway explicitly set any of these access-related annotations, rather than
+ * inheriting it from the main ConfigMap.
  */
 export function isSetExplicitly(features: FeatureValues, ...names: readonly string[]): boolean {
   return (features[explicitKeys] as readonly string[] | undefined)?.some((name) => names.includes(name)) ?? false
@@ -212,7 +214,8 @@ export const caBundleFile: (bundles: readonly ConfigMap[]) => ConfigFile = onceP
 
 /** Anchors a route's regex for PCRE, so that it must match the whole value. */
 export function wholeMatch(pattern: string): string {
-  // A leading `(?i)` is moved before the anchor. ingress2gateway writes it more than once for a host with a canary.
+  // Move a leading `(?i)` (ignore case) before the anchor, once. The migration tool ingress2gateway repeats it for a
+  // host with a canary.
   const body = pattern.replace(/^(?:\(\?i\))+/, '')
   const flags = pattern.startsWith('(?i)') ? '(?i)' : ''
   return `${flags}^(?:${body})$`

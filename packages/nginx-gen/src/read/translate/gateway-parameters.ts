@@ -50,11 +50,11 @@ const keyFormats: Readonly<Record<string, KeyFormat>> = {
 
 /**
  * The keys that a Gateway may set if its class has no `gateway-keys` and does not set the key itself. The other keys
- * affect who can reach the Gateway, or which client address it sees.
+ * could expose the Gateway more widely, or make it trust what a proxy reports about the client.
  */
 const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
-/** Returns the enabled keys that require `trusted-proxies`, if that is not set. */
+/** Returns the keys that are `true` even though the `trusted-proxies` that they require is missing. */
 function keysNeedingTrustedProxies(values: ParameterValues): readonly string[] {
   if (values.has('trusted-proxies')) return []
   return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
@@ -79,7 +79,10 @@ interface Entries {
   readonly hasInvalidRanges?: boolean
 }
 
-/** Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. */
+/**
+ * Returns the parameters of a GatewayClass, merged with those of `gateway` if it is given, or the first error. An error
+ * in the class is not returned for a running Gateway that can continue with the last good parameters.
+ */
 export function readParameters(
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
@@ -188,6 +191,7 @@ function classEntries(
  * use the last good parameters of its class.
  */
 function isRunning(snapshot: GatewaySnapshot, options: GatewayOptions, gateway: Gateway): boolean {
+  // The ports ConfigMap has a value such as `shop/web:443` (Gateway and listener port), which `ownSocket` builds.
   const sockets = Object.values(portsConfigMapOf(snapshot, options)?.data ?? {})
   return gateway.spec?.listeners?.some((listener) => sockets.includes(ownSocket(gateway, listener))) ?? false
 }
@@ -219,7 +223,7 @@ function readConfigMap(
     if (reason === undefined) values.set(key, itemsOf(String(text)))
     else error ??= invalid(path, `${label}: ${key}: ${reason}`)
   }
-  // The regex also matches a misspelling of `load-balancer-source-ranges`.
+  // A misspelling of `load-balancer-source-ranges` counts too, because its author meant to restrict clients.
   const hasInvalidRanges = Object.keys(data).some((key) => /source.?range/i.test(key) && !values.has(key))
   return { values, error, hasInvalidRanges }
 }
