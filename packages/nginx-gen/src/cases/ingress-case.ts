@@ -24,7 +24,7 @@ export interface IngressCase {
   readonly flagErrors?: readonly { readonly flags: readonly string[]; readonly message: string }[]
   /**
    * Marks a security scenario, whose Ingresses contain malicious values. `apiServerAccepts: false` means that an API
-   * server would reject one of the objects.
+   * server would reject one of the objects. `outcome: either` allows such an Ingress to be rejected or made harmless.
    */
   readonly safety?: { readonly outcome?: string; readonly apiServerAccepts?: boolean }
 }
@@ -62,6 +62,7 @@ export interface RequestSpec {
   readonly path?: string
   readonly headers?: { readonly [name: string]: string }
   readonly body?: string
+  /** Sends a generated body of this many bytes. */
   readonly bodySize?: number
   /** The source address. Default: 127.0.0.1. */
   readonly client?: string
@@ -70,6 +71,7 @@ export interface RequestSpec {
   /** The name of a cookie jar. Requests with the same name share their cookies. */
   readonly jar?: string
   readonly sni?: string
+  /** The name of the entry of `certificates` that the client presents. */
   readonly clientCert?: string
   /** Whether to send the path without normalizing it. */
   readonly rawPath?: boolean
@@ -178,14 +180,15 @@ export interface AdmissionSpec {
   readonly reject?: boolean | 'either'
   /** Text that the rejection message must contain. */
   readonly reason?: string
+  /** Text to send instead of an AdmissionReview. `rawBodySize` sends that many spaces instead. */
   readonly rawBody?: string
   readonly rawBodySize?: number
   readonly httpStatus?: number | readonly number[]
 }
 
 /**
- * An admission check in the shorter form that this repository's `field` test suite uses. `object` names an object of
- * `cluster` as `Kind namespace/name`.
+ * A shorter form of `AdmissionSpec`. Instead of containing the object, `object` names one in the scenario's `cluster`,
+ * as `Kind namespace/name`.
  */
 export interface FieldAdmissionSpec {
   readonly object: string
@@ -244,7 +247,8 @@ const requestKeys: CaseKeys = {
 }
 
 /**
- * The keys that are allowed in a scenario file, in the form that `unknownKeys` takes.
+ * The keys that are allowed in a scenario file, for finding misspelled ones. Some, such as `about` and `note`, are not
+ * part of `IngressCase`.
  *
  * @deprecated Since 0.2.0. There is no public successor; `kubewire schema scenario` prints a schema that also checks
  * values.

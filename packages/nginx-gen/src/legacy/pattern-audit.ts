@@ -1,6 +1,6 @@
-// Finds regex paths that nginx's regex library rejects. In a server block, `nginx -t` would find them, but in the
-// routing table they would silently never match. The running nginx therefore compiles each new regex before it is used.
-// Deprecated, and kept for library users.
+// Finds Ingress regex paths that nginx's regex library rejects. `nginx -t` finds those in server blocks. Other hosts
+// are not in nginx.conf: Lua serves them from a routing table in shared memory, where an invalid regex would silently
+// never match. This module has the running nginx compile their regexes. Deprecated, and kept for library users.
 
 import { type ObjectKey, objectKey } from '@kubewire/kube-model'
 import type { PatternCompiler } from '../control/quarantine/state-options.ts'
@@ -9,12 +9,12 @@ import type { WantedState } from './render-state.ts'
 /** An Ingress path whose regex nginx rejects, with the error message. */
 export interface RefusedPath {
   readonly ingress: ObjectKey
-  /** The path of the field in the Ingress. */
+  /** The location of the invalid value in the Ingress manifest, as a field path. */
   readonly field: string
   readonly message: string
 }
 
-/** Returns the invalid regex paths of the hosts in the routing table. */
+/** Returns the invalid regex paths of those servers in `model` whose host is in the routing table, `data.routes`. */
 export type PatternAudit = (wanted: Pick<WantedState, 'model' | 'data'>) => Promise<readonly RefusedPath[]>
 
 /**
@@ -43,6 +43,7 @@ export function createPatternAudit(compiler: PatternCompiler): PatternAudit {
   }
 }
 
+/** Returns the regex that nginx compiles for a path, which must match from the start of the request's path. */
 function patternOf(path: string): string {
   return `^${path}`
 }

@@ -1,5 +1,7 @@
-// Simulates the filters of a Gateway API rule (its "action") for gateway.ts. This is a TypeScript copy of
-// lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
+// Predicts, without running nginx, what the filters of a Gateway API rule (its "action") do to a request. In nginx, Lua
+// applies the filters; this file mirrors lua/kubewire/gateway_action.lua, gateway_auth.lua and gateway_cors.lua.
+//
+// The simulator calls `beginAction`, evaluates the location's nginx directives, and then calls `finishAction`.
 
 import type { HeaderChange } from '@kubewire/kube-model/gateway'
 import type { ActionEntry, CorsEntry } from '../generate/routing/gateway-entry.ts'
@@ -27,6 +29,8 @@ export function beginAction(
   const { request, values } = state
   const { status, redirect, cors, path } = action
   if (status !== undefined) return { kind: 'answer', status, what: 'the rule cannot be served' }
+  // A rule for ACME HTTP-01 challenges (`isChallenge`) bypasses the access rules, so it accepts only a GET or HEAD with
+  // no query and an already normalized path. `state.uri` is the normalized path.
   const isPlainGet = ['GET', 'HEAD'].includes(request.method) && request.target === state.uri
   if (action.isChallenge && !isPlainGet)
     return {
@@ -34,6 +38,7 @@ export function beginAction(
       status: 403,
       what: 'only a plain GET of an ACME challenge is exempt from the access rules',
     }
+  // The path is appended to the auth service's path prefix, from which `..` could escape.
   if (action.auth !== undefined && hasDotSegment(request.target.replace(/\?.*/s, '')))
     return { kind: 'answer', status: 400, what: 'the ExternalAuth filter takes no path with a dot segment' }
   if (cors !== undefined && isPreflight(request))
@@ -73,7 +78,8 @@ function redirectOrigin(
 }
 
 /**
- * Adds to a trace the header and path changes that Lua makes without a directive. A removed header has an empty value.
+ * Completes `trace`, the simulated result of the nginx directives, with the header and path changes that Lua makes. A
+ * removed header has an empty value.
  */
 export function finishAction(action: ActionEntry, request: FullRequest, trace: Trace): Trace {
   const { outcome } = trace
@@ -102,8 +108,8 @@ function applyChanges(
 
 /**
  * Returns the changes to the request headers. The simulated auth service allows the request and returns no headers, so
- * the headers that would be copied from its response are removed. That happens after the `changesBefore` changes whose
- * filters precede ExternalAuth.
+ * the headers that would be copied from its response are removed. The removals are inserted at index `changesBefore`,
+ * which is the number of changes from filters that precede ExternalAuth.
  */
 function requestChanges({ auth, request = [] }: ActionEntry): NonNullable<ActionEntry['request']> {
   const cleared = (auth?.copied ?? []).map(

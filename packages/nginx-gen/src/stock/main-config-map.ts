@@ -1,6 +1,7 @@
-// Finds and checks the main ConfigMap (the option `configMap`) for `generateNginx`. That ConfigMap may protect every
-// host, so every request gets 503 if it is missing or one of its access settings is unusable. A controller would keep
-// the last good version, but `generateNginx` has none.
+// Finds and checks the main ConfigMap, which has ingress-nginx's global settings, for `generateNginx`, which translates
+// manifests into nginx.conf once. That ConfigMap may protect every host, so every request gets 503 if it is missing, or
+// if ignoring a malformed part could admit more clients. A running controller would keep the last good version, but
+// `generateNginx` has none.
 
 import { type ConfigMap, type ObjectRef, type Problem, quoteFound } from '@kubewire/kube-model'
 import { isAccessRule } from '@kubewire/kube-model/internal'
@@ -31,7 +32,7 @@ const failOpenKeys: readonly string[] = [
   'use-proxy-protocol',
 ]
 
-/** Reports whether a ConfigMap key affects which clients are admitted. */
+/** Reports whether a ConfigMap key is defined as an access restriction (`protective`) or is one of `failOpenKeys`. */
 export function decidesAccess(key: string): boolean {
   return settingOf(key)?.protective === true || failOpenKeys.includes(key)
 }
@@ -62,7 +63,8 @@ export function mainConfigMap(input: ReadObjects, reference: unknown): MainConfi
 /** Reads what it can of a malformed ConfigMap. If an access restriction would be lost, it denies every request. */
 function repair(object: ObjectRef, unread: Unread): MainConfigMap {
   const { data } = unread.source as ConfigMap
-  // Pairs of key and text. The text is `undefined` if the value is not a scalar.
+  // Pairs of key and text. The text is `undefined` if the value is not a scalar. A key whose value is `undefined`
+  // counts as absent, unless it configures an IP allow list or authentication (`isAccessRule`).
   const entries = entriesOf(data)
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, value === null ? '' : scalarText(value)] as const)
@@ -75,7 +77,10 @@ function repair(object: ObjectRef, unread: Unread): MainConfigMap {
   return checkValues(object, { data: readable }, [{ ...unread.problem, fallback }])
 }
 
-/** Denies every request if one of `failOpenKeys` is invalid, and otherwise warns about blank access restrictions. */
+/**
+ * Denies every request if one of `failOpenKeys` is invalid. Otherwise it keeps the values, and warns if an IP allow
+ * list or authentication setting is blank.
+ */
 function checkValues(object: ObjectRef, { data }: ConfigMap, problems: readonly Problem[]): MainConfigMap {
   const failOpenProblems = parseSettings(data, object).problems.filter(
     ({ code, path }) => code === 'NGX_SETTING_VALUE' && failOpenKeys.some((key) => path === `data["${key}"]`),

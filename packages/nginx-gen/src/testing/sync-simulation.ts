@@ -60,8 +60,9 @@ export class SyncSimulation extends SimulatedCluster {
   readonly reports: SyncReport[] = []
   /** The names of the files on disk. */
   readonly files: Set<string> = new Set()
-  /** The ExternalName hosts that the controller keeps resolving. */
+  /** The DNS names of ExternalName Services that the controller keeps resolving. */
   followed: readonly string[] = []
+  /** Whether workers from before the last reload are still running. Tests set this. */
   hasOldWorkers = false
   nowMs = 0
   synchronizer!: Synchronizer
@@ -84,6 +85,7 @@ export class SyncSimulation extends SimulatedCluster {
     this.#start()
   }
 
+  /** Passes a cluster change to the pipeline, which translates objects into configuration, and wakes the sync. */
   override note(change: PipelineChange): this {
     if (this.pipeline.note(change)) this.synchronizer.dispatch({ kind: 'changed' })
     return this
@@ -116,7 +118,7 @@ export class SyncSimulation extends SimulatedCluster {
     return this
   }
 
-  /** Lets the calls to nginx's workers run, while any `nginx -t` or reload stays blocked. */
+  /** Lets all data pushes and regex compilations run. Other calls, such as `nginx -t` or a reload, stay blocked. */
   async runPushes(): Promise<this> {
     for (;;) {
       await flush()
@@ -126,7 +128,7 @@ export class SyncSimulation extends SimulatedCluster {
     }
   }
 
-  /** Runs until the synchronizer is idle. Throws if it does not get there. */
+  /** Runs until the synchronizer is idle. Throws after about 400 steps, or more than 8 failures or rejections. */
   async settled(): Promise<this> {
     const failureCount = (): number =>
       this.reports.filter(({ kind }) => kind === 'failed' || kind === 'rejected').length
@@ -234,7 +236,7 @@ export class SyncSimulation extends SimulatedCluster {
       hasOldWorkers: () => this.hasOldWorkers,
       report: (report) => {
         this.reports.push(report)
-        // Any error other than an injected one or a rejected configuration is a bug.
+        // Any error other than an injected one, whose message ends in "failed", or a rejected configuration is a bug.
         if (report.kind === 'failed' && !/failed$|^Error: nginx rejects/.test(String(report.error)))
           this.violations.push(String((report.error as Error).stack))
         if (report.kind === 'accepted' && this.nginx !== undefined && this.nginx.text !== this.synchronizer.text)

@@ -3,8 +3,9 @@
 // hostname. A large entry is split into parts, so that a change rewrites only a few of them. Used by
 // gateway-route-stages.ts.
 //
-// A stage runs once for each key in its `dirty` set. A `graph.table` passes values between stages. `peek` reads them
-// without recording a dependency, which is enough here because `onChange` marks the key as dirty.
+// The pipeline recomputes only what has changed: a stage is a function that runs once for each key in its `dirty` set.
+// A `graph.table` passes values between stages. `put` adds a value under a key, and `peek` lists the key's values.
+// `peek` does not make the stage run again when they change, so each table's `onChange` marks the key as dirty.
 
 import { groupBy } from '@kubewire/kube-model'
 import { hostnamesIntersect, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -52,6 +53,7 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
   const partStage = graph.stage('route-parts', (key) => entryParts.peek(key).forEach(putEntry))
 
   return ({ route, listeners, features }) => {
+    // `split` divides the settings of a route's backend into a settings class and the values that differ per route.
     const { render, splitTarget: split } = settings().routingOf(settings().model)
     const gateway = { features, denied: denialReasonOf(settings()) }
     const renderContext = { gateway, settings: render.model.settings, headers: render.headers, split }
@@ -66,7 +68,7 @@ export function addEntryStages({ graph, outputs, settings }: StageParts): (serve
       // other route can intercept a challenge.
       keys.push(...group.flatMap(({ socket, hostname }) => challengeKeys(route, socket, hostname)))
       const entryRoute = { rank: rankOf(route), matches: rendered.matches, classes: rendered.classes }
-      // `shared` has the table entries that the route's matches refer to, such as actions and targets.
+      // `shared` has the other table entries that the route's matches refer to, such as their filters and backends.
       outputs.putRoutes(rendered.shared, rendered.classes)
       for (const key of keys) entryRoutes.put(key, entryRoute)
     }
@@ -80,7 +82,7 @@ export function entryKeysOf({ hostnames }: ResolvedRoute, { socket, hostname }: 
 
 /**
  * Returns why every route must answer 503 (an access restriction in the main ConfigMap cannot be applied), or
- * `undefined`. It reads an empty Ingress, which has only what it inherits from the ConfigMap.
+ * `undefined`. To find out, `reader` parses an Ingress without annotations, whose settings all come from the ConfigMap.
  */
 const denialReasonOf = oncePerObject(({ reader }: PipelineSettings) => reader({}).denied)
 

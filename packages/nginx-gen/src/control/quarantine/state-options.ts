@@ -1,5 +1,5 @@
-// The inputs other than the cluster from which a running controller renders nginx's configuration: options, paths, the
-// extension and the default certificate. The pipeline and the deprecated `createStateRenderer` share them.
+// The inputs, other than Kubernetes objects, that a running controller needs to render nginx's configuration: options,
+// paths, the user's extension, the default certificate, and an interface for checking regexes.
 
 import type { ConfigPaths } from '../../generate/nginx-conf/paths.ts'
 import type { ResolveName } from '../../generate/shared-memory/backends.ts'
@@ -8,7 +8,7 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import type { Model } from '../../read/model/model.ts'
 import type { NamedFile } from '../../read/model/tls.ts'
 
-/** An extension with the path of the file that it was loaded from. */
+/** A user's module that extends the controller, for example with annotations, and the file it was loaded from. */
 export interface NamedExtension extends Extension {
   readonly file: string
 }
@@ -18,10 +18,11 @@ export interface StateRendererOptions {
   readonly options: Partial<ControllerOptions>
   readonly paths: Partial<ConfigPaths>
   /**
-   * `data` puts hosts into a routing table in shared memory, so that they change without a reload. `static` gives each
-   * a server block.
+   * How nginx learns the Ingress hosts. With `data`, Lua looks them up in a routing table in shared memory, so that
+   * they can change without a reload. With `static`, each host gets a server block in nginx.conf.
    */
   readonly routes: 'data' | 'static'
+  /** The directory for the files that nginx.conf refers to, such as the default certificate. */
   readonly filesDir: string
   /**
    * The certificate and key, as PEM, to serve if no default certificate is configured. It may be a promise, because the
@@ -33,8 +34,9 @@ export interface StateRendererOptions {
 }
 
 /**
- * Returns the file of the default certificate. A configured certificate is named after its content, so changing it
- * changes nginx.conf and causes a reload.
+ * Returns the name and content of the default certificate's file. It contains the certificate configured in `model`
+ * (the translated cluster objects), or else `fallback`. The `id` of a configured certificate depends on its content, so
+ * a new certificate gets a new file name, which changes nginx.conf and causes a reload.
  */
 export function defaultCertificateFile(model: Model, fallback: string | Promise<string>): NamedFile {
   const { defaultCertificate } = model.tls

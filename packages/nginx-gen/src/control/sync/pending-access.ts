@@ -1,10 +1,10 @@
 // Finds the changes to access checks that nginx has not applied yet, so that access-guard.ts can deny the affected
 // paths.
 //
-// It reads two of the pipeline's output tables (see ../graph/graph.ts): `servers` has the hosts of Ingresses, and
-// `attachments` has each Gateway API route on each of its listeners and hostnames. Both remember the last committed
-// value of each key. A host or route is committed whenever it takes effect, so the committed values are what nginx
-// applies, and the current ones are what it should apply. `changes()` lists the entries in which the two differ.
+// The pipeline translates cluster objects into nginx's configuration. This file reads two of its output tables:
+// `servers` has the hosts of Ingresses, and `attachments` has each Gateway API route on each of its listeners and
+// hostnames. For each key, a table has a current value, which nginx should apply, and a *committed* value, which nginx
+// does apply. `changes()` lists the keys for which the two differ, with their current values.
 //
 // A path *gains* a protection (`isGain`) if, for example, its Ingress gets `auth-url`. Only such paths are denied. In
 // this file, `running` is what nginx has loaded, and `wanted` is what the cluster asks for.
@@ -109,6 +109,7 @@ export function findPendingAccess(
 }
 
 type RecordChange = (object: ObjectRef | undefined, change: AccessChange | undefined) => void
+/** Pairs of a host or routing table key and the paths to deny there. */
 type DenialsByKey = readonly (readonly [string, DenialIndex])[]
 
 /**
@@ -121,6 +122,7 @@ function deniedHosts(
   recordChange: RecordChange,
 ): DenialsByKey {
   const annotationsOfIngress = (ref: ObjectRef | undefined): HasAnnotation => {
+    // The result reports whether the wanted version of the Ingress has a given annotation.
     const ingress = ref && outputs.translated.get(objectKey(ref.namespace, ref.name))?.wanted
     return annotationTestOf(ingress ?? {}, context.options.annotationsPrefix)
   }
@@ -129,6 +131,7 @@ function deniedHosts(
     if (server === undefined) return []
     // Find the server that receives the host's requests now: its own, a wildcard, or the catch-all.
     const running = runningServer(host) ?? runningServer(host.replace(/^[^.]+/, '*')) ?? runningServer(catchAllHost)
+    // `changes` has one item for each of `server.locations`, in the same order.
     const changes = hostChanges(running, server, settings, annotationsOfIngress)
     for (const [at, { route }] of server.locations.entries()) recordChange(route.ingress, changes[at])
     if (!changes.some(isGain)) return []

@@ -1,4 +1,5 @@
-// Assembles the body of a location for location.ts: `set` directives that identify its route, followed by its settings.
+// Assembles the body of an nginx `location` block. It starts with `set` directives that store the location's route (its
+// Ingress, path and Service) in variables. The location's other directives, called `settings` here, follow.
 //
 // Consecutive locations differ little, so they reuse the same directive objects, which are then converted to text only
 // once. For example, a path of type Prefix has an exact and a prefix location, and both get the same array.
@@ -24,7 +25,10 @@ export interface LastLocationCache {
     | undefined
 }
 
-/** Returns one `set` directive for each route variable, followed by `settings`. Updates `lastLocation`. */
+/**
+ * Returns one `set` directive for each route variable, followed by `settings`. Updates `lastLocation`. All calls that
+ * share a `lastLocation` must pass the same `variables`, because its directives are reused by position.
+ */
 export function withRoute(
   route: Route,
   settings: readonly ConfigNode[],
@@ -56,7 +60,8 @@ function setVariable(variable: RouteVariable, value: string): Directive {
 
 const nameArguments = new WeakMap<RouteVariable, TextArgument>()
 
-// Ignores the match type and the matched path, because no variable contains them.
+// Compares only the fields that the variables contain. `rulePath` is the path as written in the Ingress. The location's
+// own path and match type (exact or prefix, for example) may differ.
 function isSameRoute(a: Route, b: Route): boolean {
   return (
     a.ingress === b.ingress &&

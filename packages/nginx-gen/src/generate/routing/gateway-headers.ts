@@ -1,5 +1,5 @@
 // Lets Gateway API routes receive request headers that nginx's defaults drop or reject: names with underscores, and
-// long header lines. Used when the servers and rules of Gateways are rendered.
+// long header lines. Also lists the headers that a client must not be able to spoof by using underscores.
 //
 // nginx parses headers before the route is known, so it accepts them for every request.
 // lua/kubewire/request_headers.lua then restores the default behaviour for requests that go to an Ingress.
@@ -20,8 +20,8 @@ interface AcceptedHeaders {
 
 /**
  * Returns the additional kinds of header that a Gateway's own ports accept. A kind is false if the ConfigMap already
- * configures it. Underscores also stay disabled if a snippet may change a header, or read one before the Lua router
- * runs.
+ * configures it. Underscores also stay disabled if a snippet (raw nginx configuration in the ConfigMap) may change a
+ * header, or read one before Lua has removed spoofed spellings such as `X_Real_IP`.
  */
 export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
   const snippet = settings['server-snippet']
@@ -41,12 +41,14 @@ export function acceptedHeaders({ settings }: Model): AcceptedHeaders {
  */
 function acceptedOnSharedAddress(model: Model): AcceptedHeaders {
   const { settings, options } = model
-  // Gateways use this address if they get no Services of their own, or if `--shared-gateways` names some.
+  // All Gateways use this address if they get no Services of their own (no `serviceType`). Otherwise only those listed
+  // in `--shared-gateways` do.
   const isShared = options.gateway?.serviceType === undefined || (options.gateway.shared?.length ?? 0) > 0
   // A server in the `http-snippet` could listen on this address, and would not get the hook that restores the defaults.
   const canRestoreDefaults = isShared && !/\blisten\b|server_rewrite_by_lua/.test(settings['http-snippet'])
   if (!canRestoreDefaults) return { underscores: false, longLines: false }
   const { underscores, longLines } = acceptedHeaders(model)
+  // Lua can restore only nginx's default behaviour, so these two settings must have their default values.
   return {
     underscores: underscores && settings['ignore-invalid-headers'],
     longLines: longLines && settings['client-header-buffer-size'] === '1k',
@@ -121,7 +123,8 @@ const namesSetBy = oncePerObject(({ location, server }: SettingsClass) => {
 /**
  * Returns the reserved header names as JSON, for `drop_aliases` in Lua. These are headers that nginx sets or clears.
  * Lua drops their other spellings from a request, such as `X_Real_IP` for `X-Real-IP`, because CGI programs and nginx
- * variables treat both alike.
+ * variables treat both alike. `managed` has the headers that nginx sets for the backend, and `action` has the filters
+ * of the Gateway API rule. `action.auth.copied` names the headers copied from the auth service's response.
  */
 export function printReservedHeaders(
   settingsClass: SettingsClass,

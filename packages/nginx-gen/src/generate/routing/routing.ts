@@ -23,7 +23,7 @@ import { type RouteTable, routeTable } from './table.ts'
 export interface Routing {
   /** The model with its rendering caches, which stay valid while its options and settings are unchanged. */
   readonly render: RenderModel
-  /** The variant of `render` that is used to render settings classes. */
+  /** A copy of `render` for rendering settings classes, whose directives are written for use with the Lua router. */
   readonly classRender: RenderModel
   /** Splits the settings of an Ingress location into a settings class and per-route values, with a cache. */
   readonly splitOnce: SplitOnce
@@ -40,10 +40,11 @@ export interface Routing {
  * Prepares a model for dynamic routing. The caches of `previous` are reused if the options and settings are unchanged.
  */
 export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | undefined): Routing {
-  // The location defaults are not hoisted into the `http` block, so each settings class contains all its directives.
+  // `hoists` would move the default directives of locations into the `http` block. Without it, each settings class
+  // contains all its directives.
   const render = renderModelOf(model, paths, previous?.render, /* hoists */ false)
-  // `rendered` caches the rendered settings of locations. `classRender` needs a cache of its own. Reuse the previous
-  // one only if `renderModelOf` has reused the cache of `render`.
+  // `rendered` caches the directives of locations. `classRender` renders them differently, so it cannot share the cache
+  // of `render`. Its previous cache is still valid if `renderModelOf` has kept that of `render`.
   const rendered = previous?.render.rendered === render.rendered ? previous.classRender.rendered : new WeakMap()
   // `data` selects the form of nginx.conf in which routes come from the routing table.
   const classRender = { ...render, rendered, form: chooseForm(model.options, 'data') }
@@ -51,7 +52,8 @@ export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | 
     const settings = server.locations.map((location) => locationSettings(location, server, classRender))
     return { settings, reason: whyStatic(server, model, settings) }
   })
-  // `renderModelOf` keeps the same `servers` cache only if the options and settings are unchanged.
+  // If `renderModelOf` has kept its cache of server blocks, the options and settings are unchanged, so the previous
+  // `splitOnce` and `splitTarget` can be kept too.
   if (previous !== undefined && render.servers === previous.render.servers)
     return { ...previous, render, classRender, inspectServer }
   // A settings class may inherit its `client_max_body_size` from these.
@@ -65,8 +67,8 @@ export function routingOf(model: Model, paths: ConfigPaths, previous: Routing | 
 }
 
 /**
- * Builds the routing table for `servers`, the www `redirects` and the model's Gateways. `used` contains the settings
- * classes that the table refers to.
+ * Builds the routing table for `servers`, the model's Gateways and `redirects`, which come from the annotation
+ * `from-to-www-redirect`. `used` contains the settings classes that the table refers to.
  */
 export function routesOf(
   servers: readonly Server[],
@@ -75,6 +77,7 @@ export function routesOf(
 ): { readonly table: RouteTable; readonly used: ReadonlyMap<string, SettingsClass> } {
   const { model } = render
   const used = new Map<string, SettingsClass>()
+  // The per-route values that Lua applies, such as source ranges. They have table entries of their own.
   const routeDataEntries = new Map<string, string>()
   const entries = servers.map((server) => {
     const { entry, classes, locations } = hostRoutes(server, inspectServer(server).settings, classRender, splitOnce)
@@ -88,8 +91,8 @@ export function routesOf(
   })
   const gateways = model.gateway && renderGatewayTable(model.gateway, render, splitTarget)
   for (const settingsClass of gateways?.classes ?? []) used.set(settingsClass.name, settingsClass)
-  const moved = redirects.map(
+  const redirectEntries = redirects.map(
     (redirect) => [redirect.from, movedHost(redirect, model.settings['http-redirect-code'])] as const,
   )
-  return { table: routeTable(entries, moved, new Map([...routeDataEntries, ...(gateways?.entries ?? [])])), used }
+  return { table: routeTable(entries, redirectEntries, new Map([...routeDataEntries, ...(gateways?.entries ?? [])])), used }
 }

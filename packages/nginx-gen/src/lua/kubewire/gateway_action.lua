@@ -6,7 +6,8 @@
 -- Between phases, its state is in these fields of ngx.ctx, each with the prefix `kubewire_`:
 --
 -- - `action`, `origin`: the action, and the request's Origin header if there is a CORS filter
--- - `backend`, `last_peer`, `retries`: for balancer.lua, which sets `deadline` and `timed_out` in return
+-- - `backend`, `last_peer`, `retries`: read by balancer.lua, which picks the endpoint for each attempt
+-- - `deadline`, `timed_out`: set by balancer.lua, to the time at which the request times out, and to whether it has
 -- - `cookies`: the Set-Cookie headers of the authentication service, from gateway_auth.lua
 
 local auth = require("kubewire.gateway_auth")
@@ -70,6 +71,7 @@ local default_ports = { http = 80, https = 443 }
 
 local function redirect(action)
   local var, filter = ngx.var, action.redirect
+  -- The client's scheme as forwarded by a proxy in front of nginx, or "".
   local forwarded = var.gateway_forwarded_scheme
   local request_scheme = forwarded ~= "" and forwarded or var.scheme
   local scheme = filter.scheme or request_scheme
@@ -108,7 +110,8 @@ local function change_header(change)
   end
 end
 
--- Prepares the auth subrequest, which must see the effect of the filters that are listed before ExternalAuth.
+-- Prepares the auth subrequest, which must see the effect of the filters that are listed before ExternalAuth. These are
+-- the first `changesBefore` request header changes, and the path modifier `auth.path`.
 local function prepare_auth(var, action)
   for i = 1, action.auth.changesBefore do
     change_header(action.request[i])
@@ -135,7 +138,7 @@ function _M.begin()
   if action.status then
     return ngx.exit(action.status)
   elseif action.isChallenge and not _M.is_plain_get(var) then
-    -- A rule that solves ACME challenges is exempt from an access rule, so it accepts nothing else.
+    -- This rule serves ACME HTTP-01 challenges and bypasses access restrictions, so no other request may use it.
     return ngx.exit(ngx.HTTP_FORBIDDEN)
   elseif action.auth and has_dot_segment(var.request_uri:match("^[^?]*")) then
     -- A dot segment could escape the authentication service's path prefix and reach a page that answers 200.
@@ -152,7 +155,7 @@ function _M.begin()
   route_data.apply(ngx.ctx)
   connection_limit.apply()
   if backend then
-    -- Track the request, so that it can be ended if it loses its access while it is open.
+    -- Track the request, so that a long-lived one (a WebSocket, say) can be closed if the access rules later deny it.
     requests.begin(backend)
   end
   if action.auth then
@@ -185,7 +188,7 @@ function _M.change_request()
   end
 end
 
--- The rewrite and header_filter phases of an ExternalAuth filter's subrequest.
+-- An ExternalAuth filter's subrequest runs `ask` in its rewrite phase and `note_answer` in its header_filter phase.
 function _M.ask()
   local action = actions[ngx.var.gateway_action]
   return auth.ask(action.auth, action.requestTimeout)
@@ -197,6 +200,7 @@ function _M.mirror()
   local var = ngx.var
   -- The location may have more `mirror` directives than the rule has mirrors. `mirror` is nil for the spare ones.
   local mirror = actions[var.gateway_action].mirrors[tonumber(var.uri:match("%d+$"))]
+  -- `may_mirror` is false after too many passes through the proxy, so that a loop cannot keep multiplying requests.
   local is_sampled = mirror and hops.may_mirror() and math.random() < mirror.fraction
   local backend = is_sampled and backends.get(mirror.backend)
   if not backend then
@@ -215,7 +219,7 @@ function _M.change_response()
     ngx.status = ngx.HTTP_GATEWAY_TIMEOUT
     ngx.header["Content-Length"] = 0
   elseif ngx.status == ngx.HTTP_GATEWAY_TIMEOUT then
-    -- Without a deadline, `watch_body` lets the body of the 504 through.
+    -- Clear the deadline, or `watch_body` could abort the 504 response itself.
     ctx.kubewire_deadline = nil
   end
   if ctx.kubewire_cookies then
@@ -234,7 +238,8 @@ function _M.change_response()
   end
 end
 
--- body_filter phase: aborts a response at its deadline. nginx's own timeouts apply only between reads.
+-- body_filter phase: aborts a response at its deadline, because nginx's own timeouts apply only between reads. Also
+-- drops the body of a 500 that `change_response` has turned into a 504.
 function _M.watch_body()
   local ctx = ngx.ctx
   if ctx.kubewire_timed_out then

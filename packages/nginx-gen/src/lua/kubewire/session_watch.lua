@@ -1,7 +1,7 @@
--- Ends open sessions (WebSockets, gRPC streams, TCP and UDP connections) that have lost their access. Every worker of
--- the HTTP and the TCP/UDP nginx runs this, even after a reload has replaced it. It asks the controller
--- (control/sessions/) to authorize new sessions and those whose rules have changed, and closes denied ones after a
--- grace period.
+-- Ends open sessions (WebSockets, gRPC streams, TCP and UDP connections) that the current access rules would deny. It
+-- asks the controller (control/sessions/) to authorize new sessions and those whose rules have changed, and closes
+-- denied ones after a grace period. HTTP and TCP/UDP are served by separate nginx instances. Every worker of both runs
+-- this, even an old worker that is draining after a reload.
 --
 -- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash. New TCP
 -- and UDP sessions are also reported through that file (streams.lua). Field names say "refused" for denied.
@@ -15,7 +15,8 @@ local sessions = require("kubewire.sessions")
 local sockets = require("kubewire.sockets")
 local streams = require("kubewire.streams")
 
--- Limits for one query. A *stuck* session is due to end, but shares its HTTP/2 connection with other requests.
+-- Limits for one query. A *stuck* session is due to end but stays open, because closing its HTTP/2 connection would
+-- also end other requests.
 local max_reported_stuck = 20
 local max_sessions_per_query = 250
 -- The time after which the worker polls for rule changes. The timer runs once a second, so it polls every 2 seconds.
@@ -35,7 +36,9 @@ local sequence = 0
 -- number of sessions that were ended for it.
 local stuck, ended = {}, {}
 local reported_refused_count = 0
--- `close_all` has run; `check` is running, and may be waiting for the controller; the last query got no response.
+-- `has_closed_clients`: `close_all` has run.
+-- `is_checking`: `check` is running, and may be waiting for the controller.
+-- `is_failing`: the last query got no response.
 local has_closed_clients, is_checking, is_failing = false, false, false
 
 local _M = {}
@@ -81,6 +84,7 @@ local function send_query(submitted)
   if not response.changed or response.changed[1] then
     streams.forget_closed(open_sessions)
   end
+  -- `refusals` has one item for each decided session: the reason for denying it, or false if it is allowed.
   return #response.refusals
 end
 
@@ -163,8 +167,8 @@ local function check()
   if must_close_all(now) then
     close_all()
   elseif open_sessions.refused_count > 0 then
-    -- `endsShared` allows closing an HTTP/2 connection that carries other requests, such as those of `young_sockets`,
-    -- which are too new to be sessions.
+    -- With `endsShared`, the controller allows closing an HTTP/2 connection that also carries other requests.
+    -- `young_sockets` returns the connections with requests that are too recent to be tracked as sessions.
     local ending, stuck_sessions = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
     for i = 1, math.min(#stuck_sessions, max_reported_stuck) do
       stuck[i] = stuck_sessions[i].reason
@@ -233,6 +237,7 @@ local function check_while_exiting()
   end
 end
 
+-- The timer callback. nginx runs it early, with `is_exiting` set, when the worker begins to shut down.
 local function tick(is_exiting)
   if is_exiting then
     return check_while_exiting()

@@ -50,7 +50,8 @@ const defaultHeaders =
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
 // `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// simulate that. `protective` marks an access restriction. `fallback` describes the default for the documentation, and
+// `tier` ranks usage from 1 (common) to 3 (rare). `risk` and `scope` are ingress-nginx's classifications.
 const enableCors = defineAnnotation({
   names: ['enable-cors'],
   access: 'simulated',
@@ -77,6 +78,7 @@ const corsAllowOrigin = defineAnnotation({
   value: {
     expected: 'comma-separated origins, such as https://*.example.org:8443',
     parse: (text) => (/^[A-Za-z0-9:/.,*+\- ]*$/.test(text) ? splitList(text) : undefined),
+    // Line breaks count as spaces. `unvalidated` replaces this parser with `--enable-annotation-validation=false`.
     foldsLines: true,
     unvalidated: listOf(anyLine),
   },
@@ -187,6 +189,7 @@ export const cors: BuiltInFamily<Cors | undefined> = {
   render: (value, context) => {
     if (value === undefined) return []
     const { location, http } = renderCors(value, context)
+    // `at` puts directives into the named section of the location, and `inHttp` puts them into the `http` block.
     const placed: Placed[] = [at('cors', ...renderCorsVariables(value, context), ...location)]
     return http.length === 0 ? placed : [...placed, inHttp(...http)]
   },

@@ -19,7 +19,8 @@ export interface SourceRanges {
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `deny` the Ingress's paths
 // with 503. `access: 'simulated'` means that a change can affect who is admitted, and that `kubewire diff` can simulate
-// it. read/model/annotation.ts describes the other fields.
+// it. `protective` marks an access restriction. `fallback` describes the default for the documentation, and `tier`
+// ranks usage from 1 (common) to 3 (rare). `risk` and `scope` are ingress-nginx's classifications.
 const allowlistSourceRange = defineAnnotation({
   names: ['allowlist-source-range', 'whitelist-source-range'],
   access: 'simulated',
@@ -75,8 +76,8 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
   }),
   resolve: (read, context) => {
     const { settings, isBuiltIn } = context
-    // COMPAT: an annotation that is present but empty denies access; an absent one does not (ipallowlist, ipdenylist:
-    // Parse).
+    // COMPAT: as in ingress-nginx, an annotation that is present but empty denies access; an absent one does not (see
+    // `Parse` in its packages ipallowlist and ipdenylist).
     for (const annotation of [allowlistSourceRange, denylistSourceRange]) {
       if (context.isBlank(annotation) || read(annotation)?.length === 0)
         context.deny(annotation, 'expected addresses, got an empty list')
@@ -92,12 +93,13 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
   routeData: rangesAsData,
   render: (value, context) => {
     const { settings } = context
+    // The directives, each assigned by `at` to a named section of the location block.
     const placed: Placed[] = []
     if (value.satisfy !== undefined) placed.push(at('response', directive('satisfy', value.satisfy)))
     if (value.allowed.length === 0 && value.denied.length === 0) return placed
     if (rangesAsData(value, context) !== undefined) return placed
-    // A location with its own access rules inherits none from `http`, so `block-cidrs` is repeated. ingress-nginx does
-    // not repeat it.
+    // The ConfigMap's `block-cidrs` are `deny` directives in `http`. A location with its own access rules does not
+    // inherit them, so they are repeated here. ingress-nginx does not repeat them.
     const deniedRanges = [...settings['block-cidrs'], ...value.denied]
     placed.push(
       at(
@@ -115,7 +117,7 @@ export const sourceRanges: BuiltInFamily<SourceRanges> = {
  * Returns the ranges for Lua to enforce, so that changing them needs no reload. Returns `undefined` if there are none,
  * or if they must be nginx directives:
  *
- * - with `satisfy any`, because Lua can only deny;
+ * - with `satisfy any`, because Lua can deny a request but cannot let it skip the other access checks;
  * - if the client address comes from both the PROXY protocol and a header, because nginx determines it after Lua runs;
  * - without a Lua routing table, or if a snippet has a directive that could interfere.
  */

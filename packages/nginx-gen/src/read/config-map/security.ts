@@ -1,5 +1,5 @@
-// Defines the keys of the main ConfigMap that restrict what Ingress authors may do, and the lists that block clients.
-// registry.ts merges them with the other keys.
+// Defines the keys of the controller's ConfigMap that restrict what Ingress authors may do, and the lists that allow or
+// block clients. registry.ts merges them with the other keys.
 // Source: ingress-nginx 1.15 docs/user-guide/nginx-configuration/configmap.md.
 
 import { argument, cidr, flag, oneOf, type ValueParser } from '../../language/values/values.ts'
@@ -26,8 +26,9 @@ export interface SecuritySettings {
 }
 
 /**
- * Parses a literal or `~regex` item, removing surrounding quotes. COMPAT: ingress-nginx writes items unquoted, so users
- * quote those with spaces themselves.
+ * Parses one user agent or referer to block: literal text or `~regex`, which becomes a key of an nginx `map`.
+ * COMPAT: ingress-nginx copies items into nginx.conf as they are, so users put quotes around those with spaces.
+ * `argument.parse` removes these quotes.
  */
 const mapPattern: ValueParser<string> = {
   ...textOrExpression,
@@ -37,8 +38,10 @@ const mapPattern: ValueParser<string> = {
 /**
  * The definition of each key, mostly as `plain(parser, default, description)`. Every key can affect access.
  *
- * - `simulated`: the requests that `kubewire diff` simulates show the key's effect. With `notSimulated`, they do not.
+ * - `simulated`: `kubewire diff`, which previews a change by simulating requests, can show the key's effect. With
+ *   `notSimulated`, it cannot.
  * - `protective`: the key restricts access, so if its value is invalid, a running controller keeps the last good one.
+ * - `denyList`, `allowList`: a list whose invalid items are dropped. The lists below are empty by default.
  */
 export const securitySettings: SettingTable<SecuritySettings> = {
   'allow-snippet-annotations': notSimulated(plain(flag, false, 'lets annotations hold raw nginx configuration')),
@@ -76,6 +79,6 @@ export const securitySettings: SettingTable<SecuritySettings> = {
   ),
 }
 
-/** Matches a snippet that may restrict access, for example with `deny`, `auth_*` or `return 403`. */
+/** Matches a snippet (raw nginx configuration) that may restrict access, as `deny`, `auth_*` or `return 403` do. */
 export const restrictsAccess: RegExp =
   /\b(?:deny|internal|include|auth_\w+|limit_(?:except|req|conn)|\w*ssl_verify\w*|modsecurity\w*|access_by_lua\w*|return\s+[45]\d\d)\b/

@@ -1,6 +1,6 @@
 // The CORS logic that the `enable-cors` annotation and the CORS filter of Gateway API share: which origins match, and
-// which response headers they get. The annotation renders the result as directives, because it must work without Lua
-// and together with snippets. The filter stores it in the Lua routing table.
+// which response headers they get. The callers turn the result into nginx directives (for the annotation) or into data
+// that nginx's Lua code applies to each request (for the filter).
 
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 
@@ -42,8 +42,8 @@ export function corsHeaders(policy: CorsPolicy): readonly CorsHeader[] {
 const wildcards = { 'one-label': '[A-Za-z0-9-]+', 'many-labels': '[\\w.-]+' }
 
 /**
- * Returns an unanchored regex that matches any of `origins`. `wildcard` says what `*` in a host name matches; `*` alone
- * matches every origin.
+ * Returns an unanchored regex that matches any of `origins`. The origin `*` matches every origin. In
+ * `https://*.example.org`, the `*` matches `a` with `one-label`, and also `a.b` with `many-labels`.
  */
 export function originsRegex(origins: readonly string[], wildcard: 'one-label' | 'many-labels'): string {
   const regexOf = (origin: string): string => origin.split('*').map(quoteRegex).join(wildcards[wildcard])

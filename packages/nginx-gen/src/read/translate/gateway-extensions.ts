@@ -65,8 +65,8 @@ export interface RouteExtension {
 const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', message })
 
 /**
- * Reads and merges the ConfigMaps of `references`. Anything that would only be a warning on an Ingress is an error
- * here, so that no setting is silently dropped.
+ * Reads and merges the ConfigMaps of `references`. An invalid value is an error here, even if it would only cause a
+ * warning on an Ingress. So is an unsupported key, except for `session-cookie-hash`, which is ignored.
  */
 export function readExtension(
   context: ReadContext,
@@ -80,7 +80,7 @@ export function readExtension(
   const names = references.map(({ name }) => name).join()
   const label = `ConfigMap ${namespace}/${names}`
 
-  // These two keys are checked here and then removed, so that they are not parsed as annotations.
+  // The `skipVerifyKeys` are checked here and then removed, so that they are not parsed as annotations.
   const [protocol, verify] = skipVerifyKeys.map((key) => values.get(key)?.trim())
   const skipsVerification = protocol !== undefined || verify !== undefined
   const hasBothKeys = /^(?:HTTPS|GRPCS)$/i.test(protocol ?? '') && /^(?:off|false)$/i.test(verify ?? '')
@@ -116,6 +116,7 @@ function mergeConfigMaps(
     const configMap = context.snapshot.configMaps.get(name, namespace)
     if (configMap === undefined)
       return { reason: 'BackendNotFound', message: `${label} does not exist`, isMissing: true }
+    // Do not use a version of the ConfigMap that has already made nginx reject a configuration.
     const rejection = rejectionOf(context, versionKey(configMap))
     if (rejection !== undefined) return invalid(`${label}: ${rejection}`)
     const entries = Object.entries(configMap.data ?? {})
@@ -163,8 +164,9 @@ export function readAnnotations(
 }
 
 /**
- * Returns the features with the extra entry `explicitKeys`, which lists the keys of `accessAnnotations` and
- * `passCertificateKey` that are in `values`. The parsed values alone cannot tell these from the main ConfigMap's.
+ * Records which access settings (`accessAnnotations` and `passCertificateKey`) the user wrote in `values`, by listing
+ * their keys in `features[explicitKeys]`. The parsed values alone do not show whether a setting was written there or
+ * inherited from the controller's ConfigMap.
  */
 function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, string>): FeatureValues {
   const keys = [...accessAnnotations, passCertificateKey].filter((key) => values.has(key))
@@ -173,7 +175,7 @@ function withExplicitKeys(features: FeatureValues, values: ReadonlyMap<string, s
 
 /**
  * Returns nginx's error message if it has rejected a configuration because of a Secret, ConfigMap or regex. `key` is
- * the object's `versionKey`, or the regex.
+ * `namespace/name@resourceVersion` for an object, or else the regex itself.
  */
 export function rejectionOf({ rejectionOf: lookUp, options }: ReadContext, key: string): string | undefined {
   return lookUp === undefined ? options.gateway?.rejected?.[key] : lookUp(key)
