@@ -1,6 +1,9 @@
-// Translates the objects of a test scenario after each of its steps. Used by run-ingress-case.ts. It runs the
-// controller's incremental `Pipeline`, so the last good version of an Ingress stays in service when an update is
-// rejected.
+// Computes what the controller would serve after each step of a test scenario. A step changes the cluster's objects,
+// and the result is a `Model`: the servers, backends and settings from which nginx.conf is generated. Used by
+// run-ingress-case.ts.
+//
+// All steps run through one `Pipeline`, the controller's incremental translator. It remembers the last good version of
+// each Ingress, and keeps that version in service when an update is rejected.
 
 import { type KubeObject, snapshotOf } from '@kubewire/kube-model'
 import { Pipeline } from '../control/pipeline/pipeline.ts'
@@ -22,9 +25,11 @@ export function createStepModels(): (objects: readonly KubeObject[], options: Pa
         const [namespace = '', name = ''] = key.split('/')
         return slicesOf(namespace, name)
       },
+      // No Secret is waiting to be fetched, and no DNS name resolves.
       unreadSecrets: () => new Set(),
       resolve: () => [],
     },
+    // `configure` sets the options at each step. The paths are empty because no nginx runs.
     { options: {}, paths: {}, routes: 'static', filesDir: '', fallbackCertificate: '' },
   )
   return (objects, options) => {
@@ -32,7 +37,8 @@ export function createStepModels(): (objects: readonly KubeObject[], options: Pa
     slicesOf = indexSlices(snapshot)
     pipeline.configure(options)
     pipeline.update()
-    // Act as if nginx had accepted this state at once, which records its objects as the last good versions.
+    // `checkpoint` returns the function that the controller calls once nginx has accepted a configuration. Calling it
+    // at once records the served Ingresses and settings as the last good versions.
     checkpoint(pipeline)()
     return pipeline.model()
   }

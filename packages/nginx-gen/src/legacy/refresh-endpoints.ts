@@ -1,5 +1,6 @@
-// Updates the endpoints of some Services in a model without translating the cluster again. This is possible only if the
-// endpoints do not affect the text of nginx.conf. Deprecated, and kept for library users.
+// Updates the endpoints of some Services in a `Model` (the servers and backends translated from a cluster) without
+// translating the cluster again. This is possible only if the endpoints do not affect the text of nginx.conf, as when
+// nginx's Lua balancer receives them at run time. Deprecated, and kept for library users.
 
 import { type ClusterSnapshot, type ObjectKey, objectKey } from '@kubewire/kube-model'
 import { errorHandling } from '../read/annotations/default-backend.ts'
@@ -10,7 +11,7 @@ import { withEndpoints } from '../read/translate/backends.ts'
 import { indexSlices } from '../read/translate/endpoints.ts'
 
 /**
- * Returns the model with the endpoints of these Services recomputed.
+ * Returns the model with the endpoints of `services` recomputed.
  *
  * @param snapshot - must differ from the translated snapshot only in the EndpointSlices of these Services
  * @param services - the changed Services, as `namespace/name`
@@ -42,17 +43,21 @@ function affectsConfigText(model: Model, services: ReadonlySet<ObjectKey>): bool
   const changedBackends = new Set(
     model.backends.filter((backend) => services.has(serviceKey(backend))).map((backend) => backend.name),
   )
+  // The controller's default backend, which serves the requests that match no rule.
   if (changedBackends.has(defaultBackendName)) return true
   return model.servers.some((server) => {
-    const isRootBackendChanged = server.locations.some(
+    // SSL passthrough sends all connections of a host to the backend of its `/` path.
+    const hasChangedRootBackend = server.locations.some(
       ({ route }) => route.path === '/' && changedBackends.has(route.backend),
     )
-    if (server.passthrough !== undefined && isRootBackendChanged) return true
+    if (server.passthrough !== undefined && hasChangedRootBackend) return true
     return server.locations.some(({ route, features }) => {
+      // `service` is the Service that the path's `default-backend` annotation names.
       const { service } = featureOf(features, errorHandling)
       if (service === undefined) return false
       if (changedBackends.has(route.backend)) return true
-      // If the rule's Service has no endpoints, `route.backend` is the default backend, so check `serviceName` too.
+      // `route.backend` stands for only one of the two Services: the rule's own (`serviceName`), or the annotation's if
+      // the rule's has no endpoints. A change to the other one matters too.
       return [service, route.serviceName].some((name) => services.has(objectKey(route.ingress?.namespace, name)))
     })
   })

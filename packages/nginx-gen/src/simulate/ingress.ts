@@ -1,5 +1,5 @@
-// Simulates a request to an Ingress, using the routing table and nginx.conf that ingress-ts would generate. Called by
-// `simulateController` and by the scenario runner.
+// Simulates a request to an Ingress, using the nginx.conf and routing table that the controller would generate for a
+// `Model` (the translated cluster).
 //
 // The result is a trace: a list of steps, each with its nginx `phase`, its directive or block (`node`), a description
 // (`what`), and possibly a machine-readable tag (`fact`).
@@ -18,9 +18,11 @@ import type { Trace, TraceStep } from './trace.ts'
 import { unknownPatternSteps } from './unknown-patterns.ts'
 
 /**
- * Simulates a request and returns its trace. With dynamic routing, many hosts share one server, whose Lua router jumps
- * to a shared named location. Neither of these identifies an Ingress. So the trace's `server` and `location` are
- * replaced by those of the host's equivalent server block, as callers of `explainIngress` and `ingressOf` expect.
+ * Simulates a request and returns its trace, from whose `server` and `location` callers identify the Ingress.
+ *
+ * With dynamic routing, many hosts share one server, whose Lua router looks the request up in the routing table and
+ * jumps to a named location. All paths with the same settings share that location, so neither block identifies an
+ * Ingress. They are therefore replaced by the server and location that the host would have without dynamic routing.
  */
 export function simulateIngress(model: Model, request: SimulatedRequest): Trace {
   // The parsed nginx.conf (`nodes`), and a function that stands in for its Lua blocks (`lua`).
@@ -34,7 +36,8 @@ export function simulateIngress(model: Model, request: SimulatedRequest): Trace 
   const trace = simulateSource(running.nodes, request, { lua })
   const server = trace.steps.find(({ phase }) => phase === 'server')?.node
   if (server === undefined || !hasRouter(server)) return trace
-  // The server block that the host would have without dynamic routing.
+  // The server block that the host would have without dynamic routing. `route_host` names the routing table entry that
+  // the router chose.
   const ownServer = hostBlock(model, request.host, trace.variables['route_host'])
   if (ownServer === undefined) return trace
   return withLocations(withServer(trace, ownServer, request), ownServer.server, routedUris)
@@ -88,6 +91,7 @@ function withLocations(trace: Trace, server: SourceNode, routedUris: readonly st
     location = match.path
     steps.push({ phase: 'location', node, what: `location ${node.args.join(' ')}`, why: match.why })
   }
+  // `trace.location` is the final location, preceded by those that enclose it. It is kept if it is not a shared one.
   const [outermost] = trace.location
   const isSharedLocation = callsRouter(outermost) || outermost?.args[0]?.startsWith('@class-')
   return { ...trace, steps, location: isSharedLocation ? location : trace.location }

@@ -1,6 +1,8 @@
-// Turns the objects passed to `generateNginx` into a snapshot for translation. No API server has validated them. So a
-// malformed object that may have restricted access is not simply dropped: it is replaced with one that denies the
-// affected requests.
+// Prepares the input of `generateNginx`, the library function that turns Kubernetes manifests into an nginx
+// configuration. The result is a snapshot: the objects, indexed by kind and name.
+//
+// No API server has validated the objects. Dropping a malformed one could remove an access restriction, so an object
+// that may have had one gets a *denying replacement*: an object that denies the affected requests.
 
 import {
   type ClusterSnapshot,
@@ -33,13 +35,15 @@ export interface StockInput {
  */
 export function readInput(input: ReadObjects, givenFlags: Partial<ControllerOptions>): StockInput {
   const mainConfig = (givenFlags.configMap ?? '') === '' ? undefined : mainConfigMap(input, givenFlags.configMap)
-  // The option must name the ConfigMap that is really used, which may be a replacement for a malformed reference.
+  // If the `configMap` option is not a valid `namespace/name`, `mainConfig` is a replacement with another name. The
+  // option must then refer to that replacement.
   const flags = mainConfig === undefined ? givenFlags : { ...givenFlags, configMap: keyOf(mainConfig.configMap) }
   const options = { ...defaultExtendedOptions, ...flags }
 
   // `assumeClasses` adds the IngressClass only if there is an Ingress, so pass it an empty Ingress too. The denying
   // replacements need the IngressClass even if no Ingress could be read.
   const classes = assumeClasses([...input.objects, { kind: 'Ingress' }], flags)
+  // `withDefaultClass` gives Ingresses without a class the default IngressClass, as the API server does on creation.
   const parsed = indexObjects([...withDefaultClass(input.objects), ...classes])
   const snapshot = {
     ...parsed,
@@ -81,8 +85,8 @@ function indexWithReplacements(objects: Iterable<KubeObject>, added: readonly Ku
 }
 
 /**
- * Warns about an assumed IngressClass, but only if the input has other IngressClasses. If it has none, the user
- * probably omitted that kind on purpose.
+ * Warns about each IngressClass that `readInput` added and that an Ingress names. If the input has no IngressClasses at
+ * all, there is no warning, because the user probably omitted that kind on purpose.
  */
 function assumedClassProblems(objects: readonly Ingress[], assumed: readonly KubeObject[]): readonly Problem[] {
   if (!objects.some(({ kind }) => kind === 'IngressClass')) return []
@@ -98,7 +102,7 @@ function assumedClassProblems(objects: readonly Ingress[], assumed: readonly Kub
     }))
 }
 
-/** Returns a key that is equal for two problems that differ only in their effect. */
+/** Identifies a problem by where it is and what is wrong, ignoring its severity and its effect (`fallback`). */
 function causeOf({ object, path, message, position }: Problem): string {
   return JSON.stringify([printRef(object), path, message, position])
 }

@@ -1,9 +1,13 @@
-// Adds the stages for Gateway API to the incremental pipeline. They resolve the listeners, attach each route to them,
-// and render the routes into nginx's routing table.
+// Adds Gateway API support to the controller's pipeline, which translates Kubernetes objects incrementally. The added
+// stages validate the listeners, attach each route to them, and render the routes into the routing table that nginx's
+// Lua code reads.
 //
-// A stage has one *cell* for each key: a computation that runs again when something that it has read changes. Cells
-// publish their results in pipeline tables (../graph/graph.ts). Each route and each routing table entry has its own
-// cell, so editing a route recomputes only that route and the entries that contain it.
+// A *stage* runs one computation, called a *cell*, for each key, and reruns it when something that it has read changes.
+// Each route and each routing table entry has its own cell, so editing a route recomputes only that route and the
+// entries that contain it.
+//
+// Cells publish their results in *pipeline tables*, which map a key to the values published under it. A cluster-wide
+// value has the key ''. `peek` returns the values of a key without making the caller depend on them.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -25,20 +29,27 @@ export interface GatewayStages extends GatewayTables {
   /** One cell for each route, keyed by `KIND namespace/name`. */
   readonly routeStage: PipelineStage
   /**
-   * Returns the parsed values of a rule's ExtensionRef filters, if a served route uses them. `key` is built from the
-   * filters' namespace and names by `extensionKey`.
+   * Returns the settings that a rule's ExtensionRef filters define, if a served route uses them. `key` names the
+   * filters, as `namespace/name1,name2`. The empty key gives the defaults for a rule without such filters.
    */
   featuresOf(key: string): FeatureValues | undefined
   /** Reports whether a route may refer to a Service, which needs a ReferenceGrant across namespaces. */
   permits(route: ObjectRef, service: ObjectRef): boolean
   /**
-   * Returns `gateway` with the attached routes added to each listener, and with `routes` in its `resolution`.
-   * `isSorted` orders each listener's routes by precedence. A status only counts the routes, so it does not need them
-   * sorted.
+   * Adds the routes to `gateway`, the model of all Gateways, which the listener stages build without routes. Each
+   * listener gets its attached routes. `resolution`, the Gateway API objects with their status conditions, gets
+   * `routes` and the BackendTLSPolicies. The settings of the routes' ExtensionRef filters are added too.
+   *
+   * @param isSorted - whether to order each listener's routes by precedence. A status only counts them, and needs no
+   * order.
    */
   complete(gateway: GatewayModel, routes: readonly ResolvedRoute[], isSorted: boolean): GatewayModel
 }
 
+/**
+ * Adds the stages to the pipeline in `stageParts`. `layout` says whether there is a routing table, and which wildcard
+ * or regex server blocks could capture the hosts in it.
+ */
 export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<HostLayout>): GatewayStages {
   const tables = createGatewayTables(stageParts.graph)
   const parts = { ...stageParts, tables, layout }
@@ -46,9 +57,10 @@ export function addGatewayStages(stageParts: StageParts, layout: PipelineTable<H
     ...tables,
     clusterWideStages: addListenerStages(parts),
     routeStage: addRouteStages(parts),
-    // The empty key stands for a rule without ExtensionRef filters, whose default values are stored with the Gateways.
-    // `peek` reads a pipeline table without recording a dependency.
+    // The defaults for a rule without filters are stored in the model of all Gateways.
     featuresOf: (key) => (key === '' ? tables.gateways.peek('')[0]?.features[''] : tables.features.peek(key)[0]),
+    // `scopes` has the indexes for the check, or no value if Gateway API is not served. The check returns an error, or
+    // `undefined` if the reference is allowed.
     permits: (route, service) =>
       tables.scopes.peek('').some((scope) => checkReferenceGrant(scope, route, service) === undefined),
     complete: (gateway, routes, isSorted) => completeGateway(tables, gateway, routes, isSorted),

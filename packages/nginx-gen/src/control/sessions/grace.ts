@@ -1,5 +1,6 @@
-// The grace period of a session, which is a long-running request or connection. It starts when the session is no longer
-// authorized, or when a reload has replaced its nginx worker.
+// Computes how long a session (a long-running request or connection, such as a WebSocket) may continue after a
+// configuration change that would deny it. This grace period is the ConfigMap's `worker-shutdown-timeout`, the setting
+// that also limits how long old nginx workers run after a reload.
 
 import type { Settings } from '../../read/config-map/registry.ts'
 
@@ -11,7 +12,7 @@ export const defaultTimeoutMs = 240_000
 
 /**
  * Returns how long a session continues once it is no longer authorized. The delay keeps sessions alive when an object
- * is deleted and recreated.
+ * is deleted and recreated. A timeout of 0 gives the default.
  */
 export function graceMs(settings: Settings): number {
   return msOf(settings['worker-shutdown-timeout']) || defaultTimeoutMs

@@ -1,6 +1,6 @@
-// Releases objects from the quarantine (the list of what nginx has rejected). The `nginx -t` test that confirmed each
-// failure is repeated with backoff, in the background of the sync. While that test keeps failing nothing else happens,
-// so an invalid object causes no reloads and no repeated reports.
+// Releases objects from the quarantine, the list of objects that are kept out of nginx.conf because nginx rejected
+// them. The `nginx -t` test that confirmed each failure is repeated in the background, with backoff. While that test
+// keeps failing nothing else happens, so an invalid object causes no reloads and no repeated reports.
 
 import { type Ingress, keyOf } from '@kubewire/kube-model'
 import type { Pipeline } from '../pipeline/pipeline.ts'
@@ -15,8 +15,8 @@ import type { CandidateConfig, ConfigTest } from './sync-port.ts'
 export type RetestableEntry = Quarantined & { readonly retest: ConfigCheck }
 
 /**
- * Something that is kept out of nginx.conf: a quarantined object, or a rejected version of the `--extension` module.
- * `isActive` reports whether it is still excluded, and `end` restores it.
+ * Something that is kept out of nginx.conf: a quarantined object, or a rejected version of the user's extension module
+ * (the `--extension` flag). `isActive` reports whether it is still excluded, and `end` lifts the exclusion.
  */
 interface Exclusion {
   isActive(): boolean
@@ -49,14 +49,16 @@ export class Retries {
     this.#freeTestSlots = parallelTests
   }
 
+  /** Ends `exclusion` once `retest` passes. Exclusions may share a test, and adding one restarts its backoff. */
   add(retest: ConfigCheck, exclusion: Exclusion): void {
     const exclusions = [...(this.#retries.get(retest)?.exclusions ?? []), exclusion]
     this.#retries.set(retest, { exclusions, delayMs: firstDelayMs, dueMs: this.#nowMs() + firstDelayMs })
   }
 
   /**
-   * Keeps an entry in the quarantine until `retest` passes. If the entry replaced an earlier one of the same object,
-   * releasing it restores the earlier one.
+   * Adds `entry` to the quarantine, in place of any earlier entry of the same object, and schedules `retest`. A passing
+   * test undoes this: the earlier entry is restored, or the object is released if there was none. That also discards
+   * any later entries that have replaced `entry` in the meantime.
    */
   enforce(quarantine: Quarantine, entry: Quarantined, retest: ConfigCheck): void {
     const replaced = quarantine.current(entry)
@@ -79,7 +81,10 @@ export class Retries {
     })
   }
 
-  /** Starts the tests that are due, most overdue first. `onReleased` is called after each test that passes. */
+  /**
+   * Starts the tests that are due, most overdue first, up to the limit of parallel tests. Tests without an active
+   * exclusion are dropped. `onReleased` is called after each test that passes.
+   */
   runDue(onReleased: () => void): void {
     for (const [retest, retry] of [...this.#retries].sort(([, a], [, b]) => a.dueMs - b.dueMs)) {
       retry.exclusions = retry.exclusions.filter((exclusion) => exclusion.isActive())
@@ -120,9 +125,9 @@ export function retestOf(test: ConfigTest, candidate: CandidateConfig): ConfigCh
 }
 
 /**
- * Returns a repeatable test of an Ingress together with the Ingresses that it conflicted with. The
- * configuration is rendered again if one of those changes. If the test fails on an unknown nginx variable, it is
- * repeated with an Ingress that defines the variable.
+ * Returns a repeatable test of a rejected Ingress. `confirmed` describes the test that failed: `candidate` is the
+ * configuration that contains `ingress` and the Ingresses that it conflicted with. It is rendered again if one of the
+ * conflicting Ingresses is changed or deleted.
  */
 export function retestOfIngress(
   pipeline: Pipeline,
@@ -138,12 +143,15 @@ export function retestOfIngress(
   let { conflicting, candidate } = confirmed
   const render = (ingresses: readonly Ingress[]): CandidateConfig => new SubsetRenderer(pipeline).render({ ingresses })
   return async () => {
+    // `translated` has the controller's current Ingresses, by `namespace/name`.
     const currentConflicting = conflicting.flatMap((other) => translated.get(keyOf(other))?.parsed.ingress ?? [])
     const subset = [...currentConflicting, ingress]
     const isUnchanged = conflicting.every((other, index) => isSameIngress(other, currentConflicting[index] ?? {}))
     if (!isUnchanged) candidate = render(subset)
     conflicting = currentConflicting
     const others = translated.entries().flatMap(([key, { parsed }]) => (key === keyOf(ingress) ? [] : parsed.ingress))
+    // One Ingress's snippet may use an nginx variable that another defines. `withVariablesOf` first tests `subset`. If
+    // that fails on an unknown variable, it tests again with one of `others` that defines the variable.
     return withVariablesOf(others, (ingresses) => test(ingresses === subset ? candidate : render(ingresses)))(subset)
   }
 }

@@ -1,5 +1,8 @@
-// Renders the `server` block of one host: its listeners, TLS settings, snippets and locations. Called by http.ts and by
-// dynamic routing.
+// Renders the `server` block of one host: its listeners, TLS settings, snippets and locations. The *catch-all server*
+// is nginx's default server, which takes the requests for unknown hosts.
+//
+// The `render` parameter has the translated cluster (`model`), the file paths and the caches. `model.settings` are the
+// keys of the controller's ConfigMap, and `model.options` are its flags.
 // Source: ingress-nginx 1.15 template SERVER.
 
 import {
@@ -23,7 +26,10 @@ import { type RenderedServer, type RenderModel, renderOwnBodyLimit, unique } fro
 import { renderRedirectContext, renderTlsContext } from './tls-context.ts'
 import { wildcardPattern } from './variables.ts'
 
-/** Renders one server of the model. The result is cached in `render` until the options or settings change. */
+/**
+ * Returns the `server` block of one host, and the directives that its locations need in the `http` block. The result is
+ * cached in `render` until the options or settings change.
+ */
 export function renderServer(server: Server, render: RenderModel): RenderedServer {
   const cached = render.servers.get(server)
   if (cached !== undefined) return cached
@@ -45,6 +51,7 @@ function renderServerUncached(server: Server, render: RenderModel): RenderedServ
     ...(isDenied ? [directive('return', 403)] : renderClientAuth(server.clientAuth, render)),
     ...(server.proxyTls === undefined || isDenied ? [] : renderServerProxyTls(server.proxyTls, render.filePath)),
     ...(server.snippet === undefined ? [] : [snippetNode(server.snippet)]),
+    // What the locations need at server level, such as error page locations. Several may need the same node.
     ...unique([...locations.flatMap((rendered) => rendered.server), ...globalErrorPages(render)]),
     ...locations.map((rendered) => rendered.location),
     ...(server.host === catchAllHost ? renderBuiltInLocations(render) : []),
@@ -67,8 +74,9 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
     [
       directive('server_name', literal(from)),
       ...renderListeners(model, from),
-      // The TLS context: this server's certificate, if the default server's is not enough.
+      // The certificate directives, unless this server can use the TLS setup of the catch-all server.
       ...renderRedirectContext(from, render),
+      // This server has no error page locations, so it must not inherit the global `error_page` directives.
       ...withoutErrorPages(model.settings),
       ...renderBlockedClients(render),
       directive('return', model.settings['http-redirect-code'], target),
@@ -77,6 +85,7 @@ export function renderWwwRedirect({ from, to }: WwwRedirect, render: RenderModel
 }
 
 function serverNames({ host, aliases }: Server): Argument[] {
+  // An Ingress wildcard matches exactly one label, while nginx's `*.` matches several, so it becomes a regex.
   const name = host.startsWith('*.') ? wildcardPattern(host) : literal(host)
   return [name, ...aliases.map((alias) => (alias.startsWith('~') ? regex(alias) : literal(alias)))]
 }

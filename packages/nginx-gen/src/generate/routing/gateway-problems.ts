@@ -40,8 +40,8 @@ import { solverPaths } from './solver-paths.ts'
 import { conflictOf } from './target-features.ts'
 
 /**
- * Returns the failed conditions of the model's Gateway API objects. If the controller's ConfigMap or flags prevent
- * Gateways from being served, each Gateway also gets `Programmed: False`.
+ * Returns the failed conditions of the Gateway API objects in `model`, the translated cluster. If the controller's
+ * ConfigMap or flags prevent Gateways from being served, each Gateway also gets `Programmed: False`.
  */
 export function gatewayFaults(model: Model): readonly ObjectFault[] {
   if (model.gateway === undefined) return []
@@ -84,7 +84,11 @@ export function gatewayProblem(condition: ObjectFault, options?: GatewayOptions)
   }
 }
 
-/** Describes the consequence of a condition. The text follows the condition's message in the problem. */
+/**
+ * Describes the consequence of a condition. The text is shown after the condition's message, and its pronouns refer to
+ * what that message names: a hostname for `shadowedCondition`, the gRPC calls that an HTTPRoute takes from a GRPCRoute
+ * for `lostTieCondition`, and TLS options for `ignoredOptionsCondition`.
+ */
 function effectOf({ object, type, path = '', reason }: ObjectFault): string {
   if (type === shadowedCondition) return 'the route gets no requests for it until the Ingress is removed'
   if (type === lostTieCondition) return 'the rule does not get them'
@@ -101,6 +105,7 @@ function effectOf({ object, type, path = '', reason }: ObjectFault): string {
       ? 'it has no effect there'
       : 'requests to its targets fail'
   if (type === 'Accepted') return `the ${object.kind} is rejected`
+  // What remains are unresolved references, such as a Gateway's client certificate or a route's backend.
   return object.kind === 'Gateway' ? 'backends get no client certificate' : 'requests that need it fail'
 }
 
@@ -113,15 +118,18 @@ export interface IngressHost {
   readonly solverNamespaces: readonly string[]
 }
 
-/** Returns the host names that Ingresses serve, including exact aliases and www redirects. */
+/**
+ * Returns the host names that Ingresses take away from routes, including exact aliases and www redirects. A host whose
+ * Ingresses only answer ACME challenges is normally omitted, because routes may serve its other paths.
+ */
 export const ingressHosts: (model: Model) => ReadonlyMap<string, IngressHost> = oncePerObject((model: Model) => {
   const { servers, wwwRedirects } = model
   let routing: Routing | undefined
   const isUnavailableToRoutes = (server: Server): boolean => {
     const hasOnlyChallengePaths = solverPaths(server) !== undefined
     if (!hasOnlyChallengePaths || whyNoGateways(model) !== undefined) return true
-    // Routes may have the other paths of a host that only answers ACME challenges. The exception is a host that needs
-    // its own server block, because that block takes all paths of the host. `routing` is created on first use.
+    // Such a host is still unavailable if it needs its own nginx `server` block, which takes all paths of the host.
+    // `inspectServer` gives the reason for that need, if there is one.
     routing ??= routingOf(model, defaultConfigPaths, undefined)
     const whyServerBlock = routing.inspectServer(server).reason
     return whyServerBlock !== undefined
@@ -158,7 +166,7 @@ export function hasIngressHost(model: Model, host: string): boolean {
 }
 
 /**
- * Adds a `HostnameConflict` condition to a route if an Ingress serves one of its hostnames on the same address.
+ * Adds a condition with the reason `HostnameConflict` to each parent on which an Ingress shadows a route's hostname.
  *
  * @param listeners - the route's listeners on the address shared with Ingresses
  * @param hasCatchAll - whether an Ingress on the default server also takes the requests of routes without a hostname
@@ -228,6 +236,9 @@ export function withShadowedHosts(
 /**
  * Sets `ResolvedRefs` to False on each parent where the access rules of one route rule, such as IP allow lists or
  * authentication, cannot be combined with each other or with the Gateway's. Such a route rule denies requests.
+ *
+ * @param listeners - the route's listeners, each with the `policy` that its Gateway applies to all its routes
+ * @param features - the settings that the ExtensionRef filters of routes define
  */
 export function withAccessConflicts(
   route: ResolvedRoute,

@@ -1,6 +1,7 @@
-// Decides whether a snippet behaves the same with dynamic routing, where all hosts share one server block and a Lua
-// router sends each request to a named location. Called by plan-hosts.ts. The checks are allow lists: a host whose
-// snippet has any other directive gets its own server block.
+// Decides whether a snippet (nginx directives from an annotation or the ConfigMap) behaves the same with dynamic
+// routing as in a server block of its own host. With dynamic routing all hosts share one server block, and a Lua router
+// sends each request to a named location. The directive patterns below are allow lists: a snippet with any other
+// directive makes the hosts that it applies to get their own server blocks. Called by plan-hosts.ts.
 
 import type { PlainNode } from '../../language/syntax/plain.ts'
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -28,6 +29,7 @@ const isLaterPhase = (name: string): boolean => laterPhases.some((pattern) => pa
 
 /** Returns the reason why a location snippet cannot run in a named location, or `undefined` if it can. */
 export function whyNoNamedLocation(text: string | undefined): string | undefined {
+  // A named location is not selected by a regex, so the path's capture groups are not set in it.
   if (text !== undefined && readsCaptures(text)) return 'reads regex capture groups'
   const unsafe = nestedDirectives(snippetDirectives(text)).find(
     ({ name }) => !isLaterPhase(name) && !rewritePhase.test(name),
@@ -48,6 +50,8 @@ export function whySnippetsNeedServerBlocks({ settings, options }: Model): strin
     const reason = whyNoNamedLocation(settings[key])
     if (reason !== undefined) return `the ${key} of the ConfigMap ${reason}`
   }
+  // Before the router runs, `$server_name` and `$subdomain` (the label that a wildcard host matches) do not describe
+  // the request's host. The http-snippet is searched too, because the server-snippet may read them through its `map`.
   const runsBeforeRouter = snippetDirectives(settings['server-snippet']).some(({ name }) => rewritePhase.test(name))
   const readsServerName = /\$\{?(?:server_name|subdomain)\b/i.test(
     settings['server-snippet'] + settings['http-snippet'],

@@ -1,6 +1,6 @@
 // Splits nginx configuration text into statements, with exactly nginx's rules for quotes, escapes and comments. Used by
-// the parser and to validate annotation values. It does not interpret directives; the caller must skip the code of Lua
-// blocks.
+// the parser and to validate annotation values. It does not interpret directives. The body of a block such as
+// `content_by_lua_block` is Lua and not nginx syntax, so the caller must skip it.
 // Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token.
 
 /**
@@ -15,7 +15,7 @@ export interface ConfigStatement {
   readonly next: number
 }
 
-/** Reads the statement that begins at or after `offset`. */
+/** Reads the statement that begins at or after `offset`. A comment between the words of a directive is skipped. */
 export function lexStatement(text: string, offset: number): ConfigStatement {
   const words: string[] = []
   let position = offset

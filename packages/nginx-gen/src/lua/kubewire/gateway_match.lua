@@ -1,8 +1,11 @@
--- Finds the Gateway listener, route match and target for a request, for route.lua. A *site* caches everything that the
--- routing table has for one socket and host. A *socket* is "http" or "https" on the address of the Ingresses, the port
--- number of a Gateway with its own address, or "acme" for routes that solve ACME challenges.
+-- Finds the Gateway listener, route match and backendRef for a request, for route.lua. It reads the routing table
+-- (routes.lua), which the controller pushes into nginx's shared memory. A `version` parameter is that table's version.
 --
--- The routing table (routes.lua) has these keys for Gateway API. `version` is always the version of that table.
+-- A *socket* says where a request arrived. It is "http" or "https" on the address that Gateways share with Ingresses,
+-- or the nginx port number of a Gateway with its own address. The pseudo-socket "acme" has the routes that solve ACME
+-- challenges. A *site* caches everything that the table has for one socket and host.
+--
+-- The table has these keys for Gateway API:
 --
 -- - `L<socket> <hostname>`: a listener
 -- - `R<socket> <listener hostname> <route hostname>`: the rules of routes
@@ -38,7 +41,7 @@ end
 local function ingress_fields(host, version)
   local entry = routes.of_host(host, version)
   local has_only_challenges = entry and entry.challenges
-  -- If the host has only challenge paths but an Ingress has its wildcard, Ingresses still get the whole host.
+  -- If a.example.com has only challenge paths but an Ingress serves *.example.com, Ingresses still get the whole host.
   if not has_only_challenges or routes.get((host:gsub("^[^.]+", "*")), version) then
     return { is_ingress = entry ~= nil }
   end
@@ -83,7 +86,7 @@ local function read_site(socket, host, version)
     local key = "R" .. socket .. " " .. site.listener .. " " .. name
     local entry = routes.get(key, version)
     if entry and not attach_parts(entry, key, version) then
-      -- A push has split or merged the entry since the version was read, so retry with the latest version.
+      -- The controller has changed the entry's parts since `version` was read, so retry with the latest version.
       local latest = routes.latest_version()
       assert(latest ~= version, "a part of the routes is missing")
       return read_site(socket, host, latest)
@@ -166,6 +169,7 @@ function _M.draw(rule)
   local total = 0
   for i = 1, #targets do
     local backend = targets[i].isSticky and backends.get(targets[i].backend)
+    -- `affinity.names` reports whether the request's cookie names this backend.
     if backend and affinity.names(backend) then
       return targets[i]
     end

@@ -1,15 +1,20 @@
--- Applies a push to the routing table atomically, for control.lua. Entries are first *staged* under "next:" keys. One
--- write to the version key activates them all, and they are then *settled* by moving them to their "host:" keys. If a
--- worker dies halfway, the next push cleans up.
+-- Updates the routing table in nginx's shared memory, so that workers see all of an update or none of it. An update
+-- from the controller is a *push*: a map `hosts` from entry names, such as host names, to their JSON text. control.lua
+-- receives it and calls `take`.
 --
--- An entry's `stamp`, stored in the dictionary's flags, is the table version from which it is active.
+-- 1. Changed entries are *staged* under "next:" keys, with "" for a removal. Each gets a *stamp*: the next version of
+--    the table, stored in the dictionary's flags. Readers ignore a staged entry until the version reaches its stamp.
+-- 2. One write to the "version" key activates them all.
+-- 3. The entries are *settled*, which moves them to their permanent "host:" keys.
+--
+-- The "staging" key is set during these steps. If a worker dies halfway, the next push finds that key and cleans up.
 
 local cjson = require("cjson.safe")
 local route_tables = require("kubewire.route_tables")
 
 local dict = ngx.shared.route_table
 
--- The key prefix of the table that the current call works on.
+-- Each loaded nginx.conf has its own table in `dict`. This is the key prefix of the one that receives pushes.
 local prefix
 
 local _M = {}
@@ -47,7 +52,7 @@ local function clean_up()
   end)
 end
 
--- Returns the active text of an entry.
+-- Returns the text of an entry, or nil. A staged value takes precedence, whatever its stamp.
 local function active_text(name)
   local text = dict:get(prefix .. "next:" .. name)
   if text then
@@ -56,7 +61,8 @@ local function active_text(name)
   return dict:get(prefix .. "host:" .. name)
 end
 
--- Stages the entries that differ, with "" for a removal. Returns their names and the first error.
+-- Stages the entries that differ, with "" for a removal. A full push also removes the entries that it omits.
+-- Returns the staged names, and an error if an entry of `hosts` could not be stored.
 local function stage(hosts, is_full_push, version)
   local staged = {}
   local function put(name, text)
@@ -89,6 +95,7 @@ end
 local function store_first_push(hosts)
   for name, text in pairs(hosts) do
     if text ~= cjson.null then
+      -- The entry never expires (0), and its stamp is the first version (1).
       local ok, err = dict:safe_set(prefix .. "host:" .. name, text, 0, 1)
       if not ok then
         return err
@@ -129,7 +136,7 @@ end
 -- Applies `body.hosts`, which maps names to text, or to null for a removal. With `body.whole`, all other entries are
 -- removed. Returns an error message, or nil.
 function _M.take(body)
-  -- Two concurrent pushes would get the same version.
+  -- Two concurrent pushes would get the same version. The lock expires after 5 seconds, in case its holder dies.
   if not dict:add("lock", true, 5) then
     return "another push is under way"
   end

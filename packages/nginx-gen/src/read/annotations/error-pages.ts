@@ -1,5 +1,6 @@
-// Renders the internal locations for `custom-http-errors`. Each fetches an error page from a backend, whose body and
-// status replace those of the error. Used by default-backend.ts and by the code that generates server blocks.
+// Renders the `error_page` directives and internal locations for `custom-http-errors`. Each location fetches an error
+// page from a backend, whose body and status replace those of the error. Used by default-backend.ts and by the code
+// that generates server blocks.
 // Source: ingress-nginx 1.15 template CUSTOM_ERRORS.
 
 import {
@@ -35,8 +36,9 @@ export function errorLocation(
     [errorLocationName(backend, code)],
     [
       directive('internal'),
+      // Keeps ModSecurity from inspecting the request a second time.
       ...withoutModsecurity(settings, options),
-      // Counts the request for the error page as a hop, so that it cannot feed a proxy loop.
+      // The backend may lead back to this nginx. Such loops are detected by a hop count, which must include this hop.
       ...luaLoopProtection('count_hop', options),
       directive('proxy_intercept_errors', 'off'),
       ...errorPageRequestHeaders.map(([name, value]) => directive('proxy_set_header', name, word(value))),
@@ -47,6 +49,7 @@ export function errorLocation(
         : []),
       directive('set', '$proxy_upstream_name', literal(backend)),
       directive('rewrite', regex('(.*)'), '/', 'break'),
+      // The Lua balancer finds the backend in `$proxy_upstream_name`. Without Lua, an `upstream` block has that name.
       directive('proxy_pass', hasLua(options) ? 'http://upstream_balancer' : 'http://$proxy_upstream_name'),
     ],
   )
@@ -63,8 +66,8 @@ export function globalErrorDirectives(settings: Settings): readonly Directive[] 
 }
 
 /**
- * Stops a server from inheriting the global `error_page` directives, which would return 500 if the server lacks the
- * error locations. It declares a page for 306, a status that nginx never generates.
+ * Stops a server that has no error locations from inheriting the global `error_page` directives, which would make it
+ * return 500. Any `error_page` of its own has that effect, so it gets one for 306, a status that nginx never generates.
  */
 export function withoutErrorPages(settings: Settings): readonly Directive[] {
   return settings['custom-http-errors'].length === 0 ? [] : [directive('error_page', 306, '/')]

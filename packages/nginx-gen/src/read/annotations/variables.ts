@@ -45,6 +45,7 @@ const prefixedVariables =
 export function unknownVariable(text: string, isDefined: (name: string) => boolean = () => false): string | undefined {
   for (const [reference, braced, plain] of text.matchAll(/\$(?:\{(\w*)\}|(\w*))/g)) {
     const name = (braced ?? plain ?? '').toLowerCase()
+    // nginx reads only one digit after `$`, so `$1abc` is the capture `$1` followed by text.
     const isCapture = braced === undefined && /^[1-9]/.test(name)
     const isBuiltIn = builtInVariables.has(name) || prefixedVariables.test(name)
     if (isCapture || isBuiltIn) continue
@@ -69,7 +70,10 @@ export function withKnownVariables(
   return undefined
 }
 
-/** Reports whether the ConfigMap or one of `ingresses` defines a variable. */
+/**
+ * Reports whether a variable is defined by a feature that the ConfigMap enables (OpenTelemetry, GeoIP2), by one of its
+ * snippets, or by one of `ingresses`.
+ */
 export function isDefinedVariable(
   name: string,
   { settings, options }: Pick<ResolveContext, 'settings' | 'options'>,
@@ -85,10 +89,12 @@ export function isDefinedVariable(
 }
 
 /**
- * Reports whether an annotation may use a variable that is not built in. If snippet annotations are enabled and the
- * risk level admits them, any Ingress could define the variable, so every valid name is accepted and `nginx -t`
- * decides. The result must not depend on other Ingresses, because the controller tests Ingresses on their own to find
- * an invalid one.
+ * Reports whether an annotation may use a variable that is not built in.
+ *
+ * Snippet annotations need both `allow-snippet-annotations` and the risk level `Critical`. With these settings, a
+ * snippet of any Ingress could define the variable, so every name that starts with a letter or `_` is accepted and
+ * `nginx -t` decides. Other Ingresses are not searched: the controller tests Ingresses on their own to find an invalid
+ * one, and the result must be the same then.
  */
 export function isUserVariable(name: string, context: ResolveContext): boolean {
   const { settings } = context
@@ -114,7 +120,8 @@ const globalVariables = oncePerObject(
 /** Reports whether the Ingress defines a variable through a wildcard host (`$subdomain`) or a named capture group. */
 function isRuleVariable(name: string, ingress: Ingress, prefix: string): boolean {
   if (name === 'subdomain') return ingress.spec?.rules?.some(({ host }) => host?.startsWith('*')) ?? false
-  // References to a named group have already been rewritten to its generated name, `capture_<hash>` (captures.ts).
+  // A named group in a path regex gets the nginx variable `capture_<hash>`, and references in annotations have already
+  // been rewritten to that name (captures.ts). `prefix` is the annotation prefix.
   return name.startsWith('capture_') && Array.from(captureNames(ingress, prefix), captureVariable).includes(name)
 }
 

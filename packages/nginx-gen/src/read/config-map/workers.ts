@@ -76,10 +76,17 @@ const sharedDict: ValueParser<SharedDict> = {
 }
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. `notSimulated` marks one that can, although `kubewire diff` cannot show the effect.
- * `numberAs(directive, default, unit, description)`, `flagAs` and `textAs` define a key that is rendered as that
- * directive, in the `http` block unless a last argument names another context.
+ * The definition of each key: its parser (`value`), its default (`fallback`) and its description (`summary`). A key
+ * with `render` becomes a directive in the nginx context `place`. These helpers build the definitions:
+ *
+ * - `plain(parser, default, description)` has no directive of its own. Other code reads the value, if it is used.
+ * - `numberAs(directive, default, unit, description)`, `flagAs` and `textAs` render that directive, in the `http` block
+ *   unless a last argument names another context.
+ * - `lenientList` and `allowList` parse a comma-separated list, and drop its invalid items.
+ *
+ * `access` says whether a key can affect which requests are allowed. `harmless` marks one that cannot. `notSimulated`
+ * marks one that can, but whose effect is not shown by `kubewire diff`, the command that compares two sets of
+ * manifests.
  */
 export const workerSettings: SettingTable<WorkerSettings> = {
   'use-http2': harmless(plain(flag, true, 'offers HTTP/2 over TLS')),

@@ -1,5 +1,6 @@
-// Defines `Model`, the result of translating a cluster's objects. It contains everything that generate/ needs to
-// produce nginx.conf and the data for Lua, and no other Kubernetes state.
+// Defines `Model`, the result of translating a cluster's Ingresses, Gateways and related objects. It contains
+// everything needed to generate nginx.conf and the data that nginx's Lua code reads at run time: the endpoints, the
+// certificates and the routing table, which serves hosts without a `server` block of their own.
 
 import type { Settings } from '../config-map/registry.ts'
 import type { Backend } from './backend.ts'
@@ -12,13 +13,18 @@ import type { ConfigFile, TlsModel } from './tls.ts'
 
 /** The result of `translateIngresses`. It is plain data, and equal input gives an equal model. */
 export interface Model {
+  /** The controller's options, such as its command-line flags. */
   readonly options: ExtendedOptions
+  /** The parsed keys of the controller's main ConfigMap. */
   readonly settings: Settings
   readonly global: GlobalFeatures
-  /** The annotation values of the built-in `/` location of the catch-all server, which has no Ingress. */
+  /**
+   * The location settings (the values that annotations control) of the default server's built-in `/` location. That
+   * location belongs to no Ingress, and takes the requests that match no rule.
+   */
   readonly defaults: FeatureValues
   /**
-   * The annotation values of an Ingress without annotations. Unlike `defaults`, they include all defaults from the
+   * The location settings of an Ingress without annotations. Unlike `defaults`, they include all defaults from the
    * ConfigMap.
    */
   readonly plain: FeatureValues
@@ -26,14 +32,17 @@ export interface Model {
   readonly wwwRedirects: readonly WwwRedirect[]
   readonly backends: readonly Backend[]
   readonly tls: TlsModel
+  /** The TCP and UDP services. */
   readonly stream: readonly StreamService[]
   readonly streamSnippets: readonly string[]
+  /** The files that nginx.conf refers to, such as CA bundles. */
   readonly files: readonly ConfigFile[]
   /** Present if Gateway API support is enabled and its resource kinds exist. */
   readonly gateway?: GatewayModel
   /**
-   * Set only in a model that covers part of a cluster. It lists the host names outside that part which its wildcard or
-   * regex server blocks could also match.
+   * Set only if `servers` omits hosts that are served from the routing table. It lists those that a wildcard or regex
+   * `server` block would otherwise capture, such as `a.example.com` when there is a block for `*.example.com`. They
+   * must be added to the `server_name` of the block that reads the routing table.
    */
   readonly tableNames?: readonly TableName[]
 }
@@ -53,8 +62,8 @@ export interface GlobalFeatures {
   /** The name of the file in `Model.files` that contains the DH parameters of `ssl-dh-param`. */
   readonly dhParamFile: string | undefined
   /**
-   * The name of the file in `Model.files` that contains the session ticket key. It is base64 text, which the daemon
-   * decodes.
+   * The name of the file in `Model.files` that contains the session ticket key. It is base64 text, which is decoded
+   * before nginx reads it.
    */
   readonly ticketKeyFile: string | undefined
 }

@@ -3,7 +3,8 @@
 //
 // A "socket" here is the name of a port that listeners can share:
 //
-// - `http` or `https` for a Gateway that shares the address and nginx ports of the Ingresses.
+// - `http` or `https` for a Gateway on the "address of the Ingresses". Such a Gateway is reached through the
+//   controller's own Service, on the nginx ports that also serve Ingresses.
 // - A name such as `shop/edge:443` for a Gateway with its own Service. nginx listens for it on a `localPort` from 20000
 //   up, which the controller records in a ConfigMap.
 //
@@ -65,8 +66,8 @@ export function listenerSocket(
 }
 
 /**
- * Returns the socket that the clients of a rejected listener would reach. On the address of the Ingresses only the port
- * counts, because the protocol may be what is wrong.
+ * Returns the socket that the clients of a rejected listener would reach, or `undefined` if they reach none. On the
+ * address of the Ingresses only the port counts, because the listener may have been rejected for its protocol.
  */
 export function reachedSocket(
   { httpPort, httpsPort }: ControllerOptions,
@@ -118,8 +119,9 @@ export function recordedPorts(configMap: ConfigMap | undefined): ReadonlyMap<str
 }
 
 /**
- * Adds what a port needs to the model. The methods return the certificate, the name of the file, or the policy.
- * `pairFile` puts a certificate and its key into one file.
+ * Adds the certificates and files that a port needs to the model. `caFile` and `pairFile` return the name of the added
+ * file, which for `pairFile` contains a certificate and its key. `policy` returns the settings that the Gateway's
+ * `parametersRef` applies to all its routes.
  */
 export interface PortResources {
   certificate(secret: Secret): Certificate
@@ -144,6 +146,7 @@ export function assignedSockets(
   snapshot: ClusterSnapshot,
   options: GatewayOptions,
 ): readonly AssignedSocket[] {
+  // `serviceType` is `--gateway-service-type`. Without it no Gateway gets its own Service, so no ports are recorded.
   const recorded = recordedPorts(options.serviceType === undefined ? undefined : portsConfigMapOf(snapshot, options))
   let nextOfflinePort: number = gatewayPortRange.first
   const assigned: AssignedSocket[] = []
@@ -162,7 +165,7 @@ export function assignedSockets(
   return assigned
 }
 
-/** Only offline tools set `assumedClasses`. */
+/** Only offline tools set `assumedClasses`, further GatewayClasses to treat as this controller's. */
 function isOffline({ assumedClasses }: GatewayOptions): boolean {
   return assumedClasses !== undefined
 }
@@ -205,7 +208,8 @@ export function gatewayPorts(
 }
 
 /**
- * Reports whether an offline tool may assume that a Gateway shares the address of the Ingresses. That is so if the
+ * Offline tools give every Gateway its own port by default. Reports whether this Gateway could share the address of the
+ * Ingresses in a real cluster, in which case it treats forwarded headers as Ingresses do. That is assumed if the
  * options say nothing about sharing, and nothing in the Gateway needs its own Service.
  */
 function isAssumedShared(
