@@ -18,10 +18,11 @@ export interface AssertionResults {
 export function checkHeaders(spec: RequestSpec, trace: Trace, findings: AssertionResults): void {
   const { expect = {} } = spec
   const { outcome, responseHeaders } = trace
-  // `unknownVariables` are the nginx variables whose values the simulator does not know. Any of them may have changed a
-  // header, except the request ID and the backend's own HSTS header.
+  // `unknownVariables` are the nginx variables whose values the simulator does not know. Any of them may have changed
+  // any header. The request ID and the backend's Strict-Transport-Security header do not count as such variables.
   const dependsOnRuntime = trace.unknownVariables.some((name) => !/^(?:request_id|upstream_http_strict_.*)$/.test(name))
-  // If `wanted` is `undefined`, the header must be absent. `isKnown` says whether the simulator can be sure of `found`.
+  // `wanted` is literal text or a `/regex/`, or `undefined` if the header must be absent. `isKnown` says whether the
+  // simulator can be sure of `found`.
   const compare = (label: string, wanted: string | undefined, found: string | undefined, isKnown: boolean): void => {
     const isAsExpected = wanted === undefined ? found === undefined : fits(wanted, found)
     if (isAsExpected) return
@@ -29,11 +30,13 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
     else findings.failures.push(`${label}: expected ${wanted ?? 'none'}, found ${found ?? 'none'}`)
   }
   for (const [name, wanted] of headerPairs({ ...expect.headers, ...expect.responseHeaders }, expect.absentHeaders)) {
+    // If nginx responds itself (`answer`), the trace has the redirect's URL in its outcome.
     const found = name === 'location' && outcome.kind === 'answer' ? outcome.location : responseHeaders[name]
     // A missing header is not a failure: the backend and nginx add headers that the configuration does not mention.
     compare(`response header ${name}`, wanted, found, found !== undefined)
   }
   if (outcome.kind !== 'proxy') return
+  // The backend receives the client's headers, overridden by those that the configuration sets.
   const upstreamHeaders = new Map(headerPairs({ ...spec.headers, ...outcome.headers }))
   for (const [name, wanted] of headerPairs(expect.upstream?.headers, expect.upstream?.absentHeaders)) {
     compare(
@@ -47,7 +50,7 @@ export function checkHeaders(spec: RequestSpec, trace: Trace, findings: Assertio
   }
 }
 
-/** Returns pairs of lower-case header name and expected value, with `undefined` for headers that must be absent. */
+/** Returns pairs of lower-case header name and value. The value is `undefined` for the names in `absent`. */
 function headerPairs(
   present: { readonly [name: string]: string } = {},
   absent: readonly string[] = [],

@@ -19,8 +19,8 @@ import { catchAllHost, type Server } from '../read/model/server.ts'
 type StateWithProblems = NginxState & { readonly problems: readonly Problem[] }
 
 /**
- * Returns a snapshot with only these Ingresses and the Services and EndpointSlices that they use. Other kinds are
- * unchanged.
+ * Returns a snapshot with only these Ingresses, their Services, and the EndpointSlices of Services with those names in
+ * any namespace. Other kinds are unchanged.
  */
 export function snapshotOfIngresses(snapshot: ClusterSnapshot, ingresses: readonly Ingress[]): ClusterSnapshot {
   const services = ingresses.flatMap((ingress) =>
@@ -44,7 +44,8 @@ function serviceNames({ spec }: Ingress): readonly string[] {
 }
 
 /**
- * Returns the data to push so that a running nginx also serves `added`, which is a rendering of only the new Ingresses.
+ * Returns the entries to add to the shared memory of a running nginx so that it also serves `added`, which is a
+ * rendering of only the new Ingresses.
  *
  * @returns `undefined` if a full rendering or a reload is needed
  *
@@ -52,12 +53,13 @@ function serviceNames({ spec }: Ingress): readonly string[] {
  */
 export function planAddition(running: StateWithProblems, added: StateWithProblems): DataChange | undefined {
   const { model, data } = added
-  // A canary without a main Ingress might belong to one of the new Ingresses.
+  // `NGX_CANARY` reports a canary Ingress that is not attached to a main Ingress. It might belong to a new Ingress.
   if (running.problems.some(({ code }) => code === 'NGX_CANARY')) return undefined
   if (added.problems.some(({ object }) => object.kind === 'Ingress')) return undefined
   // The running nginx.conf must already have every settings class (shared named location) that the new routes use.
   // `rendered` lists the classes that it has.
   if (added.classes.some((name) => !running.rendered.includes(name))) return undefined
+  // This fast path does not handle www redirects, stream snippets or ExternalName Services.
   if (model.wwwRedirects.length + model.streamSnippets.length + externalNames(model).length > 0) return undefined
   // Each new host must be `routed`: served from the routing table, without a `server` block.
   if (!model.servers.every((server) => added.routed.has(server.host) && isNewHost(server, running))) return undefined
@@ -74,13 +76,18 @@ export function planAddition(running: StateWithProblems, added: StateWithProblem
 
 /** Reports whether a host can be added without affecting a host that nginx already serves. */
 function isNewHost({ host, aliases, passthrough, locations }: Server, { model, data }: NginxState): boolean {
+  // The catch-all server already exists, so it is acceptable only if the new Ingresses add no location to it.
   if (host === catchAllHost) return locations.every(({ route }) => route.ingress === undefined)
   if (aliases.length > 0 || passthrough !== undefined) return false
   if (Object.hasOwn(data.routes, host) || Object.hasOwn(data.servers, host)) return false
   return !model.servers.some((server) => server.host === host)
 }
 
-/** Reports whether a backend is new, or identical to the running backend of the same name. */
+/**
+ * Reports whether a backend is the default backend, is new, or is identical to the running backend of the same name.
+ * `backendLabel` removes the suffix that distinguishes Services with the same `namespace-service-port`, so a backend
+ * whose name collides with a running one does not count as new.
+ */
 function isCompatible({ name, service }: Backend, running: NginxState, data: DynamicData): boolean {
   if (name === defaultBackendName || !Object.hasOwn(running.data.backends, backendLabel(name))) return true
   const known = running.model.backends.find((one) => one.name === name)

@@ -1,5 +1,6 @@
-// Classifies a simulation's trace as one outcome, such as proxied, redirected or denied. `explain`, `diff`, the test
-// matchers, scenarios and the web UI all use this result, so they cannot interpret a trace differently.
+// Classifies a trace, the steps that nginx would take for a simulated request, as one outcome such as proxied,
+// redirected or denied. The commands `kubewire explain` and `kubewire diff`, the test helpers and the web UI all use
+// this result, so they cannot interpret a trace differently.
 //
 // A trace's own `outcome` is coarser: `proxy`, `answer` (nginx responds itself), `refused` (the connection fails) or
 // `other`. The tags on its steps (`fact`) say why. `by` in the result names what decided the request.
@@ -19,7 +20,10 @@ import type { Trace, TraceStep } from './trace.ts'
 export type DecisionOutcome =
   | { readonly kind: 'proxied'; readonly isPassthrough: boolean }
   | { readonly kind: 'redirected'; readonly url: string }
-  /** `directive` covers any other response from nginx itself, such as the `return` of a snippet. */
+  /**
+   * `listener`: the connection fails. `no-rule`: no rule matches, which gives 404. `address`: the client's address is
+   * not allowed. `directive`: any other response from nginx itself, such as the `return` of a snippet.
+   */
   | { readonly kind: 'denied'; readonly by: 'listener' | 'no-rule' | 'address' | 'directive' }
   /** The request is denied because a setting cannot be applied. `problems` is empty if the caller passed none. */
   | { readonly kind: 'denied'; readonly by: 'problem'; readonly problems: readonly Problem[] }
@@ -63,8 +67,8 @@ export function decideRequest(
   const { outcome, variables } = trace
   const isPassthrough = hasTag(trace, 'passthrough')
   const server = trace.isGateway ? undefined : serverFor(model, hostName(request.host))
-  // A connection that is passed through reaches no location, so no variables are set. It goes to the backend of `/`,
-  // and never to a canary.
+  // With SSL passthrough, a connection reaches no location, so no variables are set. It goes to the backend of `/`, and
+  // never to a canary.
   const location = isPassthrough
     ? server?.locations.find(({ route }) => route.rulePath === '/')
     : locationIn(server, trace)
@@ -108,6 +112,7 @@ function outcomeOf(
   const clientAuth = server?.clientAuth
   if (outcome.kind === 'refused') return { kind: 'denied', by: 'listener' }
   if (hasTag(trace, 'passthrough')) return { kind: 'proxied', isPassthrough: true }
+  // `denied`, here and on a location, marks settings that cannot be applied, so that requests are denied instead.
   if (clientAuth?.kind === 'denied') return deniedBy(problems, server?.locations ?? [])
   if (hasTag(trace, 'unknown-regex')) return { kind: 'unknown', by: 'regex' }
   // A denied location may still redirect, for example to HTTPS, before it would answer 503.
@@ -145,6 +150,7 @@ function deniedBy(problems: readonly Problem[], locations: readonly Location[]):
   }
 }
 
+/** The lookup tables of `serverFor`, cached per model. `patterns` serves aliases with wildcards or regexes. */
 const serverIndex = oncePerObject(({ servers, wwwRedirects }: Model) => ({
   byName: new Map(servers.flatMap((server) => [server.host, ...server.aliases].map((name) => [name, server]))),
   patterns: servers.flatMap((server) => server.aliases.flatMap(aliasPatterns).map((pattern) => ({ pattern, server }))),
@@ -163,7 +169,10 @@ export function serverFor(model: Model, host: string): Server | undefined {
   )
 }
 
-/** Finds the model's location by the variables that the request set: its Ingress and path. */
+/**
+ * Finds the model's location by the nginx variables that name the request's Ingress and path. If no path matches, it
+ * returns the first location of that Ingress.
+ */
 function locationIn(server: Server | undefined, { variables }: Trace): Location | undefined {
   const ofIngress = server?.locations.filter(
     ({ route: { ingress } }) =>

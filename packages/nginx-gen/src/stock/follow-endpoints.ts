@@ -1,5 +1,6 @@
-// The fast path of `generateNginx` for the most frequent change, in which only EndpointSlices differ from the previous
-// call. As in the daemon, the backends get their new endpoints and no Ingress is translated again.
+// A fast path of `generateNginx`, which turns Ingresses into an nginx configuration. It handles the most frequent
+// change, in which only EndpointSlices differ from the previous call. The backends in the model (the translated
+// Ingresses) get their new endpoints, and no Ingress is translated again.
 
 import { type ClusterSnapshot, objectKey, serviceNameLabel } from '@kubewire/kube-model'
 import { changedObjects } from '@kubewire/kube-model/internal/input'
@@ -16,6 +17,7 @@ import { indexSlices } from '../read/translate/endpoints.ts'
 export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot: ClusterSnapshot): Model | undefined {
   const { options } = model
   const { gone, added } = changedObjects(before.endpointSlices, snapshot.endpointSlices)
+  // The `namespace/name` of each Service whose EndpointSlices changed.
   const changed = new Set<string>(
     [...gone, ...added].map(({ metadata }) =>
       objectKey(metadata?.namespace, metadata?.labels?.[serviceNameLabel] ?? ''),
@@ -34,15 +36,18 @@ export function followEndpoints(model: Model, before: ClusterSnapshot, snapshot:
     const updated = withEndpoints(old, { snapshot, options }, slicesOf)
     const hadEndpoints = old.endpoints.length > 0
     const hasEndpoints = updated.endpoints.length > 0
+    // Gaining the first endpoint or losing the last may switch a path from or to its `default-backend` Service.
     if (defaultBackendServices.size > 0 && hadEndpoints !== hasEndpoints) return undefined
-    // If a backend's first endpoint is its Service's cluster IP, `withEndpoints` assumes the `service-upstream`
-    // annotation and leaves the backend unchanged. That is wrong if the address came from an EndpointSlice instead.
+    // With the `service-upstream` annotation, a backend's only endpoint is its Service's cluster IP. So `withEndpoints`
+    // returns a backend unchanged if its first endpoint is that IP. But if an EndpointSlice listed the address, the
+    // annotation may be absent, and only a full translation can tell.
     if (updated === old && listsAddress(before, old.endpoints[0]?.address ?? '')) return undefined
     backends[at] = updated
   }
   return { ...model, backends }
 }
 
+/** Returns the `namespace/name` of each Service that a `default-backend` annotation refers to. */
 function defaultBackendServicesIn({ servers }: Model): ReadonlySet<string> {
   const keys = new Set<string>()
   for (const { locations } of servers)

@@ -19,6 +19,7 @@ export const simulatedOptions: Partial<ControllerOptions> = {
   watchWithoutClass: true,
   configMap: 'shop/settings',
   hostOwnersConfigMap: 'shop/host-owners',
+  // Timeouts, source ranges and similar settings go into the Lua routing table instead of nginx.conf.
   routeData: true,
   sslPassthrough: true,
   gateway: { controllerName: 'kubewire/ingress-ts', shared: ['*'] },
@@ -62,6 +63,7 @@ export class SimulatedCluster {
   ) {
     for (const object of objects) this.#objects.set(`${object.kind} ${keyOf(object)}`, object)
     const options = { ...simulatedOptions, ...flags }
+    // `routes: 'data'` puts hosts into the Lua routing table, instead of giving each a server block.
     this.#options = { options, paths: {}, routes: 'data', filesDir: '/files', fallbackCertificate: 'PEM', ...overrides }
     this.pipeline = this.newPipeline()
   }
@@ -108,6 +110,7 @@ export class SimulatedCluster {
 
   /** Creates the pipeline of a newly started controller. */
   newPipeline(): Pipeline {
+    // `name` may be that of any collection. The cast to one of them only satisfies the type checker.
     const currentCollection = (name: string): ObjectCollection<KubeObject> => this.snapshot()[name as 'ingresses']
     // Like an informer's store, each collection always shows the current objects.
     const live = (name: string): ObjectCollection<KubeObject> => ({
@@ -132,8 +135,8 @@ export class SimulatedCluster {
 
   #changed(objects: readonly KubeObject[]): this {
     this.#snapshot = undefined
-    // For a kind without a collection, the change is `kinds`, which tells the pipeline that a new kind is being
-    // watched.
+    // A kind that is not in `collections` is reported as `kinds`, which tells the pipeline that a new kind is being
+    // watched. An EndpointSlice is reported under the key of its Service.
     for (const object of objects)
       this.note({
         kind: collections[object.kind ?? ''] ?? 'kinds',

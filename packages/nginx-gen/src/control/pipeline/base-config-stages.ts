@@ -5,9 +5,9 @@
 // location that all paths with equal settings share. A change to the base configuration needs a reload.
 //
 // Most hosts and routes are not in nginx.conf. They are in the *routing table*, which Lua reads from shared memory.
-// `form` says how much Lua holds, and so whether there is such a table (see read/flags/form.ts). A `Model` is the
-// translated cluster that is rendered: its servers, backends and Gateways. An `extension` is the user's `--extension`
-// module, whose `transform` may edit the tree of nginx.conf.
+// The setting `form` says what is moved from nginx.conf into Lua: nothing (`without-lua`), endpoints and certificates,
+// or also the routing table. A `Model` is the translated cluster that is rendered: its servers, backends and Gateways.
+// An `extension` is the user's `--extension` module, whose `transform` may edit the tree of nginx.conf.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ConfigPaths, defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -35,7 +35,7 @@ import { addStreamStage, type WantedStreams } from './stream-stage.ts'
 
 /** The base configuration that nginx should run, and the model that it was rendered from. */
 export interface WantedBaseConfig {
-  /** Identifies the base configuration: its hash, or the whole text of nginx.conf if there is no routing table. */
+  /** Identifies the base configuration: its hash, or the whole text of nginx.conf if it uses no settings class. */
   readonly id: string
   /** Prints the complete nginx.conf, with these settings classes added. */
   readonly textWith: (classes: readonly SettingsClass[]) => string
@@ -58,7 +58,7 @@ export interface BaseConfigStages {
   model(): Model
 }
 
-/** Adds the stages `flag-services`, `backends`, `base-config` and `stream-nginx` to the graph. */
+/** Adds the stages that compute the backends, render nginx.conf, and configure the separate nginx for TCP and UDP. */
 export function addBaseConfigStages(
   parts: StageParts,
   { ingress, gateway: gatewayStages }: { readonly ingress: IngressStages; readonly gateway: GatewayStages },
@@ -95,8 +95,8 @@ export function addBaseConfigStages(
     options.streamNginx !== undefined && settings().extension?.transform === undefined
   const withAllRoutes = (gatewayModel: GatewayModel | undefined): GatewayModel | undefined =>
     gatewayModel && gatewayStages.complete(gatewayModel, gatewayStages.routes.values(), /* isSorted */ true)
-  // If TLS passthrough needs the njs script, adds it to the files of the HTTP nginx and returns the paths with which
-  // nginx.conf refers to it.
+  // TLS passthrough needs an njs (nginx JavaScript) script to reach headless Services and to record its connections.
+  // If the model does either, this adds the script to the output files and returns its paths for nginx.conf.
   const putScript = (model: Model): Pick<ConfigPaths, 'streamScript'> => {
     const { script, directory } = options.streamNginx ?? {}
     if (script === undefined) return {}
@@ -165,11 +165,12 @@ export function addBaseConfigStages(
     outputs.files.put(certificate.name, certificate)
     baseConfigs.put('', render(model, paths))
   })
+  // The model for the separate TCP/UDP nginx. It has no ports if they stay in the main nginx.conf.
   const streamNginxModel = (): Model => {
     const { model } = baseConfigs.get('') as WantedBaseConfig
     return usesStreamNginx() ? withStreams(model) : withoutStreams(model)
   }
-  // The committed value is the one that nginx has loaded.
+  // Besides its latest value, a table keeps a committed one: here, the configuration that nginx has loaded.
   const runningModel = (): Model | undefined => baseConfigs.committed('')?.model
   const streamStage = addStreamStage(parts, streamNginxModel, runningModel, options)
   return {

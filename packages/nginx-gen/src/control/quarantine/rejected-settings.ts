@@ -1,6 +1,8 @@
 // Handles values of the main ConfigMap that do not parse or that nginx has rejected. An ordinary key falls back to its
-// default. A *protective* key, one that restricts access, keeps its last good value, or else requests are denied. The
-// pipeline and the search for rejected settings use these functions.
+// default. A *protective* key, one that restricts access, keeps its last good value, or else requests are denied.
+//
+// The file also has helpers for finding the key that nginx rejects, by testing configurations with some of the keys,
+// and for deciding whether that key may be dropped. `reference` is always the `namespace/name` of the main ConfigMap.
 
 import {
   type ClusterSnapshot,
@@ -56,8 +58,8 @@ export function withoutLeftOut(
 }
 
 /**
- * Replaces each protective value that does not parse with its last good value, and returns a problem for each
- * replacement.
+ * Replaces each protective value that does not parse with its last good value from `good`, and returns a problem for
+ * each replacement. The value stays if `good` has none that parses, or if it is already the marker `rejectedValue`.
  */
 export function withLastGoodSettings(
   snapshot: ClusterSnapshot,
@@ -112,8 +114,9 @@ export function isExpendableSetting(key: string): boolean {
 }
 
 /**
- * Sorts the keys so that each comes after those that it may depend on. Keys with the value `true` come first, then the
- * `definers`, which can define something for other keys, and then the rest.
+ * Sorts the keys so that each can be tested together with the keys before it. Keys with the value `true` come first,
+ * because they may enable a feature. Next come the `definers`, on which other keys may depend: `http-snippet` can
+ * define a variable that a log format uses. The rest follow by name.
  */
 export function keysByDependency(data: SettingTexts): readonly string[] {
   const definers = [
@@ -162,8 +165,8 @@ function mapSettings(
 }
 
 /**
- * Returns a minimal Ingress that is always valid, with the class and namespace of the given one. It is used to test
- * settings that appear only in an Ingress's location.
+ * Returns a minimal valid Ingress with the class and namespace of the given one. A test of the settings includes it,
+ * because some settings, such as global authentication, are rendered only in the location of an Ingress.
  */
 export function minimalIngress({ metadata, spec }: Ingress): Ingress {
   const annotations = Object.entries(metadata?.annotations ?? {}).filter(

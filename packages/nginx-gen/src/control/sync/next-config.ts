@@ -1,6 +1,7 @@
-// Holds the nginx.conf that the synchronizer is testing and loading, with its files and shared-memory data. The
-// pipeline keeps changing during a reload, so this keeps a copy of the data that matches the text, and adds whatever is
-// pushed to the running workers in the meantime.
+// Holds the nginx.conf that the controller is testing and loading, with its files and shared-memory data (endpoints,
+// certificates and routes). The `Pipeline`, which computes all of these from the cluster, keeps changing during a
+// reload. So `NextConfig` copies the data that matches its nginx.conf, and `amend` adds the changes that the controller
+// pushes to the running workers in the meantime.
 
 import type { SettingsClass } from '../../generate/routing/settings-class.ts'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -20,7 +21,10 @@ export interface RenderedConfig {
   readonly baseConfig: WantedBaseConfig
   readonly classes: readonly SettingsClass[]
   readonly settings: PipelineSettings
-  /** The keys of the Secrets, ConfigMaps and regexes that Gateways and routes use. */
+  /**
+   * Identifies the Secrets, ConfigMaps and regexes that Gateways and routes use. If nginx rejects a later
+   * configuration, this tells which of them it has accepted before.
+   */
   readonly contents: readonly string[]
 }
 
@@ -41,11 +45,11 @@ export class NextConfig implements RenderedConfig {
   readonly text: string
   readonly files: NamedFile[]
   readonly data: { readonly [K in keyof DynamicData]: Record<string, string> }
-  /** The routes that were pushed after rendering. The new workers may have missed them. */
+  /** The routes that were pushed after rendering, with `null` for a removal. The new workers may have missed them. */
   readonly laterRoutes: Record<string, string | null> = {}
   /**
-   * The changes to the tables `servers` and `attachments` that take effect with this configuration, oldest first. They
-   * may change which clients have access.
+   * The changes to Ingress hosts and Gateway API routes that take effect with this configuration, oldest first. They
+   * are tracked because a path that gains an access check is denied until nginx applies that check.
    */
   readonly access: AccessUpdate[]
 

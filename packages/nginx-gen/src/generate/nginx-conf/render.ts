@@ -51,7 +51,7 @@ export function createRenderer(): Renderer {
         model,
         { ...defaultConfigPaths, ...definedOptions(paths) },
         previous,
-        // Whether the directives that locations have by default may be written once, in the `http` block.
+        // "Hoisting" writes the default directives of locations once, in the `http` block, instead of in each.
         mayHoist(model),
       )
       previous = render
@@ -61,19 +61,22 @@ export function createRenderer(): Renderer {
 }
 
 /**
- * Renders the whole of nginx.conf. With dynamic routing, `router` is the server for the hosts in the routing table, and
- * `withBlocksOnly` contains only the hosts that keep a server block.
+ * Renders the whole of nginx.conf. `render` is the model together with the paths and other inputs of the rendering.
+ * With dynamic routing, `router` is the one server that serves all hosts in the routing table, and `withBlocksOnly` is
+ * `render` reduced to the hosts that keep their own server block.
  */
 export function renderTree(render: RenderModel, router?: Router, withBlocksOnly: RenderModel = render): ConfigTree {
-  // nginx's realip module looks for the client's address twice: with the server's directives, and then with the
-  // location's. `withSecondTry` adds the latter if the ConfigMap's proxy settings need them. See real-ip.ts.
+  // Behind a proxy, nginx's realip module tries twice to find the client's address: with the directives of the server,
+  // and then with those of the location. `withSecondTry` adds the location's directives where they are needed.
   const http = withSecondTry([renderHttp(withBlocksOnly, router)], ingressAddressSource(render.model))
   return [...renderMain(render), ...http, ...renderStream(render)]
 }
 
+/** Renders everything before the `http` block: `load_module`, the other main directives and `events`. */
 function renderMain({ model, paths }: RenderModel): ConfigNode[] {
   const { settings, options } = model
-  // The `main-snippet` may already load the njs module, and nginx rejects a module that is loaded twice.
+  // `streamScript` needs the njs (nginx JavaScript) module. The ConfigMap's `main-snippet` may already load it, and
+  // nginx rejects a module that is loaded twice.
   const snippetLoadsNjs = /^[^#\n]*ngx_stream_js_module/m.test(settings['main-snippet'])
   const needsNjs = paths.streamScript !== undefined && !snippetLoadsNjs
   const modules = [

@@ -1,5 +1,6 @@
 // Renders the auth subrequest of a Gateway API ExternalAuth filter, for gateway-settings-class.ts. The filter's Service
-// and path are not in nginx.conf: lua/kubewire/gateway_auth.lua reads them from the routing table.
+// and path are not in nginx.conf, so that changing them needs no reload. Lua reads them from the routing table in
+// shared memory, and sets `$gateway_auth_host` and `$gateway_auth_target` (the URI) for each subrequest.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, directive, literal, lua, word } from '../../language/syntax/node.ts'
@@ -27,7 +28,8 @@ const hopByHop = /^(?:transfer-encoding|keep-alive|te|upgrade|expect)$/i
 
 /**
  * Renders the `auth_request` directive, its internal location and its upstream. `bufferSize` limits the size of the
- * auth response's headers.
+ * auth response's headers. The result lists the directives by context: `body` for the route's location, `server` and
+ * `http`.
  */
 export function renderAuth(
   { headers, tls }: AuthTransport,
@@ -35,6 +37,7 @@ export function renderAuth(
   render: RenderModel,
 ): Omit<RenderedSettings, 'redirects'> {
   const { settings, options } = render.model
+  // The `upstream` block through which the auth service is reached.
   const pool = renderPool('proxy', tls, render)
   const scheme = tls === undefined ? 'http' : 'https'
   const children = [
@@ -49,6 +52,7 @@ export function renderAuth(
     directive('proxy_redirect', 'off'),
     directive('proxy_cache', 'off'),
     directive('client_max_body_size', 0),
+    // `ask` sets the subrequest's backend, headers and timeout. `note_answer` stores the auth service's response.
     lua('rewrite_by_lua_block', 'kubewire.gateway.ask()'),
     lua('header_filter_by_lua_block', 'kubewire.gateway.note_answer()'),
     directive('proxy_pass_request_body', 'off'),
@@ -65,6 +69,7 @@ export function renderAuth(
     ...(tls === undefined ? [] : renderBackendTls('proxy', tls, render)),
     directive('proxy_pass', `${scheme}://${pool.name}$gateway_auth_target`),
   ]
+  // Filters with the same directives get the same location path.
   const path = `/_gateway-auth-${hashText(JSON.stringify(children))}`
   return {
     body: [directive('auth_request', path)],
@@ -80,7 +85,8 @@ export function renderAuth(
 
 /**
  * Returns the headers of the auth subrequest: the filter's `allowed` headers, the `usualAuthHeaders`, `Authorization`,
- * and `X-Ingress-Hops`, the counter that detects proxy loops. `managed` are the headers that nginx sets itself.
+ * and `X-Ingress-Hops`, the counter that detects proxy loops. `managed` are the headers that nginx sets itself, such
+ * as X-Forwarded-For. For those, the auth service gets nginx's value rather than the client's.
  */
 function headersOf(allowed: readonly string[], managed: readonly RequestHeader[]): readonly RequestHeader[] {
   const names = new Set(['authorization', 'x-ingress-hops', ...allowed.map((name) => name.toLowerCase())])

@@ -1,6 +1,7 @@
 // The types of the routing table's entries for Ingress hosts. The routing table is JSON in nginx's shared memory, and
 // takes the place of a `server` block per host. It is read by the Lua router (lua/kubewire/route.lua) and by its
-// TypeScript copy in match.ts. A number that refers to a route is a zero-based index into `routes`.
+// TypeScript copy in match.ts. A number that refers to a route is a zero-based index into `routes`. A list of
+// `TemplatePart` is a text with variables, which the router fills in for each request.
 
 import type { TemplatePart } from './template.ts'
 
@@ -18,7 +19,7 @@ export interface HostRoutes {
   readonly exact: { readonly [path: string]: number }
   /** The route of each path prefix that ends in a slash. */
   readonly prefix: { readonly [path: string]: number }
-  /** The length of the longest key of `prefix`, in bytes. */
+  /** The length of the longest key of `prefix`, in bytes. The router looks up no longer prefix of a request's path. */
   readonly longest: number
   /** The route of each path prefix that does not end in a slash, longest prefix first. */
   readonly odd: readonly (readonly [path: string, route: number])[]
@@ -75,8 +76,8 @@ export interface RouteEntry {
   /** The maximum request body size in bytes. Absent if there is no limit. */
   readonly maxBody?: number
   /**
-   * The route's path, if it ends in a slash, escaped for the Location header. With `/app/`, a request for `/app` is
-   * redirected to it.
+   * The route's path, escaped for the Location header. Set only if a request that lacks the path's trailing slash is
+   * redirected to it, as from `/app` to `/app/`.
    */
   readonly slash?: string
 }

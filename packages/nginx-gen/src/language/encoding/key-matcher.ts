@@ -11,8 +11,8 @@ export interface KeyCrypto<Key> {
 }
 
 /**
- * Creates a value for the `keyMatches` option, which checks private keys of every type. Without that option, only the
- * public key embedded in a private key is compared.
+ * Creates a value for the `keyMatches` option of `translateIngresses`, which then checks TLS private keys of every
+ * type. Without that option, the certificate is only compared with the public key embedded in the private key.
  *
  * @example
  * translateIngresses(snapshot, { keyMatches: createKeyMatcher(await import('node:crypto')) })

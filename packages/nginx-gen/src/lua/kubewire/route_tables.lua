@@ -1,5 +1,6 @@
 -- Gives each loaded nginx.conf its own routing table, under a key prefix in the shared dictionary, so that a worker
--- never reads a route whose named location it lacks.
+-- never reads a route whose named location it lacks. A routing table maps hosts and paths to the named locations of
+-- nginx.conf. Between reloads, the controller updates it by sending changes ("pushes") to nginx.
 --
 -- Tables are numbered, and table 3 has the prefix "T3:". The key "tables" has the last number that was assigned, and
 -- "current" has the number of the table that receives pushes. Until a table has been loaded from a file, that is table
@@ -14,7 +15,8 @@ local dict = ngx.shared.route_table
 
 -- How long a replaced table is kept. Old workers still route requests whose headers are arriving.
 local keep_old_seconds = 60
--- How long after a reload old workers route without comparing their table with the new one (see `successor`).
+-- How long after a reload old workers rely on their own table alone. After that, they close a connection if the new
+-- table has a different route for its request (see `successor`).
 local handover_seconds = 2
 
 -- The number of the table that belongs to this process's nginx.conf.
@@ -26,6 +28,7 @@ local function prefix_of(number)
   return number == 0 and "" or "T" .. number .. ":"
 end
 
+-- Deletes the keys of each table whose number `should_drop` accepts. `get_keys(0)` lists all keys, without a limit.
 local function drop_tables(should_drop)
   for _, key in ipairs(dict:get_keys(0)) do
     local belongs_to_table = key ~= "current" and key ~= "tables"
@@ -43,7 +46,8 @@ local function fill(file, prefix)
     local entry = cjson.decode(line)
     if entry then
       local name, text = entry[1], entry[2] ~= cjson.null and entry[2] or nil
-      -- The entry never expires (0), and its flags hold the table's first version (1).
+      -- The last arguments are the expiry (0, never) and the flags, which hold the entry's version. A new table and
+      -- its entries start at version 1.
       local ok, err = dict:safe_set(prefix .. "host:" .. name, text, 0, 1)
       if not ok then
         return nil, "the routes do not fit into route_table: " .. err
@@ -111,8 +115,8 @@ function _M.drop_old_later()
   end)
 end
 
--- Returns the prefix of the table that replaced this worker's. It returns nil for the first `handover_seconds`, so that
--- requests in flight during the reload are still routed.
+-- Returns the prefix of the current table if that has replaced this worker's, and otherwise nil. It also returns nil
+-- for the first `handover_seconds` after the replacement, so that requests in flight during a reload are still routed.
 function _M.successor()
   -- `activate` gave this key a lifetime of `keep_old_seconds`, so its TTL tells how long ago the table was replaced.
   local seconds_left = dict:ttl(in_use_key(own_number)) or 0

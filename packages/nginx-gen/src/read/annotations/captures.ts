@@ -9,8 +9,9 @@ import { namedGroups } from '../../language/syntax/snippet.ts'
 import type { ResolveContext } from '../model/annotation.ts'
 
 /**
- * Returns the lower-case names of the groups in the paths and annotations of an Ingress. Snippets are skipped, because
- * they may define any variable.
+ * Returns the lower-case names of the groups in the paths and annotations of an Ingress. `prefix` is the annotation
+ * prefix, such as `nginx.ingress.kubernetes.io`. Snippets are skipped: they may define any variable anyway, so renaming
+ * their groups would protect nothing.
  */
 export function captureNames({ spec, metadata }: Ingress, prefix: string): ReadonlySet<string> {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => (http?.paths ?? []).map(({ path }) => path ?? ''))
@@ -26,8 +27,14 @@ export function captureVariable(name: string): string {
 }
 
 /**
- * Matches a name together with the syntax before it: a group definition, back reference, subroutine call, condition or
- * variable. This is a plain text search, so a regex comment or quoting cannot hide a definition.
+ * Captures the syntax before a name, and then the name `n`, in:
+ *
+ * - a definition: `(?<n>`, `(?P<n>`, `(?'n'`
+ * - a back reference or subroutine call: `(?P=n)`, `(?P>n)`, `(?&n)`, `\k<n>`, `\g{n}`
+ * - a condition: `(?(n)`, `(?(<n>)`, `(?(R&n)`
+ * - an nginx variable: `$n`, `${n}`, or `ngx.var.n` in Lua
+ *
+ * This is a plain text search, so a regex comment or quoting cannot hide a definition.
  */
 const nameInContext = /(\(\?(?:P?<|'|P[=>]|&|\((?:R&|[<'])?)|\\[kg][<'{]|\$\{?|\bngx\.var\.)(\w+)/g
 

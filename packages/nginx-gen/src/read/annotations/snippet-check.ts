@@ -1,5 +1,6 @@
 // Checks the text of a snippet annotation for snippets.ts. A snippet must parse on its own, so that it cannot close the
-// enclosing block, and must not use directives that run code, read files or affect the whole nginx process.
+// enclosing block, and must not use the listed directives that run code, read files or affect the whole nginx process.
+// It must not proxy to a Unix socket either.
 
 import { hasKeys } from '../../language/syntax/directives.ts'
 import type { ConfigTree } from '../../language/syntax/node.ts'
@@ -22,6 +23,7 @@ export function checkSnippet(text: string, allowsUnsafe: boolean): string | unde
     : `the directive ${name} is not allowed in a snippet unless the controller runs with --allow-unsafe-snippet-directives`
 }
 
+/** Returns the first forbidden directive at any depth, as the error message names it: `root`, `proxy_pass to unix:`. */
 function forbiddenName(tree: ConfigTree): string | undefined {
   for (const node of tree) {
     if (node.kind === 'lua') return node.name
@@ -31,7 +33,8 @@ function forbiddenName(tree: ConfigTree): string | undefined {
     const isUnixSocket = target?.kind !== 'list' && /unix:/i.test(target?.text ?? '')
     if (node.name.endsWith('_pass') && isUnixSocket) return `${node.name} to unix:`
     if (node.kind !== 'block') continue
-    // The lines of a block such as `map` are keys rather than directives, so only `include` is checked there.
+    // `hasKeys` is true for a block such as `map`, whose lines start with keys: there, `root` is not a directive. nginx
+    // still honours `include` in such a block, so that is checked separately.
     const nested = hasKeys(node.name) ? undefined : forbiddenName(node.children)
     if (nested !== undefined) return nested
     if (node.children.some((child) => 'name' in child && child.name === 'include')) return 'include'

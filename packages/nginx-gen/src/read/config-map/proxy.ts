@@ -84,10 +84,18 @@ const pageCode: ValueParser<number> = {
 const onOffIgnoringCase = oneOf(['on', 'off'], { ignoreCase: true })
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). `numberAs(directive, default, unit, description)` and `textAs` also render the value as that
- * directive.
+ * The definition of each key. These helpers give its parser, default and description:
+ *
+ * - `plain(parser, default, description)` defines a key that other code reads.
+ * - `numberAs(directive, default, unit, description)` and `textAs(directive, parser, default, description)` also render
+ *   the value as that nginx directive.
+ * - `lenientList` is like `plain` for a comma-separated list, whose valid items apply even if others are invalid.
+ *
+ * A wrapper sets the key's `access` field for `kubewire diff`, which reports how a change affects who is admitted:
+ *
+ * - `harmless`: the key cannot affect access.
+ * - `simulated`: it can, and the requests that `kubewire diff` simulates show the effect.
+ * - `notSimulated`: it can, but no simulated request shows the effect.
  */
 export const proxySettings: SettingTable<ProxySettings> = {
   'http-redirect-code': harmless(plain(redirectCode, 308, 'status of redirects to https and to or from www')),

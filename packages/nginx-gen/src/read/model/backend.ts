@@ -1,6 +1,6 @@
-// The model's type for a backend: one Service port with its endpoints and load balancing settings. With Lua, all of
-// this reaches a running nginx through shared memory (generate/shared-memory/backends.ts) without a reload. So in that
-// mode, nginx.conf must not depend on anything here.
+// The types for a backend: one Service port with its endpoints and load balancing settings. They are part of `Model`,
+// the translated cluster from which nginx.conf is rendered. If nginx balances with Lua, backends reach it through
+// shared memory without a reload. So in that mode, nginx.conf must not depend on anything here.
 
 import type { ObjectRef, ServicePort } from '@kubewire/kube-model'
 
@@ -16,7 +16,9 @@ export interface BackendEndpoint {
 /** How an endpoint is chosen when session affinity does not apply. */
 export type Balancing =
   | { readonly kind: 'round-robin' }
+  /** Prefers endpoints with a low exponentially weighted moving average of the response time. */
   | { readonly kind: 'ewma' }
+  /** Hashes the `upstream-hash-by` key to an endpoint, or to a subset of `subsetSize` endpoints. */
   | { readonly kind: 'hash'; readonly key: string; readonly subsetSize: number | undefined }
 
 /**
@@ -29,6 +31,7 @@ export interface CookieAffinity {
   readonly path: string | undefined
   readonly domain: string | undefined
   readonly sameSite: string | undefined
+  /** Whether `SameSite=None` is omitted for browsers that mishandle it. */
   readonly conditionalSameSiteNone: boolean
   /** If `undefined`, the cookie is `Secure` for HTTPS requests only. */
   readonly secure: boolean | undefined
@@ -37,9 +40,9 @@ export interface CookieAffinity {
   readonly changeOnFailure: boolean
   readonly locations: { readonly [host: string]: readonly string[] }
   /**
-   * Set only for a Gateway API route, which sets the cookie on every path. An Ingress can refer to the same Service
-   * port by number, name or target port, and each gives a different backend name. This lists those names. The route
-   * accepts the cookies of all these backends, and writes the cookie of the first.
+   * Lets a Gateway API route accept the affinity cookies that Ingresses set for the same Service port. An Ingress can
+   * refer to that port by number, name or target port, and each gives a different backend name. This lists those names.
+   * The route writes the cookie of the first, on every path. Set only for a Gateway API route.
    */
   readonly ingressBackends?: readonly string[]
 }
@@ -80,7 +83,7 @@ export interface Backend {
 
 /**
  * Returns a unique name for a backend whose usual name (`label`, which is `namespace-service-port`) is also that of
- * another Service.
+ * another Service. For example, `a-b-c-80` is the label of port 80 of both `a/b-c` and `a-b/c`.
  */
 export function qualifiedBackendName(label: string, namespace: string, service: string): string {
   return `${label}~${namespace}~${service}`

@@ -1,5 +1,6 @@
-// The last step in building a server, called by model-parts.ts: it orders the locations, chooses the certificate and
-// adds the host-wide settings. If several Ingresses specify the same host-wide setting, the oldest Ingress wins.
+// The last step in translating the Ingresses of one host into a `Server`, the description of its nginx server block.
+// The input is a draft, which has collected the host's Ingresses and paths. This step orders the locations, chooses the
+// certificate and adds the host-wide settings. If several Ingresses specify the same setting, the oldest Ingress wins.
 
 import { type Problem, printRef } from '@kubewire/kube-model'
 import { catchAllHost, type Server } from '../model/server.ts'
@@ -36,6 +37,7 @@ export function finishServer(
     aliases: aliasesOf(draft, drafts),
     locations,
     usesRegex,
+    // A host without its own certificate has the ID of the default certificate, or `undefined` if it has no TLS.
     certificate: typeof certificate === 'object' ? certificate.id : certificate,
     clientAuth: hostSettings.clientAuth,
     ciphers: hostSettings.ciphers,
@@ -78,7 +80,8 @@ function ignoredAliasProblems(
 
 /**
  * Returns where SSL passthrough sends a host's connections: the cluster IP of the Service behind `/`, so that
- * kube-proxy balances them. For a Service without a cluster IP, its endpoints are used.
+ * kube-proxy balances them. Otherwise it is the first endpoint, except that a running controller uses all endpoints of
+ * a headless Service. Returns `undefined` if no Service is behind `/`.
  */
 function passthroughTarget(
   draft: ServerDraft,
@@ -94,7 +97,7 @@ function passthroughTarget(
   const hasClusterIp = address && address !== 'None'
   if (hasClusterIp && port !== undefined) return { passthrough: { address, port } }
   const { service: ref, endpoints } = backend
-  // `options.host` is set only in a running controller, and not in offline tools.
+  // `options.host` is not the Ingress host. It is set only in a running controller, and not in offline tools.
   const isOffline = options.host === undefined
   const isExternalName = service?.spec?.type === 'ExternalName'
   if (isOffline || isExternalName || port === undefined) return { passthrough: endpoints[0] }
