@@ -1,6 +1,6 @@
-// A deprecated fast path for changed Gateway API routes, kept for library users. An entry of the routing table depends
-// only on the routes of one hostname, so only those routes are rendered. The cost hardly depends on the size of the
-// cluster.
+// A deprecated fast path that applies changed Gateway API routes to nginx, kept for library users. It renders only the
+// routes of the affected hostnames, because an entry of the routing table depends only on the routes of one hostname.
+// The cost therefore hardly depends on the size of the cluster.
 //
 // The routing table is the data in nginx's shared memory from which Lua routes requests, so it changes without a
 // reload. A caller renders `snapshotOfHostnames`, passes the result to `planRouteChange`, and pushes what that returns.
@@ -37,6 +37,7 @@ export function snapshotOfHostnames(
   hostnames: ReadonlySet<string>,
   index: RouteIndex,
 ): GatewaySnapshot {
+  // `wellFormed` leaves out malformed routes.
   const routesOf = (kind: 'HTTPRoute' | 'GRPCRoute'): readonly GatewayRoute[] =>
     wellFormed(
       kind,
@@ -61,7 +62,8 @@ export function snapshotOfHostnames(
 
 /**
  * Returns the data to push so that nginx serves these hostnames as in `partial`, which is a rendering of
- * `snapshotOfHostnames`. Backends are only added; the next full sync removes the unused ones.
+ * `snapshotOfHostnames`. `running` is the full rendering that nginx serves now. Backends are only added; the unused
+ * ones stay until a full rendering is applied.
  *
  * @returns `undefined` if a reload or a full rendering is needed
  *
@@ -91,12 +93,13 @@ export function planRouteChange(
   // lists the classes that it has.
   const neededClasses = keys.flatMap((key) => classesIn(data.routes[key] ?? ''))
   if (neededClasses.some((name) => !running.rendered.includes(name))) return undefined
-  // Keys that start with `S` hold values that routes share. A large entry is also split into parts, which have their
-  // own keys.
+  // The entries refer to values that several routes share, whose keys start with `S`.
   const sharedValueKeys = Object.keys(data.routes).filter((key) => key.startsWith('S'))
+  // A large entry is split into up to `partCount` parts, numbered from 1. Parts that only `running` has are removed.
   const parts = keys
     .flatMap((key) => Array.from({ length: partCount }, (_, at) => partKey(key, at + 1)))
     .filter((key) => key in data.routes || key in running.data.routes)
+  // The backends of Service ports that nginx does not have yet.
   const added = model.backends.filter(
     ({ name, servicePort }) => servicePort !== undefined && !Object.hasOwn(running.data.backends, name),
   )

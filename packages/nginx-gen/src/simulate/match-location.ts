@@ -1,5 +1,6 @@
-// Selects the `location` for a URI as nginx does, for the simulator. An exact match wins, then the first matching
-// regex, then the longest prefix; `^~` on that prefix skips the regexes. Nested locations are searched too.
+// Selects the `location` for a URI as nginx does, to simulate a request without running nginx. An exact match wins,
+// then a redirect that adds a trailing slash, then the first matching regex, then the longest prefix; `^~` on that
+// prefix skips the regexes. Nested locations are searched too.
 // Source: nginx ngx_http_core_module location, ngx_http_core_find_location.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
@@ -10,6 +11,7 @@ export interface SelectedLocation {
   /** The location blocks from the outermost to the selected one. */
   readonly path: readonly SourceNode[]
   readonly why: string
+  /** The capture groups of the regex locations that matched, by number or name. */
   readonly captures: ReadonlyMap<string, string>
   /** Whether nginx answers 301 to add a trailing slash to the URI. */
   readonly redirectsToSlash: boolean
@@ -26,6 +28,7 @@ export function matchLocation(blockChildren: readonly SourceNode[], uri: string)
   const withSlash = locations.find((location) => redirectsWithSlash(location, uri))
   const prefix = longestPrefix(locations, uri)
   const isPrefixWholeUri = prefix?.text === uri
+  // `/app` is redirected to the location `/app/` only if there is no location `/app`.
   if (withSlash !== undefined && !isPrefixWholeUri) {
     return {
       ...selection([withSlash.node], `the URI lacks the trailing slash of ${withSlash.text}`),
@@ -99,7 +102,7 @@ function withinPrefix(prefix: ParsedLocation, nested: SelectedLocation | undefin
   return { ...nested, path: [prefix.node, ...nested.path] }
 }
 
-/** Reports whether a nested match ends the search, which any match but a plain prefix does. */
+/** Reports whether a nested match skips the regexes of the enclosing block. Here any match with a modifier does. */
 function skipsRegexes(match: SelectedLocation): boolean {
   const { modifier } = readLocation(match.path.at(-1) as SourceNode)
   return modifier !== ''

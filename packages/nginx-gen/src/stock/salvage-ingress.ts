@@ -27,8 +27,8 @@ export interface Salvaged {
 
 /**
  * Recovers what it can from an unreadable object. Returns `undefined` if the object does not look like an Ingress.
- * `source` is the object or the text of its document, and `protections` lists the access restrictions and fields that
- * were found misspelled or misplaced.
+ * `source` is the object, or the text of its document. `protections` records what was written under a wrong name or in
+ * a wrong place: access restrictions in `misplaced`, and other fields in `lostFields`.
  */
 export function salvageIngress({ source, kind: intendedKind, protections }: Unread): Salvaged | undefined {
   if (typeof source === 'string') return salvageDocument(source)
@@ -40,7 +40,8 @@ export function salvageIngress({ source, kind: intendedKind, protections }: Unre
   if (!isIngress || isOtherGroup({ ...source, kind: 'Ingress' })) return undefined
 
   const annotations = fieldOf(metadata, 'annotations') ?? {}
-  // Every value becomes text. An access rule is kept even if its value is `undefined`, so that it still counts as one.
+  // Every value becomes text. An annotation without a value is dropped, unless it is an access rule (an IP allow list
+  // or authentication), whose key alone shows that the Ingress was meant to be protected.
   const texts = entriesOf(annotations)
     .filter(([key, value]) => value !== undefined || isAccessRule(key))
     .map(([key, value]) => [key, scalarText(value ?? '') ?? jsonText(value)])
@@ -109,12 +110,16 @@ function salvagePaths(http: unknown): readonly IngressPath[] | undefined {
 function salvagePath(entry: unknown): IngressPath | undefined {
   const path = fieldOf(entry, 'path') ?? '/'
   if (!isMapping(entry) || typeof path !== 'string' || !path.startsWith('/')) return undefined
+  // A path with `//`, `%2f` or a dot segment may match no request, because nginx normalizes URIs.
   if (matchesNoRequest(path, fieldOf(entry, 'pathType'))) return undefined
   const salvaged = { path, pathType: fieldOf(entry, 'pathType') === 'Exact' ? 'Exact' : 'Prefix' } as const
   return isValidRule({ http: { paths: [salvaged] } }) ? salvaged : undefined
 }
 
-/** Recovers an Ingress from a document that is not valid YAML or has no kind. Only its hosts can be determined. */
+/**
+ * Recovers an Ingress from a document that is not valid YAML or has no kind. Only its hosts can be determined; if the
+ * text names none, the catch-all host is assumed.
+ */
 function salvageDocument(text: string): Salvaged | undefined {
   if (!/\brules"?\s*:/.test(text) || !/\b(?:Ingress|paths)\b/.test(text)) return undefined
   const hosts = hostsIn([...text.matchAll(/\bhost"?\s*:\s*([^\s,]+)/g)].map(([, value]) => value))
@@ -125,7 +130,7 @@ function salvageDocument(text: string): Salvaged | undefined {
   }
 }
 
-/** Reports whether a snippet annotation is not a string, so that its access rules cannot be found. */
+/** Reports whether a snippet annotation is not a string, in which case any access rules in it cannot be found. */
 function hasUnreadSnippet(annotations: unknown): boolean {
   return entriesOf(annotations).some(([key, value]) => key.endsWith('-snippet') && typeof (value ?? '') !== 'string')
 }

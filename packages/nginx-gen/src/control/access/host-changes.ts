@@ -28,8 +28,9 @@ import {
 } from './read-access.ts'
 
 /**
- * Returns one result for each location of `wanted`, in order: how its access checks change, or `undefined` if there is
- * no change to wait for. `running` is the server that receives the host's requests now.
+ * Returns one result for each location of `wanted`, in order: how its access checks change, or `undefined` if they do
+ * not change or nginx already denies the path. `running` is the server that receives the host's requests now, and
+ * `settings` has the running and wanted versions of the controller's main ConfigMap.
  */
 export function hostChanges(
   running: Server | undefined,
@@ -65,6 +66,7 @@ export function gainsProtection(
 ): boolean {
   const accessOf = ({ features, denied, ingress }: ParsedIngress): PathAccess => {
     const host = { clientAuth: featureOf(features, clientCertificates), snippet: featureOf(features, snippets).server }
+    // The annotations apply to all paths of the Ingress, so `/` stands for any of them.
     const access = readAccess(features, '/', settings, host)
     return denied === undefined
       ? access
@@ -87,7 +89,7 @@ function locationAccess({ features, route }: Location, server: Server, settings:
 
 /**
  * Creates a function that finds the running location for a wanted route: the one with the same path, or else the one
- * that matches the shortest URI of the new path.
+ * that serves a request for the new path now. A regex such as `/api/(.*)` is looked up by its literal start, `/api/`.
  */
 function createLocationFinder(locations: readonly Location[]): (route: Route) => Location | undefined {
   const byPath = new Map(locations.map((location) => [`${location.route.match} ${location.route.path}`, location]))

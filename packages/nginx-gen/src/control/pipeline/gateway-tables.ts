@@ -5,6 +5,9 @@
 // To "resolve" a Gateway API object is to validate it and follow its references, which also gives its status
 // conditions. A table with `isEqual` does not rerun its readers for an equal value. One with `hasJournal` also
 // remembers the values that nginx last accepted, from which statuses are written.
+//
+// A Gateway is reached either through a Service of its own, or on the "shared address": the IP address and HTTP and
+// HTTPS ports on which the controller also serves Ingresses.
 
 import { deepEqual, type ObjectRef } from '@kubewire/kube-model'
 import type { GatewayResolution, ResolvedRoute, resolutionFaults } from '@kubewire/kube-model/gateway'
@@ -30,10 +33,7 @@ export interface ServedListener extends ParentListener {
    * local port.
    */
   readonly socket: string
-  /**
-   * Whether the listener shares the address of the Ingresses (the "shared address"). Otherwise it is reached through a
-   * Service that belongs to its Gateway.
-   */
+  /** Whether the listener is on the shared address. */
   readonly isShared: boolean
   /** The file with the client certificate and key that the Gateway presents to backends. */
   readonly clientPairFile: string | undefined
@@ -43,7 +43,7 @@ export interface ServedListener extends ParentListener {
   readonly clientValidation: GatewayPort['clientValidation']
 }
 
-/** A route with the listeners that serve it and the values of its ExtensionRef filters. */
+/** A route with the listeners that serve it, and the parsed settings of its ExtensionRef filters (`features`). */
 export interface ServedRoute {
   readonly route: ResolvedRoute
   readonly listeners: readonly ServedListener[]
@@ -123,7 +123,7 @@ export function createGatewayTables(graph: Graph): GatewayTables {
   }
 }
 
-/** Publishes the errors of Gateway API objects as problems of the running cell. */
+/** Reports the errors of Gateway API objects as problems that belong to the cell that is now running. */
 export function reportErrors({ outputs, settings }: StageParts, errors: ReturnType<typeof resolutionFaults>): void {
   outputs.putProblems(errors.map((error) => gatewayProblem(error, settings().model.options.gateway)))
 }

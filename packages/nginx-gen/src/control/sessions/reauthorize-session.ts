@@ -1,9 +1,9 @@
 // Re-authorizes an open session (a WebSocket, a gRPC stream, a TCP connection) after a configuration change.
 // worker-answers.ts calls it for each session that an nginx worker reports.
 //
-// A session's *owner* is the Ingress or route that accepted it, or has since taken it over. A session may continue if
-// the rule that nginx would now choose admits its client, and either that rule leads to the same Service or a rule of
-// the owner still matches.
+// A session's *owner* is the Ingress or route that accepted it, or has since taken it over. In outline, a session
+// continues if nginx would still admit its client, and either would send it to the same Service or still has a matching
+// rule of the owner. A rule's `check()` returns why it denies the client, or `undefined` if it admits the client.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { printOrigin, type RequestSession, type Session } from '../../read/model/session.ts'
@@ -44,8 +44,8 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
     const changesOwner = ownRule === undefined && admitting.isCertain
     return changesOwner ? { heir: admitting.owner } : {}
   }
-  // No rule that leads to the same Service admits the client. If there is such a rule, its denial ends the session,
-  // unless nginx would now choose a rule of the owner that leads to another Service.
+  // Every rule in `sameServiceRules` denies the client, which ends the session. The exception is an owner that now
+  // sends the request to another Service: its new rule decides below.
   const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 
@@ -55,20 +55,22 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   const mayNeedGrant = owner.kind !== 'Ingress' && services.length > 0
   if (mayNeedGrant && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
     return { refusal: { cause: 'grant', object: services[0] } }
+  // If nginx would now choose no rule, the owner's rule decides.
   const decidingRule = chosen === deadEnd ? ownRule : chosen
   return { refusal: decidingRule.check() }
 }
 
-/** Lists the matching rules in the order of lua/kubewire/route.lua and of nginx's server name matching. */
+/** Lists the rules that match an HTTP session, in the order in which nginx and its Lua router (route.lua) try them. */
 function findRequestRules(session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   const port = String(session.port)
-  // A port that is not shared belongs to one Gateway, so Ingress rules are skipped there. The exception is a session
-  // that an Ingress owns, because a snippet can make that Ingress's server listen on any port.
+  // A shared port serves both Ingresses and Gateways. Any other belongs to one Gateway, so Ingress rules are skipped,
+  // unless an Ingress owns the session: a snippet can make that Ingress's server listen on any port.
   if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
+  // Routes on the shared ports are looked up by scheme instead of port number. `candidates` are their matching rules.
   const { candidates, isNamed } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
-  // If a listener or route names this host (`isNamed`), the routes rank above aliases and Ingresses without a host.
-  // Otherwise they rank last.
+  // Ingress rules for this host (`named`) come first. If a listener or route names the host (`isNamed`), the routes
+  // rank above Ingresses that match by `server-alias` or have no host. Otherwise they rank last.
   if (isNamed) return [...named, ...candidates, deadEnd, ...aliased, ...hostless]
   return [...named, ...aliased, ...hostless, ...candidates]
 }

@@ -1,14 +1,14 @@
 // The state machine that decides how a change reaches nginx: by a push to shared memory, or by `nginx -t` and a reload.
 // It is a pure function from a state, an event and the time to a new state and commands. synchronizer.ts executes the
-// commands, and reports their results as events.
+// commands, and reports their results as events. A *sync* is one pass from rendering the configuration to serving it.
 //
 // A push is enough if nginx already has the wanted *base configuration* (nginx.conf without its settings classes) and
 // every wanted *settings class* (a named location that paths with equal settings share).
 //
 // - Without a reload: idle → rendering → adopting → checking-regexes → pushing → idle. Unneeded phases are skipped.
 // - With a reload: rendering → checking-regexes → pushing-early → testing → reloading → pushing → idle.
-// - If nginx rejects the configuration (testing → isolating) or a regex, the cause is quarantined, and rendering starts
-//   again.
+// - If nginx rejects the configuration (testing → isolating) or a regex, the cause is quarantined (kept out of the
+//   configuration), and rendering starts again.
 // - After a failure, or at a rate limit: waiting → rendering.
 //
 // Testing, isolating and reloading can be slow in a large cluster, so changes that need no reload are pushed alongside
@@ -51,7 +51,7 @@ export interface WantedConfig {
   readonly hasNewPatterns: boolean
   /** The number of Secrets that are still being fetched. The first sync waits for them. */
   readonly unreadSecrets: number
-  /** True with `enable-serial-reloads` while workers of an earlier configuration are still running. */
+  /** True with the ConfigMap's `enable-serial-reloads` while workers of an earlier configuration still run. */
   readonly mustDelayReload: boolean
 }
 
@@ -147,8 +147,8 @@ const maxRestartDelayMs = 1000
 const firstBackoffMs = 1000
 const maxBackoffMs = 30_000
 /**
- * The maximum backoff after a failed test or reload. It is shorter than `maxBackoffMs`, because an attempt just before
- * an outage ends may itself take 30 s to fail.
+ * The maximum backoff after a failed test or reload. It is shorter than `maxBackoffMs`, because such an attempt may
+ * itself take 30 s to fail, which already delays the next one.
  */
 const maxReloadBackoffMs = 10_000
 const slowPhases: ReadonlySet<SyncPhase> = new Set(['testing', 'isolating', 'reloading'])
@@ -181,7 +181,7 @@ export function syncStep(state: NginxSyncState, event: NginxSyncEvent, context: 
   const isBlocked = slowPhases.has(phase) || (phase === 'waiting' && failures > 0)
   const needsSidePush = isBlocked && hasUnpushed
   if (!needsSidePush || sidePush !== undefined) return step
-  // Pushing only the changes requires an nginx whose configuration and data are known.
+  // A side push sends only the changes, which requires an nginx whose configuration and data are known.
   if (loaded === undefined || isForeign) return step
   return {
     state: { ...step.state, hasUnpushed: false, sidePush: {} },
@@ -248,8 +248,8 @@ function applyEvent(state: NginxSyncState, event: NginxSyncEvent, context: SyncC
 }
 
 /**
- * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown, and
- * only the settings classes in both configurations are safe to use.
+ * Describes nginx after a failed reload, which may still have taken effect. Its base configuration is then unknown (the
+ * empty ID), and only the settings classes in both the old and the new configuration are safe to use.
  */
 function configAfterFailedReload({ loaded, wanted }: NginxSyncState): LoadedConfig | undefined {
   return loaded && { baseConfigId: '', classes: new Set(wanted?.classes.filter((name) => loaded.classes.has(name))) }
@@ -305,5 +305,6 @@ function reloadWhenAllowed(state: NginxSyncState, { nowMs, reloadsPerSecond }: S
   const atMs = state.loaded === undefined ? nowMs : Math.max(state.nextReloadMs, nextPollMs)
   if (atMs <= nowMs)
     return enterPhase({ ...state, nextReloadMs: nowMs + 1000 / reloadsPerSecond }, 'testing', { kind: 'test' })
+  // If the input has changed again, the delayed configuration is out of date, so render a new one.
   return state.isDirty ? finishSync(state, nowMs) : enterPhase(state, 'waiting', { kind: 'wake', atMs })
 }

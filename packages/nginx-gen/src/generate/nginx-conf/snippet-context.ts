@@ -1,4 +1,6 @@
-// Adjusts a location so that its snippets behave as they do in the template of ingress-nginx. Called by location.ts.
+// Helps location.ts make snippets (raw nginx configuration from annotations or the ConfigMap) behave as they do in
+// ingress-nginx: resolves their conflicts with generated directives, sets the variables that they may read, and detects
+// whether they override HSTS.
 
 import { type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
 import { definedVariables, snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -26,6 +28,7 @@ const singleValued =
  * one. If a snippet sets one of the `computedVariables` or `sessionVariables`, the old value is restored after it.
  */
 export function withSnippetContext(body: readonly ConfigNode[]): readonly ConfigNode[] {
+  // A `raw` node is the text of a snippet.
   const texts = body.filter((node) => node.kind === 'raw').map(({ text }) => text)
   if (texts.length === 0) return body
   const names = new Set(texts.flatMap(snippetDirectives).map(({ name }) => name))
@@ -43,8 +46,9 @@ export function withSnippetContext(body: readonly ConfigNode[]): readonly Config
 }
 
 /**
- * Reports whether a generated directive must be dropped if a snippet has one of the same name. The `proxy_redirect` and
- * cookie directives may be repeated, so only their one-argument forms, such as `off`, are dropped.
+ * Reports whether a generated directive must be dropped if a snippet has one of the same name. `proxy_redirect` and
+ * the cookie directives may be repeated, so a generated `FROM TO` pair stays. Only a one-argument form such as `off` is
+ * dropped.
  */
 function yieldsToSnippet({ name, args }: Directive): boolean {
   const isRepeatable = /^proxy_(?:redirect|cookie_path|cookie_domain)$/.test(name)
@@ -52,8 +56,8 @@ function yieldsToSnippet({ name, args }: Directive): boolean {
 }
 
 /**
- * Sets the variables that ingress-nginx sets in every location, but only if the configuration reads them. Setting them
- * costs time on each request.
+ * Sets three variables that ingress-nginx sets in every location. Setting one costs time on each request, so it is done
+ * only if its name occurs in the location, the server's snippet or `globalText`.
  */
 export function renderVariablesIfRead(
   body: readonly ConfigNode[],
@@ -68,6 +72,7 @@ export function renderVariablesIfRead(
   ]
 }
 
+/** Joins the global snippets, log format and response headers, any of which may read a location's variables. */
 function globalText({ settings, global }: Model): string {
   return [
     settings['http-snippet'],

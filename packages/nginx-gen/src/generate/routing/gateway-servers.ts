@@ -1,9 +1,9 @@
 // Renders the `server` blocks of Gateways, for base-config.ts. In each, a Lua router looks up the route of a request
 // and jumps to its settings class: a named location that all routes with equal directives share.
 //
-// Gateways with their own Service listen on their own local ports. Ports with the same client validation and proxy
-// settings share one server. Gateways on the address shared with Ingresses normally use the Ingresses' router, and need
-// their own servers only if every Ingress host has a server block.
+// A Gateway with its own Service listens on its own local ports. Ports with the same client validation and proxy
+// settings share one server. Any other Gateway is on the "shared address": the HTTP and HTTPS ports of Ingresses. It
+// normally uses the Ingresses' Lua router, and needs servers here only if each Ingress host has its own server block.
 //
 // A server's `head` is the directives before its locations, and its `router` is those that call the Lua router.
 // `routerParts(render).head` is the head of the Ingresses' default server, from which all servers here are derived.
@@ -40,7 +40,7 @@ export function renderGatewayHttp(
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
-  // Only Gateways with their own Service have a `localPort`. The others share the address of the Ingresses.
+  // Only Gateways with their own Service have a `localPort`. The others are on the shared address.
   const ownPorts = ports.filter(({ localPort }) => localPort !== undefined)
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
   const common = routerParts(render).head.filter((node) => !isListenerDirective(node))
@@ -75,9 +75,9 @@ function renderOwnServer(
 ): readonly ConfigNode[] {
   const { model } = render
   const firstPort = group[0] as GatewayPort
-  const source = gatewaySource(firstPort, model)
+  const clientSource = gatewaySource(firstPort, model)
   // The scheme and port that the client used at a proxy in front of nginx.
-  const origin = renderForwardedOrigin(firstPort, source, model)
+  const origin = renderForwardedOrigin(firstPort, clientSource, model)
   const router = [...origin.router, luaRoute('route_gateway')]
   const head = [
     ...group.flatMap((port) => renderListen(port, model)),
@@ -86,21 +86,21 @@ function renderOwnServer(
     // nginx's realip module tries twice to find the client's address: with the server's directives (`renderFirstTry`),
     // and then with each location's (`withSecondTry`). The server does not repeat directives that it inherits from
     // `http`, because a server-snippet may set them too.
-    ...(inheritsRealIp(source, model) ? [] : renderFirstTry(source)),
+    ...(inheritsRealIp(clientSource, model) ? [] : renderFirstTry(clientSource)),
     lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
     ...renderValidation(firstPort.clientValidation, common, router, render),
   ]
-  return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], source)]
+  return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], clientSource)]
 }
 
 function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
-  // Lua keeps per-request state in `$gateway_NAME` variables, and each map declares one of them.
+  // Lua keeps per-request state in `$gateway_NAME` variables. A `map` with only an empty default declares each one.
   const stateNames = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
   const otherNames = ['target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port']
   const declarations = [...stateNames, ...otherNames].map((name) =>
     block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
   )
-  // Lua can set only variables that some directive uses. This map, whose result is never read, uses the following ones.
+  // Lua can set a variable only if some directive uses it. `dummyReader` is a map that exists only to use `setByLua`.
   const setByLua = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
   const dummyReader = block('map', [interpolated(setByLua.join('')), '$gateway_state'], [])
   // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
@@ -127,7 +127,7 @@ export function renderSharedServers(
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
-  // Any name but the catch-all host gives `listen` directives without `default_server`. The name is replaced below.
+  // The empty server name gives `listen` directives without `default_server`. The name is replaced below.
   const { head } = routerParts(render, '')
   const shared = ports.filter(({ localPort }) => localPort === undefined)
   return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
@@ -173,7 +173,8 @@ export function renderListingServer(
 
 /**
  * Returns the `server_name` regexes of a shared server. Normally one regex matches every name, so that a new hostname
- * needs no reload. The hostnames are listed only if unknown names must reach the default server.
+ * needs no reload. The hostnames are listed only if unknown names must reach the default server, because it has an
+ * Ingress without a host or must reject their TLS handshakes.
  */
 function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
   const served = sharedListeners(model.gateway)
@@ -204,9 +205,10 @@ function gatewayServer(
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
-function inheritsRealIp(source: ClientSource, model: Model): boolean {
-  // `isBehindHop` says that connections arrive through the stream server of SSL passthrough.
-  return deepEqual(source, { ...ingressAddressSource(model), isBehindHop: false })
+function inheritsRealIp(clientSource: ClientSource, model: Model): boolean {
+  // The `http` block's directives are those for Ingresses. `isBehindHop` says that connections arrive through the
+  // stream server of SSL passthrough.
+  return deepEqual(clientSource, { ...ingressAddressSource(model), isBehindHop: false })
 }
 
 function renderListen(
@@ -252,10 +254,12 @@ function renderValidation(
     // With session resumption, nginx would accept a session from another Gateway whose CA has the same name.
     directive('ssl_session_cache', 'off'),
     directive('ssl_session_tickets', 'off'),
-    // Replaces nginx's 400 response. Even with `optional_no_ca`, nginx sends it for a certificate that has expired or
-    // has a wrong signature.
+    // 495 and 496 are nginx's codes for an invalid and a missing certificate, which it would answer with 400. Even with
+    // `optional_no_ca`, a certificate that has expired or has a wrong signature is invalid.
     directive('error_page', 495, 496, '=', '@unverified'),
+    // A server with its own `error_page` inherits none from `http`, so the global ones are repeated.
     ...globalErrorDirectives(model.settings),
+    // 444 closes the connection without a response.
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
   ]
 }

@@ -1,6 +1,6 @@
-// Splits a location in two for dynamic routing: a route entry, which the Lua router reads from the routing table, and a
-// settings class, which is a named location that all routes with equal settings share. Used for both Ingress paths and
-// Gateway API rules.
+// Splits a location in two, so that its route can change without a reload. The route entry goes into the routing table,
+// which is JSON in nginx's shared memory that a Lua router reads. The settings class is a named location in nginx.conf
+// that all routes with equal settings share. Used for both Ingress paths and Gateway API rules.
 
 import { escapePath } from '../../language/encoding/escape-path.ts'
 import type { ConfigNode, TextArgument } from '../../language/syntax/node.ts'
@@ -14,7 +14,10 @@ import type { PathPattern, RouteEntry } from './route.ts'
 import { type SettingsClass, type SplitSettings, splitSettings } from './settings-class.ts'
 import { parseTemplate } from './template.ts'
 
-/** A location, split into its route entry and its settings class. */
+/**
+ * A location, split into its route entry and its settings class. `data` has the settings that Lua applies, such as
+ * source ranges and timeouts.
+ */
 export interface SplitLocation extends Pick<SplitSettings, 'data'> {
   readonly route: RouteEntry
   readonly settingsClass: SettingsClass
@@ -26,8 +29,8 @@ export interface SplitLocation extends Pick<SplitSettings, 'data'> {
 export type SplitOnce = (settings: RenderedSettings) => SplitSettings
 
 /**
- * Creates a `SplitOnce`. `enclosingDirectives` are those of the `http` and `server` blocks, for an inherited
- * `client_max_body_size`.
+ * Creates a `SplitOnce`. `enclosingDirectives` are those of the `http` and `server` blocks, from which a location may
+ * inherit `client_max_body_size`.
  */
 export function createSplitter(enclosingDirectives: readonly ConfigNode[]): SplitOnce {
   const cache = new WeakMap<RenderedSettings, SplitSettings>()
@@ -63,8 +66,8 @@ function withServerSettings(settings: RenderedSettings, { proxyTls }: Server, re
 }
 
 /**
- * Returns the index entry for a regex location whose route is at index `routeIndex`. `start` is the regex's literal
- * prefix, with which the router rules out most URIs without running the regex.
+ * Describes a regex location for the router. `routeIndex` is its position in the host's list of routes. `start` is the
+ * regex's literal prefix, with which the router rules out most URIs without running the regex.
  */
 export function patternOf({ route }: Location, routeIndex: number): PathPattern {
   return { start: literalStart(route.path), pattern: `^${route.path}`, route: routeIndex }
@@ -74,10 +77,12 @@ function routeOf(
   { route, denied }: Location,
   { settingsClass: { name, maxBodyBytes }, carried, data }: SplitSettings,
 ): RouteEntry {
+  // The nginx variables that the router sets, as alternating names and values. The first ones identify the route for
+  // logs and metrics, such as `namespace` and `ingress_name`.
   const set: string[] = []
   for (const { name: variable, of } of routeVariables) set.push(variable, of(route))
-  // `carried` has the values that are stored with the route. Constants go into `set`, a flat list of alternating names
-  // and values. Templates, which refer to variables or capture groups, go into `fill`.
+  // `carried` has the values that the settings class reads from variables. Constants go into `set`. Templates go into
+  // `fill`, and are expanded per request: they refer to other variables, or to capture groups of the regex `pattern`.
   for (const { variable, text } of carried) if (!isTemplate(text)) set.push(variable, text.text)
   const templates = carried.filter(({ text }) => isTemplate(text))
   const pattern = templates.find((template) => template.pattern !== undefined)?.pattern
@@ -90,6 +95,7 @@ function routeOf(
   if (pattern !== undefined) entry.pattern = pattern
   // `data` is a separate routing table entry, with the route's source ranges, CORS origins and timeouts.
   if (data !== undefined) entry.data = data.key
+  // As in `client_max_body_size`, 0 means no limit.
   if (maxBodyBytes !== 0) entry.maxBody = maxBodyBytes
   if (redirectsToSlash && route.path !== '/') entry.slash = escapePath(route.path)
   return entry

@@ -19,7 +19,7 @@ export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems
   const nodes: ConfigNode[] = []
   for (;;) {
     const { children, isClosed } = parseChildren(state)
-    // The depth stays above the limit once it was exceeded, and the whole tree is then discarded.
+    // If blocks were nested too deeply, `parseStatement` has left `depth` above the limit. Discard the whole tree.
     if (state.depth > maxDepth) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: state.problems }
@@ -49,7 +49,7 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
     state.offset = statement.next
     if (statement.kind === 'end' || statement.kind === 'close')
       return { children, isClosed: statement.kind === 'close' }
-    // For an error, the lexer returns the message as the only word. For a comment, it returns the text in that way.
+    // The only word of an `error` statement is its message.
     if (statement.kind === 'error') report(state, statement.words[0] ?? '', statement.start)
     else children.push(parseStatement(state, statement))
   }
@@ -58,13 +58,16 @@ function parseChildren(state: ParserState): { readonly children: ConfigNode[]; r
 function parseStatement(state: ParserState, statement: ConfigStatement): ConfigNode {
   const position = positionAt(state, statement.start)
   const [name = '', ...tokens] = statement.words
+  // The only word of a comment is its text.
   if (statement.kind === 'comment') return { kind: 'comment', text: name, position }
+  // An `interpolated` argument is one in which `$variables` expand.
   const args = tokens.map(interpolated)
   if (statement.kind === 'simple') return { kind: 'directive', name, args, position }
   if (/^\w+_by_lua_block$/.test(name)) return parseLua(state, name, position)
   state.depth++
   if (state.depth > maxDepth) {
     report(state, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
+    // Skipping to the end leaves every open block unclosed, so `depth` stays above the limit.
     state.offset = state.text.length
   }
   const { children, isClosed } = parseChildren(state)
@@ -108,6 +111,7 @@ function dedent(code: string): string {
   return lines.map((line) => line.slice(indent)).join('\n')
 }
 
+/** Records a syntax error. `fallback` tells the user what the parser does about it. */
 function report(state: ParserState, message: string, offset: number, fallback = 'the statement is skipped'): void {
   state.problems.push({
     code: 'NGX_CONFIG_SYNTAX' satisfies NginxProblemCode,

@@ -37,10 +37,13 @@ import { snippetDifference } from './snippet-check.ts'
 import { allowedSnippet } from './snippets.ts'
 import { isUserVariable, unknownVariable, withKnownVariables } from './variables.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. `protective` marks an annotation that restricts access. read/model/annotation.ts describes the other
-// fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `ignore` it, `refuse` the Ingress, or `deny` its paths with 503.
+// - `access` says whether a change can affect who is admitted, and whether the command `kubewire diff` simulates that.
+// - `protective` marks an annotation that restricts access.
+// - `risk` rejects the Ingress if it is above the ConfigMap's `annotations-risk-level`.
+// - `fallback` describes the default, and `difference` how the behaviour differs from ingress-nginx.
+// - `tier` ranks the annotation from 1 (common) to 3 (rare), and `gatewayApi` names its Gateway API equivalent.
 const common = { group: 'access', scope: 'location' } as const
 const gatewayFilters =
   "HTTPRoute: an ExtensionRef of ingress-ts, the ExternalAuth filter (experimental), or the Gateway's parametersRef"
@@ -75,6 +78,7 @@ const authSignin = defineAnnotation({
   names: ['auth-signin'],
   access: 'harmless',
   risk: 'High',
+  // `unvalidated` is the more lenient parser for `--enable-annotation-validation=false`.
   value: { ...urlWithVariables, unvalidated: argument },
   invalid: 'ignore',
   fallback: 'status 401',
@@ -219,7 +223,7 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       : { authUrl: value.url, authHeaders: value.responseHeaders.map((name) => name.toLowerCase()) },
   resolve: (read, context): ExternalAuth | undefined => {
     const target = read(authUrl)
-    // COMPAT: global authentication does not apply to the built-in `/` location of the catch-all server.
+    // COMPAT: global authentication does not apply to the catch-all server's `/` location that no Ingress defines.
     const mayUseGlobalAuth = !context.isBuiltIn && (read(enableGlobalAuth) ?? true)
     if (target === undefined) return mayUseGlobalAuth ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
@@ -312,6 +316,7 @@ function readHeaders(name: string | undefined, context: ResolveContext): readonl
   }
   const data = context.snapshot.configMaps.get(reference.name, reference.namespace)?.data
   if (data === undefined) return deny(missingObject('ConfigMap', name, reference))
+  // The values may refer to the Ingress's regex capture groups, whose variables are renamed in nginx.conf.
   const entries = entriesWithCaptures(data, context).sort(([a], [b]) => (a < b ? -1 : 1))
   const invalid = entries.find(([header, value]) => !isValidHeader(header, value, context))
   if (invalid === undefined) return entries
@@ -319,6 +324,7 @@ function readHeaders(name: string | undefined, context: ResolveContext): readonl
   return deny(`the entry ${JSON.stringify(header)} is not a valid header`)
 }
 
+/** Well below the 4 KiB that nginx allows for one argument. */
 const maxValueLength = 3000
 const controlCharacter = /[\u0000-\u001f\u007f\u2028\u2029]/
 

@@ -9,14 +9,17 @@ import { flag, splitList } from '../../language/values/values.ts'
 import { defaultControllerOptions } from '../flags/controller-options.ts'
 import { aliasPatterns, ingressHostPattern, type NamePattern } from './name-pattern.ts'
 
-/** A host name or pattern that an object claims. `source` says what the object uses it for. */
+/**
+ * A host name or pattern (`name`) that an object claims. `match` is `exact` for a plain host name, and `source` says
+ * what the object uses the name for.
+ */
 export interface NameClaim extends NamePattern {
   readonly source: 'rule' | 'canary' | 'alias' | 'redirect' | 'tls' | 'route' | 'listener'
   /** The path of the field that contains the name, such as `spec.rules[0].host`. */
   readonly path: string
   /** Whether the claiming object serves only ACME HTTP-01 challenges. */
   readonly isChallenge?: boolean
-  /** For the claim of a Gateway listener, its `listenerId`. */
+  /** For the claim of a Gateway listener, the ID of that listener. */
   readonly listener?: string
 }
 
@@ -57,7 +60,8 @@ export function claimsOf(
         source: 'redirect',
         path: annotationField('from-to-www-redirect'),
       })
-  // A default backend claims the catch-all host if the Ingress has no rules, or is a canary.
+  // If the Ingress has no rules or is a canary, its default backend claims the catch-all host, as a rule without a host
+  // does.
   if (spec?.defaultBackend !== undefined && (isCanary || claims.length === 0))
     claims.push({ ...ingressHostPattern(undefined), source, path: 'spec.defaultBackend' })
   const aliases = isCanary ? [] : splitList(annotationText('server-alias'))
@@ -75,15 +79,15 @@ export function otherWwwForm(host: string): string {
 }
 
 /**
- * Returns an Ingress with its claims. `served` is the version that nginx still serves, if that is an earlier one; its
- * names stay claimed too.
+ * Returns an Ingress with its claims. If nginx still serves an earlier version of it, pass that as `served`, so that
+ * its names stay claimed too.
  */
 export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): Claimant {
   const claims = [...new Set([latest, served])].flatMap((version) => {
     const all = claimsOf(version, prefix)
     // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
     if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
-    // In any other Ingress, a wildcard in `spec.tls` claims nothing: it only selects the certificate for its own hosts.
+    // Otherwise drop the wildcards of `spec.tls`, which only select the certificate for the Ingress's own hosts.
     return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
   })
   return claimantOf(refOf(latest, 'Ingress'), latest, claims)

@@ -1,7 +1,7 @@
-// Encodes and decodes the DNS names that nginx sends to the controller. nginx resolves the host names that tenants
-// choose through the controller, which rejects addresses that the destination policy (policy.ts) forbids, such as
-// loopback. The policy also needs the port and purpose, so the query name includes them:
-// `HOST_.PORT.USE.NAMESPACE.destination.invalid`.
+// Encodes and decodes the DNS names that nginx sends to the controller. nginx asks the controller to resolve host
+// names that users choose, such as that of an `auth-url`, so that the controller can reject forbidden addresses such as
+// loopback (policy.ts). That decision also needs the port and the purpose, so the query name includes them:
+// `HOST_.PORT.USE.NAMESPACE.destination.invalid`, such as `login.example.org_.443.auth.shop.destination.invalid`.
 
 import { type ConfigNode, directive } from '../../language/syntax/node.ts'
 import type { ControllerOptions } from '../flags/controller-options.ts'
@@ -12,14 +12,15 @@ export interface DestinationQuery {
   /** A DNS name or an IPv4 address. A name with a trailing dot is absolute. */
   readonly host: string
   readonly port: number
+  /** What nginx connects to: a backend's `endpoint`, a `mirror` target, or an external `auth` service. */
   readonly use: DestinationUse
   /** The namespace whose quota of lookups the query counts against. */
   readonly namespace: string
 }
 
 /**
- * Builds the encoded query name. Each part may be an nginx variable. The underscore preserves a trailing dot of the
- * host.
+ * Builds the encoded query name. The host, port and namespace may be nginx variables. Without the underscore, a host
+ * with a trailing dot would give two dots in a row, which a DNS name cannot have.
  */
 export function destinationName(host: string, port: number | string, use: DestinationUse, namespace: string): string {
   return `${host}_.${port}.${use}.${namespace}.destination.invalid`

@@ -1,5 +1,6 @@
-// The model's types for an nginx server: one host name with its locations and host-wide settings. read/translate/
-// builds them, and generate/ renders them.
+// The types that describe an nginx server (one host name with its locations and host-wide settings) and host name
+// patterns. Servers are part of `Model`, which read/translate/ builds from Kubernetes objects and generate/ renders as
+// nginx configuration.
 
 import type { BackendEndpoint } from './backend.ts'
 import type { Location } from './location.ts'
@@ -33,7 +34,8 @@ export interface Server {
   /** For SSL passthrough, the address to which TLS connections with this server name are forwarded. */
   readonly passthrough: BackendEndpoint | undefined
   /**
-   * Set by the daemon if the passthrough Service is headless. `passthrough` then contains only the Service's DNS name.
+   * The endpoints of a headless passthrough Service. `passthrough` then has the Service's DNS name as its address. Only
+   * a running controller sets this; offline tools use the first endpoint as `passthrough`.
    */
   readonly passthroughBackend?: StreamBackend
   /** Whether the same name with or without `www.` redirects to this host (`from-to-www-redirect`). */
@@ -54,6 +56,7 @@ export type ClientAuth =
       readonly verifyClient: 'on' | 'off' | 'optional' | 'optional_no_ca'
       readonly depth: number
       readonly errorPage: string | undefined
+      /** Whether the client's certificate is sent to the backend. */
       readonly passCertificate: boolean
       /** A regex that the certificate's subject must match. */
       readonly matchCn: string | undefined
@@ -68,7 +71,9 @@ export interface ProxyTls {
   readonly protocols: string
   readonly verify: boolean
   readonly verifyDepth: number
+  /** The name to verify in the backend's certificate (`proxy_ssl_name`). */
   readonly name: string | undefined
+  /** Whether that name is sent with SNI (`proxy_ssl_server_name`). */
   readonly serverName: boolean
 }
 
@@ -82,7 +87,7 @@ export interface WwwRedirect {
 /** A host name, or a pattern that matches several. */
 export interface NamePattern {
   /**
-   * `one-label` is the `*.example.org` of an Ingress rule. `subdomains` is the same wildcard in an alias or route,
+   * `one-label` is the `*.example.org` of an Ingress rule. `subdomains` is that wildcard in an alias or HTTPRoute,
    * where `*` also matches several labels. `prefix` is an alias such as `shop.*`. `unclaimed` is the catch-all, for
    * requests that match no other name.
    */

@@ -1,6 +1,6 @@
-// Adds Gateway API objects to a translation. It runs kube-model's resolver with callbacks that describe what nginx
-// supports, and collects the backends, certificates and files that the resulting routes need. Used by the controller's
-// pipeline and by offline translation.
+// Translates Gateway API objects into the model from which nginx's configuration is rendered, for the controller and
+// the offline tools. kube-model's resolver validates the objects and follows their references, using callbacks from
+// this file that describe what nginx supports. `Resources` collects the backends, certificates and files they need.
 //
 // An "extension" is what the ExtensionRef filters of a rule set: ConfigMaps whose keys are annotation names. `features`
 // are such annotations after parsing. A `Fault` is an error, with the reason and message for a status condition.
@@ -61,11 +61,14 @@ export function servesGateways({ options, snapshot }: ReadContext): boolean {
   return options.gateway !== undefined && Object.values(gatewayKinds).some((name) => kinds[name] !== undefined)
 }
 
-/** The resolved Gateway API objects of a snapshot, before host ownership is decided. */
+/** The resolved Gateway API objects of a snapshot, before it is decided which namespace may use which host name. */
 export interface ParsedGateways {
   readonly resolution: GatewayResolution
   readonly extensions: Extensions
-  /** The routes and listeners on the address of the Ingresses, with the host names that they claim. */
+  /**
+   * The routes and listeners of Gateways that have no Service of their own, with the host names that they want. They
+   * share the IP address and ports of Ingresses, and so compete with them for names.
+   */
   readonly claimants: readonly Claimant[]
 }
 
@@ -86,7 +89,8 @@ export function readGateways(context: ReadContext, reader: IngressReader): Parse
 
 /** Returns each route of these Gateways once, with the host names that it uses on all its listeners. */
 function routeClaimants(gateways: GatewayResolution['gateways']): readonly Claimant[] {
-  // One entry for each pair of a route and a listener that it is attached to.
+  // One entry for each pair of a route and a listener that it is attached to. `servesOthers` says whether the Gateway
+  // accepts routes or ListenerSets from other namespaces.
   const attachments = gateways.flatMap(({ ref: gateway, object, listeners }) => {
     const parent = { gateway, servesOthers: servesOthers(object) }
     return listeners.flatMap(({ ref, hostname, routes }) =>
@@ -154,8 +158,8 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
       return !isFault(extension) && extension.skipsVerification
     },
     watches: watchedNamespace(context.snapshot, context.options),
-    // A "socket" names the port that serves a listener, such as `https` or `shop/edge:443`. The "reached" one is the
-    // port at which the clients of a rejected listener would arrive.
+    // A "socket" names the port that serves a listener, such as `https` or `shop/edge:443`. For a rejected listener,
+    // `reachedSocketOf` gives the port at which its clients would arrive.
     socketOf: (gateway, listener) =>
       streamListenerError({ context, reader }, gateway, listener) ??
       listenerSocket(context.options, gatewayOptions, gateway, listener),
@@ -170,6 +174,7 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
     },
     checkCaBundle: (configMap) =>
       hasCertificate(configMap) ? rejectionOf(context, versionKey(configMap)) : 'ca.crt is not a valid PEM certificate',
+    // nginx receives the pattern anchored by `wholeMatch`, so that form must compile too.
     checkRegex: (pattern) =>
       compiles(pattern) && compiles(wholeMatch(pattern))
         ? rejectionOf(context, wholeMatch(pattern))
@@ -177,7 +182,10 @@ export function resolveOptions(context: ReadContext, reader: IngressReader, exte
   }
 }
 
-/** Returns the size of an extension's settings if they have a `rewrite-target`, which copies them for each match. */
+/**
+ * Returns the bytes that an extension adds for each match of a rule. With `rewrite-target`, each match gets its own
+ * copy of the extension's settings. Otherwise the result is 0.
+ */
 function rewriteBytes(extension: RouteExtension | Fault | undefined): number {
   if (extension === undefined || isFault(extension)) return 0
   return featureOf(extension.features, rewrite).target === undefined ? 0 : settingsBytes(extension.features)
