@@ -1,4 +1,5 @@
-// The request that the simulator takes as input, and nginx's normalization of its path and host.
+// The simulator predicts how nginx would handle a request, without running nginx. This file defines that request, and
+// normalizes its path and host as nginx does.
 // Source: nginx ngx_http_parse_complex_uri, ngx_http_core_module merge_slashes.
 
 /** An HTTP request to simulate, as a client would send it. */
@@ -17,7 +18,7 @@ export interface SimulatedRequest {
   readonly clientAddress?: string
   /**
    * The address of a proxy that the connection comes through. The simulation assumes that nginx still learns
-   * `clientAddress`.
+   * `clientAddress`, for example from X-Forwarded-For.
    */
   readonly proxyAddress?: string
   /** The port that the client connects to. Default: 80 for HTTP and 443 for HTTPS. */
@@ -28,6 +29,7 @@ export interface SimulatedRequest {
 export interface FullRequest {
   readonly scheme: 'http' | 'https'
   readonly host: string
+  /** The path and query as sent: `SimulatedRequest.path`. */
   readonly target: string
   readonly method: string
   /** Keyed by lower-case header name. */
@@ -55,8 +57,8 @@ export function fullRequest(request: SimulatedRequest): FullRequest {
 }
 
 /**
- * Splits a request target into the query and the decoded, normalized URI that nginx matches locations against. Returns
- * `undefined` if nginx would answer 400.
+ * Splits a request target into the decoded, normalized path that nginx matches locations against (`$uri`) and the query
+ * (`$args`). Returns `undefined` if nginx would answer 400. `mergesSlashes` is nginx's `merge_slashes`.
  */
 export function normalizeTarget(
   target: string,
@@ -92,6 +94,7 @@ function resolveDotSegments(path: string): string | undefined {
  * Normalizes a Host header as nginx does before it compares server names: lower case, without a port or a trailing dot.
  */
 export function hostName(host: string): string {
+  // An IPv6 address in brackets contains colons, so it cannot be cut at the first one.
   const bare = /^\[[^\]]*\]/.exec(host)?.[0] ?? host.split(':')[0] ?? ''
   return bare.toLowerCase().replace(/\.$/, '')
 }

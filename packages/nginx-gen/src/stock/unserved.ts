@@ -1,5 +1,6 @@
-// Warnings of `generateNginx` for features that ingress-ts supports and stock nginx does not. None of these gaps lets a
-// request bypass an access rule.
+// `generateNginx` converts Ingresses to a configuration for stock nginx, which has no Lua module. This file warns about
+// the features that are lost compared with ingress-ts, this project's ingress controller. None of these gaps lets a
+// request bypass an access rule. The `fallback` of each warning says what happens instead.
 
 import { type KubeObject, type ObjectRef, type Problem, printRef, refOf } from '@kubewire/kube-model'
 import { gatewayKindOf } from '@kubewire/kube-model/gateway'
@@ -10,7 +11,10 @@ import type { Model } from '../read/model/model.ts'
 import { catchAllHost, type Server } from '../read/model/server.ts'
 import { defaultCertificateId } from '../read/model/tls.ts'
 
-/** Returns a warning for each unsupported feature that `objects`, the input of the translation, use. */
+/**
+ * Returns a warning for each unsupported feature that `objects` use. The second argument is the result of converting
+ * them: the model of nginx.conf, and the objects that were accepted. `resolvers` lists the DNS servers for nginx.
+ */
 export function unservedProblems(
   objects: readonly KubeObject[],
   { value: model, accepted }: Translation,
@@ -41,8 +45,8 @@ export function unservedProblems(
 }
 
 /**
- * Corrects the stated effect of a certificate problem. The controller falls back to a self-signed certificate, but
- * stock nginx has none.
+ * Corrects the stated effect of a certificate problem. Without a default certificate, ingress-ts falls back to a
+ * self-signed one, but stock nginx has none.
  */
 export function withCertificateEffect(problem: Problem, { tls }: Model): Problem {
   const rejectsHttps = problem.code === 'NGX_CERTIFICATE' && tls.defaultCertificate === undefined
@@ -70,6 +74,7 @@ function settingProblems(
   value: string,
   resolvers: readonly string[],
 ): readonly Problem[] {
+  // These values leave the feature off.
   if (value === '' || value === 'false') return []
   if (['ssl-passthrough', 'stream-snippet', 'enable-ocsp'].includes(key))
     return [needsModule(object, key, 'it is ignored')]
@@ -100,8 +105,8 @@ function certificateProblems({ servers, tls }: Model): readonly Problem[] {
 }
 
 /**
- * Warns about names whose HTTPS redirect differs from ingress-ts. With Lua it depends on whether the requested name has
- * a certificate; without Lua it is the same for the whole server block.
+ * Warns about names whose HTTPS redirect differs from ingress-ts. ingress-ts redirects if the requested name has a
+ * certificate. Stock nginx makes one decision for the host and all its aliases.
  */
 function redirectProblems({ host, aliases, certificate, locations }: Server, { tls }: Model): readonly Problem[] {
   const hasCertificate = (name: string): boolean => {

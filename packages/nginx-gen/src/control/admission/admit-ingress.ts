@@ -130,7 +130,8 @@ function admitTranslated(
   const configBytes = printConfig(tree).length
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (configError !== undefined) return { ...rejection(messageOf(configError)), configBytes }
-  // With `strict-validate-path-type`, `standaloneChecks` has already rejected such a path. Without it, it is a warning.
+  // An Exact or Prefix path with special characters gets a warning. With `strict-validate-path-type`,
+  // `standaloneChecks` has already rejected it.
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
@@ -152,6 +153,7 @@ interface CheckInput {
 const standardPrefix = 'nginx.ingress.kubernetes.io'
 
 // The checks that need no other Ingress, in order. Each returns a rejection message, or `undefined` if it passes.
+// `settings` is the controller's main ConfigMap, parsed.
 const standaloneChecks: readonly ((checked: CheckInput) => string | undefined)[] = [
   ({ ingress, options }) =>
     options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
@@ -191,8 +193,9 @@ export function strictPathError(ingress: Ingress): string | undefined {
 }
 
 /**
- * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. The check uses the
- * translated locations, in which the Prefix path `/a` has become the two locations `/a/` and `= /a`.
+ * Returns an error if another Ingress already serves one of this Ingress's hosts and paths. A canary is compared with
+ * the rules of other canaries. Any other Ingress is compared with the translated locations, in which the Prefix path
+ * `/a` has become the two locations `/a/` and `= /a`.
  *
  * COMPAT: an Ingress with `canary: "false"` skips the check (controller.go, checkOverlap).
  */
@@ -256,6 +259,7 @@ function canariesByPath(
   return owners
 }
 
+/** Lists the host and path of each rule path whose backend is a Service. */
 function pathsOf(ingress: Ingress): readonly { readonly host: string; readonly path: string }[] {
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }) =>
     (http?.paths ?? []).flatMap(({ path, backend }) =>
@@ -271,7 +275,7 @@ function hostPathKey(host: string, path: string): string {
 function canaryAnnotationOf(ingress: Ingress | undefined, options: ControllerOptions): 'absent' | 'true' | 'false' {
   const value = ingress?.metadata?.annotations?.[`${options.annotationsPrefix}/canary`]
   if (value === undefined) return 'absent'
-  // These are the spellings of true that Go's `strconv.ParseBool` accepts.
+  // ingress-nginx parses the annotation with Go's `strconv.ParseBool`, which accepts these spellings of true.
   return ['1', 't', 'T', 'true', 'TRUE', 'True'].includes(value) ? 'true' : 'false'
 }
 

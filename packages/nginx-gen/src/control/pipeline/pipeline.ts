@@ -1,18 +1,19 @@
-// The ingress pipeline: it turns the cluster's objects into what nginx should run, and recomputes only what a change
-// affects. A *stage* is one step of that computation, and a *cell* is its result for one key, such as one Ingress. A
-// stage with a single cell uses the key `''`. Cells write their output to *tables*, whose values are *committed* once
-// nginx has received them. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
-//
-// The daemon calls `note` for each changed object, which marks the cells that read it as dirty. The synchronizer
-// (../sync/synchronizer.ts) calls `update` to recompute them. A start or a change of the main ConfigMap marks every
-// cell. The result has three parts:
+// The ingress pipeline turns the cluster's objects into what nginx should run, and recomputes only what a change
+// affects. The result has three parts:
 //
 // - data for shared memory: routes, endpoints and certificates, which need no reload;
 // - *settings classes*: named locations, each shared by all paths with equal settings;
 // - the *base configuration*: the rest of nginx.conf.
 //
-// An Ingress or setting that nginx rejects is *quarantined*: it is replaced by its *last good* version, the last one
-// that nginx accepted, until it or its inputs change.
+// A *stage* is one step of the computation, and a *cell* is its result for one key, such as one Ingress. A stage with a
+// single cell uses the key `''`. Cells write their output to *tables*, whose values are *committed* once nginx has
+// received them. See ../graph/graph.ts, and ../graph/stage-order.ts for the list of stages.
+//
+// The controller calls `note` for each changed object, which marks the cells that read it as dirty. It later calls
+// `update` to recompute them. At startup, and when the settings in the main ConfigMap change, every cell is marked.
+//
+// An Ingress or setting that nginx rejects is *quarantined* until it or its inputs change. Where possible, it is
+// replaced by its *last good* version, the last one that nginx accepted.
 
 import { deepEqual, type Ingress, keyOf, type ObjectKey, type Problem, type WithProblems } from '@kubewire/kube-model'
 import { type GatewaySnapshot, gatewayKinds } from '@kubewire/kube-model/gateway'
@@ -73,7 +74,7 @@ export class Pipeline {
   options: PipelineOptions
   /** The user's `--extension` module, which may add annotations (`families`) or edit nginx.conf (`transform`). */
   extension: NamedExtension | undefined
-  /** The configuration that the TCP/UDP nginx has confirmed. The daemon sets it. */
+  /** The configuration that the TCP/UDP nginx has confirmed. The controller sets it. */
   acceptedStreams: WantedStreams | undefined
   readonly #graph = new Graph()
   readonly #settingStage: PipelineStage
@@ -115,7 +116,10 @@ export class Pipeline {
     this.configure()
   }
 
-  /** The current settings. Like `baseConfig`, they exist only after the first `update`. */
+  /**
+   * What all stages share: the parsed flags and main ConfigMap, and the view of the cluster. Like `baseConfig`, it
+   * exists only after the first `update`.
+   */
   get settings(): PipelineSettings {
     return this.#settings as PipelineSettings
   }
@@ -124,11 +128,12 @@ export class Pipeline {
     return this.#baseConfigStages.baseConfigs.get('') as WantedBaseConfig
   }
 
+  /** The configuration that the TCP/UDP nginx should run. */
   get streams(): WantedStreams | undefined {
     return this.#baseConfigStages.wantedStreams.get('')
   }
 
-  /** Marks the cells that a change affects. Returns false if there are none, so that no sync is needed. */
+  /** Marks the cells that a change affects. Returns false if there are none, so that no `update` is needed. */
   note(change: PipelineChange): boolean {
     const { kind, key } = change
     // `names` means that the addresses of a DNS name have changed.
@@ -143,6 +148,7 @@ export class Pipeline {
     const routeKind = routeKinds.find((one) => gatewayKinds[one] === kind)
     if (kind === 'ingresses') this.#versions.ingresses.dirty.add(key)
     if (routeKind !== undefined) this.gateway.routeStage.dirty.add(`${routeKind} ${key}`)
+    // A cell depends either on a single object or on all objects of a kind.
     const isObjectRead = this.#graph.invalidate(inputName(change))
     const isKindRead = this.#graph.invalidate(kind)
     const hasOwnCell = kind === 'ingresses' || routeKind !== undefined
@@ -216,6 +222,7 @@ export class Pipeline {
     const chosen = translated.get(key)
     if (chosen === undefined) return []
     const { quarantine } = this
+    // `reader` parses an Ingress with its annotations.
     const { reader, context } = this.settings
     // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
     // good version, or a denial (a replacement Ingress whose paths answer 503).
@@ -234,8 +241,8 @@ export class Pipeline {
     }
     // The other Ingresses on the same hosts. A change to one of them releases the entry.
     const neighbours = this.#ingress.groups.neighboursOf(parsed).flatMap((other) => translated.get(other)?.wanted ?? [])
-    // `prefix-denial`, a denial without regex paths, is the last version to try. If nginx has rejected that too,
-    // nothing answers 503.
+    // Only an Ingress with access rules has a denial. `prefix-denial`, a denial without regex paths, is the last
+    // version to try. If nginx has rejected that too, nothing answers 503.
     const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
     return [
       {
@@ -328,6 +335,7 @@ export class Pipeline {
     const stream = [...model.stream, ...(streamModel?.stream ?? [])]
     const streams = [...(model.gateway?.streams ?? []), ...(streamModel?.gateway?.streams ?? [])]
     const passthrough = model.gateway?.passthrough ?? []
+    // `complete` attaches the routes to their listeners. A status only counts them, so they need no sorting.
     const withRoutes = complete(gateway, acceptedRoutes, /* isSorted */ false)
     return {
       model: { ...model, stream, gateway: { ...withRoutes, streams, passthrough } },
@@ -381,8 +389,8 @@ export class Pipeline {
       texts: settingTexts,
       extension,
       isSelected: createSelector(inputs.snapshot, options),
-      // An extension that transforms the whole tree expects a server block for each host, so it disables the routing
-      // table.
+      // `form` decides whether hosts get server blocks or are looked up in the routing table in shared memory. An
+      // extension that edits nginx.conf expects a server block for each host, which `'static'` selects.
       form: chooseForm(options, extension?.transform === undefined ? this.options.routes : 'static'),
       routingOf: (groupModel) => {
         routing = routingOf(groupModel, paths, routing)

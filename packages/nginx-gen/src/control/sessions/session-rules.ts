@@ -1,5 +1,9 @@
 // The view of the current configuration against which open sessions (WebSockets, gRPC streams, TCP connections) are
-// re-authorized. ../pipeline/session-rules.ts implements it.
+// re-authorized after a change, so that those which it would deny can be closed. ../pipeline/session-rules.ts
+// implements it.
+//
+// The *routing table* is the key-value data in nginx's shared memory in which Lua looks up the route of a request. A
+// *route* is a Gateway API route, such as an HTTPRoute. A *server* is the configuration of one Ingress host.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { ResolvedRule } from '@kubewire/kube-model/gateway'
@@ -10,12 +14,14 @@ import type { FeatureValues } from '../../read/model/location.ts'
 import type { Server } from '../../read/model/server.ts'
 
 /**
- * Lookups that take a string and return plain data without endpoints. The decision on a session depends on nothing
- * else, so it stays valid as long as its lookups return equal results.
+ * Lookups in the current configuration. Each takes at most one string, and returns plain data without Pod addresses.
+ * Whether a session may stay open is decided from these lookups alone, so the decision stays valid as long as they
+ * return equal results.
  */
 export interface SessionRules {
+  /** Returns the settings of the controller's main ConfigMap. */
   settings(): Settings
-  /** Reports whether an nginx port serves Ingresses, rather than a Gateway with its own address. */
+  /** Reports whether a port number is one on which nginx serves Ingresses, rather than a Gateway's dedicated port. */
   isShared(port: string): boolean
   /** Returns the server with exactly this host or alias. */
   serverNamed(name: string): SessionServer | undefined
@@ -30,19 +36,20 @@ export interface SessionRules {
   hasEntry(key: string): boolean
   /** Returns the routing table entry with this key, in parsed form. */
   rulesEntry(key: string): RulesEntry | undefined
-  /** Returns the Gateway port of a listener, given its key in the routing table (`listenerKey`). */
+  /** Returns the Gateway port of a listener, given its key in the routing table, such as `Lhttps shop.example`. */
   port(listener: string): Pick<GatewayPort, 'gateway' | 'policy' | 'clientValidation'> | undefined
   /** Returns the rules of a route, given its kind and name as `printRef` formats them. */
   rulesOf(route: string): readonly ResolvedRule[]
-  /** Returns the parsed values of the ExtensionRef filters with this `extensionKey`. */
+  /** Returns the parsed settings of a list of ExtensionRef filters, given as `NAMESPACE/NAME,NAME,…`. */
   features(key: string): FeatureValues | undefined
-  /** Reports whether every route denies requests, because a protection in the main ConfigMap cannot be applied. */
+  /** Reports whether every route answers 503, because an access restriction in the main ConfigMap cannot be applied. */
   deniesRoutes(): boolean
   /**
-   * `origin` is a route and its backend Services, as `printOrigin` formats them. `permits` reports whether the route
-   * may refer to one of those Services, and `hasService` whether one of them exists.
+   * Reports whether a route may refer to at least one of its Services; another namespace needs a ReferenceGrant.
+   * `origin` names the route and the Services: `TLSRoute shop db shop postgres` is route shop/db with shop/postgres.
    */
   permits(origin: string): boolean
+  /** Reports whether at least one Service in `origin` exists. The format is the same as for `permits`. */
   hasService(origin: string): boolean
   /** Reports whether the TCP or UDP ConfigMap lists a port, such as `TCP 9000`. */
   isListed(port: string): boolean

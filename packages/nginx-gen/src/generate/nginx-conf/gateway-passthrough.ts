@@ -1,8 +1,9 @@
 // Renders the stream servers for TLSRoutes that share a port with HTTPS listeners. Called by stream.ts.
 //
-// As in passthrough.ts, a connection passes through two stream servers. The first hop reads the SNI name and adds a
-// PROXY protocol header. The second hop removes the header and connects to the backend. Each port of a Gateway has one
-// second hop, which also applies the Gateway's source ranges.
+// A connection passes through two stream servers, called hops. The first hop reads the SNI name, and forwards the
+// connection to the HTTPS server or, for the name of a TLSRoute, to the second hop. It adds a PROXY protocol header to
+// preserve the client's address. The second hop removes the header, applies the Gateway's source ranges, and connects
+// to the backend. Each port of a Gateway has one second hop.
 
 import { printRef } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -36,9 +37,11 @@ function idOf({ gateway, port }: GatewayPassthrough): string {
 
 /**
  * Renders the maps and servers of all passthrough ports, for the `stream` block. The result may contain duplicates. A
- * Gateway that shares the address of the Ingresses gets no first hop here, because it uses the one in passthrough.ts.
+ * Gateway that is served on the same HTTPS port as Ingresses gets no first hop here. It uses the one that
+ * passthrough.ts renders for the `ssl-passthrough` annotation.
  *
- * @param recordsSessions - whether the njs script records the sessions that are passed through
+ * @param recordsSessions - whether the stream module's njs (nginx JavaScript) script records the connections that are
+ * passed through
  */
 export function renderGatewayPassthrough(
   model: Model,
@@ -58,7 +61,7 @@ function renderFirstHop(
   recordsSessions: boolean,
 ): readonly ConfigNode[] {
   const { own: ownPorts, hosts, parameters } = gatewayPort
-  // `ownPorts` has the Gateway's own nginx ports. It is absent if the Gateway shares the address of the Ingresses.
+  // `ownPorts` has the Gateway's own nginx ports. It is absent if the Gateway uses the same port as Ingresses.
   if (ownPorts === undefined) return []
   const { settings, options } = model
   // Connections that are not passed through go to the Gateway's HTTPS server, which terminates TLS.
@@ -71,8 +74,9 @@ function renderFirstHop(
   const usesProxyProtocol = parameters.usesProxyProtocol ?? settings['use-proxy-protocol']
   const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const listen = [...(usesProxyProtocol ? ['proxy_protocol'] : []), ...backlogOf(options), firstHopKeepalive]
-  // The first hop hides the client's address from the HTTPS server. If that server reads the address from a forwarding
-  // header, `source` makes the hop connect from a loopback address that shows whether its peer is a trusted proxy.
+  // The HTTPS server may believe a header such as X-Forwarded-For only from a trusted proxy, but its peer is always
+  // this hop. If it reads such a header, `source` makes the hop connect from one loopback address for trusted proxies,
+  // and from another for all other peers.
   const clients = gatewaySource({ parameters, isBehindPassthrough: true }, model)
   const source = renderHopSource(clients, ownPorts.localPort, variable, httpsServer.text)
   // `recorded.pass` is the `proxy_pass`. `source.stream` and `recorded.stream` are maps for the `stream` block.

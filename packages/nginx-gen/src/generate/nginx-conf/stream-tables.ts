@@ -1,14 +1,15 @@
-// Renders the table files from which the njs script picks the target of a TCP or UDP session. Called by the
-// controller's pipeline. Changing a table needs no reload, which would end the UDP sessions of every port. All rows of
-// a file have the same length, so the script can seek to any row.
+// Renders the table files from which a script in nginx's stream module (njs, nginx JavaScript) picks the target of a
+// TCP or UDP session. Changing a table needs no reload, which would end the UDP sessions of every port. All rows of a
+// file have the same length, so the script can seek to any row.
 //
 // The files, here for TCP port 5432, are:
 // - `tcp-5432`: sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. For each session, the script draws a random
 //   number below 10⁹ and takes the hostname's first row whose LAST-DRAW is at least that number.
 //   With weights 1 and 3, the two rows have the LAST-DRAW 249999999 and 999999999.
-// - BACKEND (a hash): one `host:port` row for each endpoint.
-// - ORIGIN (a hash): the route and its Service, which the script records with each session. Ports from the TCP and UDP
-//   ConfigMaps have none.
+// - The file named by the hash BACKEND: one `host:port` row for each endpoint.
+// - The file named by the hash ORIGIN: the Gateway API route and its Service. The script records them with each
+//   session, so that it can be closed if a later configuration denies it. Ports from the TCP and UDP ConfigMaps have
+//   no ORIGIN.
 // - `tcp-5432.ranges`: sorted, disjoint source ranges, each as its last and first address in hexadecimal. Allowing
 //   10.0.0.0/8 gives `allow4-0affffff allow4-0a000000`. The other prefixes are `allow6`, `deny4` and `deny6`.
 
@@ -36,7 +37,10 @@ interface WeightedFiles {
 
 /** The exclusive upper bound of the random number that the script draws for each session. */
 const drawLimit = 1e9
-/** The number of IPv6 addresses that fit into one DNS name (see `withFailoverTargets`). */
+/**
+ * For failover, a TCP target is a DNS name that encodes a group of endpoint addresses (see `withFailoverTargets`). This
+ * is the number of IPv6 addresses that fit into one name.
+ */
 const groupSize = 6
 /**
  * The maximum number of endpoints that each get their own DNS name. With more names, the queries caused by a burst of
@@ -107,7 +111,7 @@ export function renderStreamTables(
   return tables
 }
 
-/** Resolves DNS names to addresses, and omits the addresses that backends may not use. */
+/** Resolves DNS names to addresses, and omits those that the controller's flags forbid as destinations. */
 function usableEndpoints(
   endpoints: readonly BackendEndpoint[],
   resolve: (name: string) => readonly string[],

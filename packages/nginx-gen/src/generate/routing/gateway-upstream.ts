@@ -16,7 +16,7 @@ import { renderKeepalive } from '../nginx-conf/upstreams.ts'
 
 /**
  * The settings of a BackendTLSPolicy, or `'unverified'` for TLS that accepts any server certificate and presents no
- * client certificate. `pairFile` contains the client certificate and its private key.
+ * client certificate. `caFile` names the CA bundle, and `pairFile` the file with the client certificate and its key.
  */
 export type RouteUpstreamTls =
   | { readonly hostname: string; readonly caFile: string | undefined; readonly pairFile: string | undefined }
@@ -24,7 +24,8 @@ export type RouteUpstreamTls =
 
 /**
  * Renders the `upstream` for one nginx module (`proxy` or `grpc`) and one set of TLS settings. Each combination needs
- * its own, because nginx reuses an idle connection by address alone.
+ * its own, because nginx reuses an idle connection by address alone, whatever its protocol or TLS settings. Services
+ * share the block, because Lua picks the endpoint of each request. `tls` is `undefined` for plain text.
  */
 export function renderPool(
   module: string,
@@ -47,6 +48,7 @@ export function renderBackendTls(
   const { hostname, caFile, pairFile } = tls
   return [
     ssl('verify', 'on'),
+    // Allows chains with several intermediate certificates. nginx's default depth is 1.
     ssl('verify_depth', 5),
     // Without a CA bundle, the policy asks for the system's certificate authorities.
     ssl('trusted_certificate', literal(caFile === undefined ? '/etc/ssl/certs/ca-certificates.crt' : filePath(caFile))),

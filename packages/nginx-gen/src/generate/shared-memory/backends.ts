@@ -26,7 +26,8 @@ export interface DynamicData {
    * Maps each host, wildcard or Gateway listener (by its `listenerKey`) to a certificate ID. There are two special
    * kinds of key:
    *
-   * - `C NAME` marks a name that must not get the certificate of a matching wildcard.
+   * - `C NAME` marks a name that an Ingress or route serves itself, and that therefore must not get the certificate of
+   *   a matching wildcard `server-alias`.
    * - `M1 KEY`, `M2 KEY` and so on hold the additional certificates of the listener whose `listenerKey` is KEY.
    */
   readonly servers: { readonly [host: string]: string }
@@ -43,7 +44,7 @@ export type ResolveName = (name: string) => readonly string[]
  * Returns the backends, certificates and routes of a model in the form that nginx's Lua code reads from shared memory.
  *
  * @param resolve - supplies the addresses of `ExternalName` Services, whose endpoint is a DNS name
- * @param routes - the `table` that `renderRouted` returned
+ * @param routes - the routing table, as `renderRouted` returns it in `table`; it is passed through unchanged
  */
 export function dynamicData(model: Model, resolve: ResolveName = () => [], routes: RouteTable = {}): DynamicData {
   const certificates = model.tls.certificates.map((certificate) => [certificate.id, pemOf(certificate)] as const)
@@ -86,9 +87,9 @@ export function backendTexts(
         ? cachedJson(backend)
         : JSON.stringify(backendData(withResolvedEndpoints(backend, resolve, options)))
       const entry = [backend.name, json] as const
-      // Two Services can have the same backend name, such as `shop/eu-api` and `shop-eu/api`. Their backends then have
-      // a suffix, and an `ambiguous` entry under the plain name tells Lua to add the route's namespace and Service.
-      // `backendLabel` removes the suffix.
+      // Backend names join namespace and Service with `-`, so `shop/eu-api` and `shop-eu/api` collide. Such backends
+      // have the suffix `~NAMESPACE~SERVICE`, which `backendLabel` removes. An `ambiguous` entry under the plain name
+      // tells Lua to look again with the suffix.
       const name = backendLabel(backend.name)
       return name === backend.name ? [entry] : [entry, [name, JSON.stringify({ name, ambiguous: true })] as const]
     }),
@@ -113,7 +114,7 @@ function backendData(backend: Backend): { readonly [key: string]: unknown } {
   return {
     name: backendLabel(backend.name),
     algorithm,
-    // Selects the balancer of lua/kubewire/failover.lua. `undefined` omits the field.
+    // With `failover`, Lua skips an endpoint for a while after a failed connection. `undefined` omits the field.
     failover: isRouteBackend && algorithm === 'round_robin' ? true : undefined,
     hashBy: balancing.kind === 'hash' ? balancing.key : undefined,
     subsetSize: balancing.kind === 'hash' ? balancing.subsetSize : undefined,
@@ -171,7 +172,8 @@ export function forbiddenAddresses(
 }
 
 function withResolvedEndpoints(backend: Backend, resolve: ResolveName, options: ControllerOptions): Backend {
-  // Only the backends created for `auth-keepalive` have DNS names but no Service.
+  // `use` selects the rules for forbidden addresses. A backend with DNS names but no Service is the external auth
+  // server of the `auth-keepalive` annotation.
   const use = backend.service === undefined ? 'auth' : 'endpoint'
   const endpoints = backend.endpoints.flatMap(({ address: name, port }) =>
     (isAddress(name) ? [name] : resolve(name))

@@ -1,9 +1,13 @@
-// The `http` directives of nginx 1.22 and its Lua module that only snippets use. They extend the table in
-// directive-table.ts.
+// The syntax of the `http` directives of nginx 1.22 and its Lua module that appear only in snippets: raw configuration
+// that users supply, as in the `configuration-snippet` annotation. They extend the table in directive-table.ts.
 //
-// Each key is the syntax that the listed directives share: the allowed contexts (`H` http, `S` server, `L` location,
-// `J` and `I` an `if` in a server or location, `U` upstream), the number of arguments (`1-` is one or more, `flag` is
-// `on` or `off`), and `{` for a block.
+// Each key is the syntax that the listed directives share. It has up to three parts:
+// - the allowed contexts: `H` http, `S` server, `L` location, `J` `if` in a server, `I` `if` in a location, `U`
+//   upstream;
+// - the number of arguments: `1-2` is one or two, `1-` is one or more, and `flag` is a single `on` or `off`;
+// - `{`, if the directive takes a block.
+//
+// For example, `HS 1` means that the directive is allowed in `http` and `server`, and takes one argument.
 
 const namesByRule: { readonly [rule: string]: string } = {
   'H 0 {': 'ssl_session_fetch_by_lua_block ssl_session_store_by_lua_block',
@@ -85,7 +89,7 @@ const namesByRule: { readonly [rule: string]: string } = {
   'U 1': 'balancer_by_lua_file',
 }
 
-/** Maps each directive's name to its row in the format of directive-table.ts. */
+/** Maps each directive's name to its syntax, such as `HS 1`. */
 export const rareDirectives: ReadonlyMap<string, string> = new Map(
   Object.entries(namesByRule).flatMap(([rule, names]) => names.split(/\s+/).map((name) => [name, rule] as const)),
 )

@@ -33,13 +33,14 @@ function _M.version()
   local version = dict:get("version")
   if version ~= cached_version then
     cached_version = version
-    -- A push may also have announced a reload, for which drain.lua turns off keep-alive.
+    -- The controller also announces a coming reload with a push. drain.lua then turns off keep-alive.
     drain.refresh()
   end
   return version
 end
 
--- Returns the backend with this name, or nil if it is unknown or has no endpoints.
+-- Returns the backend with this name, or nil if it is unknown or has no endpoints. The result may also be an
+-- `ambiguous` placeholder (see `of_request`). `version` is optional: a result of `_M.version()`.
 function _M.get(name, version)
   if not name or name == "" then
     return nil
@@ -60,10 +61,10 @@ function _M.get(name, version)
   return backend
 end
 
--- Drops the cached backends that are no longer in the dictionary.
+-- Drops the cached backends that the controller has removed.
 function _M.forget_deleted()
   for name in pairs(cache) do
-    -- A TTL of 0 means a live entry. A removed one is missing or expiring.
+    -- A current entry never expires, so its TTL is 0. A removed entry is either missing, or kept briefly with a TTL.
     if dict:ttl("backend:" .. name) ~= 0 then
       cache[name] = nil
     end
@@ -85,7 +86,7 @@ function _M.of_request(version)
   return backend, entry and entry.alternative
 end
 
--- Responds with all backends as a JSON array.
+-- Responds with all current backends as a JSON array. Entries with a TTL have been removed, and are skipped.
 function _M.list()
   if ngx.req.get_method() ~= "GET" then
     return ngx.exit(ngx.HTTP_NOT_ALLOWED)
@@ -121,7 +122,8 @@ function _M.build(data, old)
   -- The backend names that affinity cookies may refer to. A Gateway API route uses the names that Ingress backends for
   -- the same Service port would have (`ingressBackends`), so that it accepts their cookies.
   data.cookie_names = data.affinity and data.affinity.ingressBackends or { data.name }
-  -- The hashes that identify this backend in an affinity cookie, one for each name.
+  -- The hashes that identify this backend in an affinity cookie, one for each name. Changing the formula would
+  -- invalidate the cookies that clients hold.
   local keys = {}
   for i, name in ipairs(data.cookie_names) do
     keys[i] = ngx.md5(ngx.md5(name) .. name)

@@ -1,17 +1,20 @@
 -- OpenTelemetry tracing: creates one server span for each request, and propagates W3C Trace Context. Finished spans are
--- sent in batches to ingress-ts, which exports them.
+-- sent in batches to the ingress controller, which exports them.
 
 local batches = require("kubewire.batches")
 
 local _M = {}
 
+-- Each worker drops the spans above this rate.
 local spans_per_second = 10000
 
 local batch
 
+-- The fields are the version, trace ID, parent span ID, flags and any extra fields. An ID of all zeros is invalid.
 local traceparent = "^([0-9a-f]{2})-(?!0{32})([0-9a-f]{32})-(?!0{16})([0-9a-f]{16})-([0-9a-f]{2})(-.*)?$"
 
--- Parses a traceparent header; nil if it is invalid. Only versions after 00 may have extra fields.
+-- Parses a traceparent header; nil if it is invalid. The W3C specification forbids version ff, and extra fields in
+-- version 00. The lowest bit of the flags means "sampled".
 local function read_parent(header)
   local fields = header and ngx.re.match(header, traceparent, "jo")
   if not fields then
@@ -24,7 +27,10 @@ local function read_parent(header)
   return { trace_id = fields[2], span_id = fields[3], is_sampled = tonumber(fields[4], 16) % 2 == 1 }
 end
 
--- set_by_lua: starts the span, and returns the traceparent for the backend.
+-- set_by_lua: starts the span, and returns the traceparent for the backend. The arguments are strings from nginx.conf:
+-- - `ratio`: the share of traces to sample, from 0 to 1.
+-- - `is_parent_based`: "true" to follow the parent's sampling decision instead, if there is a parent.
+-- - `trusts_parent`: "true" to accept the client's traceparent header as the parent.
 function _M.start(ratio, is_parent_based, trusts_parent)
   local var = ngx.var
   -- An error page or internal redirect continues the existing span.

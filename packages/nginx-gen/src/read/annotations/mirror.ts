@@ -1,5 +1,5 @@
 // Parses and renders the annotations `mirror-target`, `mirror-host` and `mirror-request-body`. nginx sends a copy of
-// every request to the target and ignores the response. registry.ts lists this annotation family.
+// every request to the target and ignores the response. A group of related annotations is a *family*.
 // Source: ingress-nginx 1.15 annotations/mirror.
 
 import { hashText } from '../../language/encoding/hash.ts'
@@ -18,9 +18,9 @@ export interface Mirror {
   readonly withBody: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid` is the effect of a malformed value: `ignore` the value, or `refuse` the whole
+// Ingress. `fallback` describes what applies without the annotation. `access: 'not-simulated'` means that a change may
+// affect access in a way that the `kubewire diff` command cannot simulate. `tier` ranks from 1 (common) to 3 (rare).
 const mirrorTarget = defineAnnotation({
   names: ['mirror-target'],
   access: 'not-simulated',
@@ -66,8 +66,8 @@ const mirrorRequestBody = defineAnnotation({
 })
 
 /**
- * The annotation family for request mirroring. Its value is `undefined` if there is no target, or if the target is
- * forbidden.
+ * The annotation family for request mirroring. `resolve` reads the annotations, and returns `undefined` if the target
+ * is missing, invalid or forbidden. `render` turns the result into nginx directives.
  */
 export const mirror: BuiltInFamily<Mirror | undefined> = {
   name: 'mirror',
@@ -76,6 +76,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
   changesBackends: () => false,
   protections: () => ({}),
   resolve: (read, context) => {
+    // `withKnownVariables` rejects the Ingress if the value uses an unknown nginx variable.
     const target = withKnownVariables(mirrorTarget, read(mirrorTarget), context)
     const givenHost = withKnownVariables(mirrorHost, read(mirrorHost), context)
     const withBody = read(mirrorRequestBody) !== 'off'
@@ -99,6 +100,7 @@ export const mirror: BuiltInFamily<Mirror | undefined> = {
     // Locations with equal settings share one internal location.
     const path = `/_mirror-${hashText(JSON.stringify(value))}`
     return [
+      // These two directives go into the Ingress path's own location, in the section named `variables`.
       at('variables', directive('mirror', path), directive('mirror_request_body', value.withBody ? 'on' : 'off')),
       inHttp(subrequest.http),
       inServer(

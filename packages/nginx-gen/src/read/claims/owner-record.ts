@@ -1,6 +1,6 @@
-// Reads and writes the ConfigMap that records which namespace claimed each host name first, for `--host-ownership`.
-// Creation times are not enough, because an old object may have been edited to add the host. ownership.ts takes the
-// record as input, and the controller writes it back.
+// With `--host-ownership`, a host name belongs to the namespace that used it first. This file parses the ConfigMap that
+// records those owners ("the record"), and prepares its updates. Creation times cannot show who was first, because an
+// old object may have been edited to add the host.
 
 import type { ClusterSnapshot, ConfigMap } from '@kubewire/kube-model'
 import { byteLength } from '../../language/syntax/byte-length.ts'
@@ -20,7 +20,11 @@ export interface RecordedOwner {
 
 type RecordOptions = Pick<Partial<ControllerOptions>, 'configMap' | 'hostOwnersConfigMap'>
 
-/** The values of KIND. `NamePattern` describes all but `listener`; `unclaimed` is the catch-all host. */
+/**
+ * The values of KIND, which says how NAME matches hosts. In `*.shop.example`, the `*` is exactly one label for
+ * `one-label`, and one or more for `subdomains`. `prefix` is a name such as `shop.*`, `unclaimed` is the catch-all
+ * host, and `listener` is the hostname of a Gateway listener.
+ */
 const kinds = ['exact', 'one-label', 'subdomains', 'prefix', 'regex', 'unclaimed', 'listener'] as const
 
 /** The maximum size of the record, just under the 1 MiB limit of a ConfigMap. */
@@ -61,8 +65,8 @@ export function planOwnerRecord(
 }
 
 /**
- * Finds the record's ConfigMap. Offline tools do not know its name, so they use the one named `*-host-owners` in the
- * namespace of the main ConfigMap, if there is exactly one.
+ * Finds the record's ConfigMap. Tools that run outside the controller may not know its name. They get the one named
+ * `*-host-owners` in the namespace of the controller's main ConfigMap (`configMap`), if there is exactly one.
  */
 function recordOf(
   { configMaps }: ClusterSnapshot,
@@ -77,7 +81,7 @@ function recordOf(
 }
 
 /**
- * Prints the record, skipping names with whitespace. If it is too large, the largest namespaces lose their last lines.
+ * Prints the record, up to `maxBytes`. Names with whitespace are skipped, because whitespace separates the fields.
  */
 function printOwners(owners: readonly RecordedOwner[]): string {
   const hasNoWhitespace = (text: string): boolean => !/\s/.test(text)
@@ -94,8 +98,8 @@ function printOwners(owners: readonly RecordedOwner[]): string {
 }
 
 /**
- * Returns the lines that fit in `maxBytes`, in their original order. The space is shared fairly: the lines that come
- * after the most bytes of their own namespace are dropped first.
+ * Returns the lines that fit in `maxBytes`, in their original order. The namespace that uses the most bytes loses its
+ * last lines first, so that it cannot crowd out the others.
  */
 function withinSizeLimit<Line extends { namespace: string; bytes: number }>(lines: readonly Line[]): readonly Line[] {
   const bytesByNamespace = new Map<string, number>()

@@ -1,17 +1,18 @@
-// Resource limits that keep one object or namespace from overloading the controller or nginx. Translation enforces
-// them, and docs/threat-model.md documents them.
+// Resource limits that keep one object or namespace from overloading the controller or nginx. They are enforced when
+// Ingresses and Gateway API objects are converted to nginx configuration. docs/threat-model.md documents them.
 
 /** The limits. Each is far above what publicly available configurations need. */
 export const budgets = {
   /**
-   * The maximum estimated size of an Ingress or route after it is expanded for each of its paths, hosts and listeners.
+   * The maximum estimated size (8 MiB) of an Ingress or Gateway API route, once its settings are repeated for each of
+   * its paths, hosts and listeners.
    */
   expandedBytes: 8_388_608,
   /** The maximum number of regexes in one `server-alias` annotation. */
   regexAliases: 32,
   /** The maximum number of backtracking steps that a regex in `server-alias` may need for a host of 64 characters. */
   aliasSteps: 2e8,
-  /** The maximum number of Pod ports that the Gateways of one namespace may use. */
+  /** The maximum number of ports of the controller's Pod that the Gateways of one namespace may use. */
   gatewayPortsPerNamespace: 256,
   /**
    * The maximum number of hosts of one namespace that need their own server block. This is the default of
@@ -20,7 +21,10 @@ export const budgets = {
   serverBlocksPerNamespace: 1000,
   /** The highest bcrypt cost of a basic authentication password. This is the default of `--max-password-cost`. */
   passwordCost: 12,
-  /** The maximum number of named capture groups. Each one adds a variable to every request of every host. */
+  /**
+   * The maximum number of distinct capture group names in the regexes of one Ingress. Each name becomes an nginx
+   * variable, for which nginx reserves space in every request of every host.
+   */
   captureNames: 32,
 } as const
 

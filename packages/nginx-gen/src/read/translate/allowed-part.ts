@@ -1,5 +1,6 @@
-// Applies to one Ingress the decisions that depend on other objects: host ownership (read/claims/), and its namespace's
-// limit on server blocks (block-budget.ts). Called before the Ingress is translated.
+// Reduces an Ingress to the part that may be served, before it is converted to nginx configuration. Two rules apply,
+// both decided by the caller from the other objects in the cluster. With `--host-ownership`, an Ingress may not use a
+// host name that another namespace owns. `--max-server-blocks` limits the nginx server blocks of each namespace.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { RejectedClaim } from '../claims/ownership.ts'
@@ -20,7 +21,8 @@ export interface Decisions {
 
 /**
  * Returns the Ingress without its rejected names, or `undefined` if nothing is left to serve. An Ingress over the limit
- * is dropped, or, if it has access rules, replaced with one that denies its paths (see denial.ts).
+ * is dropped. If it has access rules, such as authentication, and is not a canary, it is replaced with a *denial*: an
+ * Ingress that answers 503 on its paths. The reasons are appended to `problems`.
  */
 export function allowedPart(
   parsed: ParsedIngress,
@@ -39,14 +41,14 @@ export function allowedPart(
       message: `its hosts need server blocks, and namespace ${parsed.namespace} would have more than ${blockLimit(context.options)} (--max-server-blocks)`,
       fallback: 'the Ingress is rejected; other Ingresses are not affected',
     })
-  // An Ingress over the limit must not add a server block, so its denial (the replacement that answers 503) is built in
-  // the `routed` form, which Lua serves from the routing table.
+  // The denial must not add a server block either. `'routed'` builds one that Lua can serve from shared memory.
   const ingress = isOverBudget ? denialOf(parsed.ingress, context, 'routed') : parsed.ingress
   if (ingress === undefined) return undefined
   const remainder = ingressWithout(ingress, rejected, context.options.annotationsPrefix)
   if (remainder === undefined) return undefined
-  // The Ingress has already passed the checks of the risk level and the word blocklist.
+  // `reader` parses the changed Ingress again. The original has already been checked against `annotations-risk-level`
+  // and `annotation-value-word-blocklist`, so those checks are skipped.
   const skipsChecks = true
-  const allowed = reader(remainder, skipsChecks)
-  return allowed.isRefused ? undefined : allowed
+  const reparsed = reader(remainder, skipsChecks)
+  return reparsed.isRefused ? undefined : reparsed
 }

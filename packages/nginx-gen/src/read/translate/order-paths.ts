@@ -10,7 +10,7 @@ import { featureOf } from '../model/annotation.ts'
 import type { Location, LocationMatch } from '../model/location.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
-/** Returns the locations of a server in file order, and whether they are matched as regexes. */
+/** Returns the locations of a server in their order in nginx.conf, and whether they are matched as regexes. */
 export function orderPaths(
   host: string,
   drafts: readonly LocationDraft[],
@@ -24,9 +24,9 @@ export function orderPaths(
   for (const { path, pathType } of drafts) if (pathType === 'Exact') exactPaths.add(path)
   const splitPaths: SplitPath[] = []
   for (const draft of sorted) addSplitPaths(draft, exactPaths, splitPaths)
-  // COMPAT: a `rewrite-target` that differs from its path turns all paths of the host into regexes. This is checked
-  // after splitting, so it happens even for the Prefix path `/foo` with the target `/foo`: splitting gives the path
-  // `/foo/` (template enforceRegexModifier runs after updateServerLocations).
+  // COMPAT: `use-regex`, or a `rewrite-target` that differs from its path, turns all paths of the host into regexes.
+  // ingress-nginx checks this after splitting (enforceRegexModifier runs after updateServerLocations). So even the
+  // Prefix path `/foo` with the target `/foo` has that effect, because splitting gives the path `/foo/`.
   const usesRegex = splitPaths.some(({ draft, path }) => forcesRegex(featureOf(draft.features, rewrite), path))
   const usable = usesRegex ? splitPaths.filter((split) => isUsable(split, host, problems)) : splitPaths
   return { locations: withoutDuplicates(usable.map((split) => toLocation(split, usesRegex))), usesRegex }
@@ -56,14 +56,18 @@ interface SplitPath {
   readonly pathType: 'Exact' | 'Prefix'
 }
 
-/** Sorts longest path first, then in descending order. Equal paths stay in order of age. */
+/**
+ * Sorts the longest path first, because nginx uses the first regex that matches. Paths of equal length are in
+ * descending text order, and equal paths keep their input order.
+ */
 function comparePaths(a: LocationDraft, b: LocationDraft): number {
   return byteLength(b.path) - byteLength(a.path) || compareText(b.path, a.path)
 }
 
 /**
  * Adds the locations for one path. A Prefix path matches whole segments, so `/foo` becomes the prefix `/foo/` and the
- * exact `/foo`, unless an Exact rule has that path. The path `/` and a path that forces regexes are not split.
+ * exact `/foo`. The latter is omitted if an Exact rule has that path. The path `/` and a path that forces regexes are
+ * not split.
  */
 function addSplitPaths(draft: LocationDraft, exactPaths: ReadonlySet<string>, splitPaths: SplitPath[]): void {
   const { path, pathType } = draft
@@ -96,7 +100,7 @@ function toLocation({ draft, path, pathType }: SplitPath, usesRegex: boolean): L
   }
 }
 
-/** Removes duplicate locations, which nginx would reject. The first in file order is kept. */
+/** Removes duplicate locations, which nginx would reject. The first one is kept. */
 function withoutDuplicates(locations: readonly Location[]): readonly Location[] {
   if (locations.length <= fewLocations) {
     return locations.some(hasEarlierDuplicate)
