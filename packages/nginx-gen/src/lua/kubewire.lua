@@ -49,13 +49,14 @@ local function forget_deleted()
   swept_backends_version, swept_routes_version = backends_version, routes_version
 end
 
--- init_worker: seeds the random numbers, activates this configuration's routing table, and starts the timers and
--- metrics. `max_batch_size` is how many requests a second the metrics record; 0 turns them off.
+-- init_worker: seeds the random number generator, activates this configuration's routing table, and starts the timers
+-- and metrics. `max_batch_size` is how many requests a second the metrics record; 0 turns them off.
 function _M.init_worker(max_batch_size)
-  -- The process ID gives workers that start together different seeds.
+  -- The process ID, scaled by a prime, gives workers that start together different seeds.
   math.randomseed(ngx.now() * 1000 + ngx.worker.pid() * 7919)
   route_tables.activate()
   if ngx.worker.id() == 0 then
+    -- One worker does this for all: it schedules the removal of earlier routing tables, and counts the start or reload.
     route_tables.drop_old_later()
     control.note_start()
     -- Drop the `limit-connections` counts of workers that have exited. This one may be replacing one that crashed.
@@ -77,7 +78,7 @@ function _M.rewrite()
   end
   -- Answers 508 if the request is in a proxy loop.
   hops.count()
-  -- A path is denied if it has gained an access check that a failing reload keeps nginx from applying.
+  -- If a path has a new access check but the reload that would apply it keeps failing, the path answers 503.
   if denied_paths.denies_location() then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
@@ -94,6 +95,7 @@ function _M.rewrite()
   ngx.ctx = ctx
   -- Applies the source ranges and timeouts that are stored in the routing table.
   route_data.apply(ctx)
+  -- Tracks the request, so that it can be ended if the access rules change while it is open.
   requests.begin(ctx.kubewire_backend)
 end
 
@@ -113,12 +115,12 @@ function _M.mirror()
   end
 end
 
--- Wraps a router so that it hands clients over to the new workers around a reload. Only `route_shared` uses the two
--- arguments, which say which of nginx's default header rules to restore for an Ingress. They are named because LuaJIT
--- cannot compile a trace through `...`.
+-- Wraps a router so that it hands clients over to the new workers around a reload. The two arguments are only passed
+-- on, and are spelled out because LuaJIT cannot compile a trace through `...`. They tell `route_shared` which of
+-- nginx's default header rules to restore for an Ingress: dropping names with underscores, and limiting the size.
 local function with_draining(router)
   return function(drops_underscores, limits_size)
-    -- Reading the version also refreshes the state of drain.lua.
+    -- Called for its side effect: it also tells `drain` whether a reload is imminent.
     backends.version()
     if ngx.worker.exiting() then
       late_http2.send_away()
@@ -154,11 +156,13 @@ function _M.gateway_certificate(rejects_unknown)
   if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
     return ngx.exit(ngx.ERROR)
   end
+  -- `false` turns off OCSP stapling.
   return certificates.choose(ssl.server_name(), false, ssl.server_port())
 end
 
 -- balancer: picks the endpoint for one attempt.
 function _M.balance()
+  -- Records the client's final address and how it authenticated, which may be known only after the access phase.
   requests.note_admission()
   return balancer.balance()
 end

@@ -1,5 +1,5 @@
-// Selects the `server` block for a request as nginx does, for the simulator: first by port, then by exact name,
-// wildcard, regex and finally the default server.
+// Predicts, without running nginx, which `server` block handles a request. Among the servers that listen on its port,
+// it tries exact names, wildcards, regexes and finally the default server. The IP address in `listen` is ignored.
 // Source: nginx "How nginx processes a request", ngx_http_core_module server_name.
 
 import { capturesOf, compilePattern } from '../language/values/pattern.ts'
@@ -12,10 +12,11 @@ export interface ServerMatch {
   readonly why: string
   /** The server's first `server_name`, which is the value of nginx's `$server_name`. */
   readonly serverName: string
+  /** The groups that a regex `server_name` captured. Empty for any other match. */
   readonly captures: ReadonlyMap<string, string>
 }
 
-/** Selects the server for a request. Returns `undefined` if no server listens on its port. */
+/** Selects the server among the children of the `http` block. Returns `undefined` if none listens on the port. */
 export function matchServer(http: readonly SourceNode[], request: FullRequest): ServerMatch | undefined {
   const listener = listenerOn(http, request.port)
   if (listener === undefined) return undefined
@@ -39,6 +40,7 @@ interface Listener {
   readonly exact: ReadonlyMap<string, NamedServer>
   readonly wildcards: readonly NamedServer[]
   readonly regexes: readonly NamedServer[]
+  /** The server that is used if no name matches: the `default_server` (`isDefault`), or else the first. */
   readonly fallback: { readonly server: SourceNode; readonly isDefault: boolean }
 }
 
@@ -60,7 +62,8 @@ function readListener(http: readonly SourceNode[], port: number): Listener | und
   const named = servers.flatMap((server) => namesOf(server).map((name): NamedServer => ({ server, name })))
   const exact = new Map<string, NamedServer>()
   for (const candidate of named) {
-    // A name such as `.example.org` also matches `example.org` itself.
+    // A name such as `.example.org` also matches `example.org` itself. Wildcards and regexes need not be filtered out,
+    // because no valid host name equals them.
     const host = candidate.name.replace(/^\./, '').toLowerCase()
     if (!exact.has(host)) exact.set(host, candidate)
   }
@@ -95,7 +98,7 @@ function isDefault(server: SourceNode, port: number): boolean {
   )
 }
 
-/** Returns the port of a `listen` directive, or `undefined` for a Unix socket. */
+/** Returns the port of a `listen` directive (80 if it has only an address), or `undefined` for a Unix socket. */
 export function listenPort(listen: SourceNode): number | undefined {
   const address = listen.args[0] ?? ''
   if (address.startsWith('unix:')) return undefined

@@ -1,5 +1,9 @@
-// Adapts the controller's nginx configuration to run on its own, for `generateNginx`. It removes modules, the `stream`
-// block, `include`, `use` and `aio`, the status server and the self-signed certificate. Snippets are not changed.
+// Adapts the controller's nginx configuration to a plain nginx that runs without the controller, for the library
+// function `generateNginx`. Snippets are not changed. It removes:
+// - what depends on the platform or on how nginx was installed: `load_module`, the `stream` block, `use epoll`,
+//   `aio threads` and the `include` of mime.types
+// - the controller's status server
+// - references to the default certificate if none is configured, since no controller generates a self-signed one
 
 import { type Block, type ConfigNode, type ConfigTree, directive } from '../language/syntax/node.ts'
 import { plainTree } from '../language/syntax/plain.ts'
@@ -7,7 +11,7 @@ import type { Model } from '../read/model/model.ts'
 import { oncePerObjectAndInput } from '../read/model/once-per-object.ts'
 
 /**
- * Returns the tree without the parts that depend on the controller.
+ * Returns the tree without the parts that depend on the controller. `tree` must have been rendered from `model`.
  *
  * @param defaultCertificate - the path by which the tree refers to the default certificate, even if the model has none
  */
@@ -45,9 +49,9 @@ const standaloneServer = oncePerObjectAndInput((server: Block, context: ServerCo
 })
 
 /**
- * Removes a server's references to the default certificate at `path`, which does not exist. If no host has a
- * certificate, the server loses its HTTPS listeners. Otherwise, an HTTPS server without its own certificate is made to
- * reject TLS handshakes.
+ * Adapts a server to the absence of the default certificate at `path`. If no host has a certificate, the server loses
+ * its HTTPS listeners and its references to `path`. Otherwise, only an HTTPS server without its own certificate is
+ * changed: it loses those references and rejects TLS handshakes.
  */
 function withoutDefaultCertificate(server: Block, { hasCertificates }: ServerContext, path: string): Block {
   const isTlsListener = (node: ConfigNode): boolean => hasArgument(node, 'listen', 'ssl')

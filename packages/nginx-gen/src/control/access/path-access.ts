@@ -20,7 +20,7 @@ export interface PathAccess {
   readonly satisfiesAny: boolean
   /** Whether the allow list contains `0.0.0.0/0`, which is the usual way to disable it. */
   readonly allowsAll: boolean
-  /** Whether plain HTTP is served without a client certificate. */
+  /** Whether the `certificate` check covers only HTTPS, so that plain HTTP requests are served without one. */
   readonly exemptsHttp: boolean
 }
 
@@ -32,7 +32,7 @@ export const openAccess: PathAccess = { checks: {}, satisfiesAny: false, allowsA
  *
  * - `gained`: a new kind of check rejects clients that are admitted now.
  * - `gained-on-https`: the same, but only for HTTPS requests.
- * - `edited`: any other change after which the path still has a check.
+ * - `edited`: any other change after which the path still has a check. That includes making an existing check stricter.
  */
 export type AccessChange = 'gained' | 'gained-on-https' | 'edited'
 
@@ -41,6 +41,7 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
   const kinds = kindsOf(after)
   if (kinds.length === 0) return undefined
   if (deepEqual(before.checks, after.checks) && before.satisfiesAny === after.satisfiesAny) return undefined
+  // An allow list that admits everyone counts as no check.
   const restricts = (access: PathAccess, kind: CheckKind): boolean =>
     access.checks[kind] !== undefined && !(kind === 'allowlist' && access.allowsAll)
   const added = kinds.filter((kind) => restricts(after, kind) && !restricts(before, kind))
@@ -50,11 +51,12 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
     added.some((kind) => kind !== 'certificate') &&
     subsetsOf(checkKinds).some((passed) => admits(before, passed) && !admits(after, passed))
   if (rejectsMore) return 'gained'
+  // `satisfy any` does not apply to client certificates, so requiring one always adds protection.
   if (added.includes('certificate')) return after.exemptsHttp ? 'gained-on-https' : 'gained'
   return 'edited'
 }
 
-/** Reports whether a change adds protection, so that the path must not be served until nginx applies it. */
+/** Reports whether a change adds protection, and is therefore urgent. */
 export function isGain(change: AccessChange | undefined): boolean {
   return change === 'gained' || change === 'gained-on-https'
 }

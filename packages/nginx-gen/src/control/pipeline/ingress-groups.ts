@@ -1,9 +1,11 @@
 // Splits Ingresses into groups that cannot affect each other, so that the pipeline (ingress-stages.ts) can translate
 // each group alone.
 //
-// Ingresses that share a host name are in the same group. A shared backend links two Ingresses in only two cases: its
-// name is ambiguous (the Services `shop/eu-api` and `shop-eu/api` give the same name), or one group modifies its
-// backends, with a canary, cookie affinity or the `default-backend` annotation.
+// Ingresses that share a host name are in the same group. Ingresses that share a backend are in the same group in only
+// two cases:
+// - The backend's name is ambiguous: the Services `shop/eu-api` and `shop-eu/api` give the same name.
+// - The backend is "modified": it is used by a group in which any Ingress has an annotation that changes backends,
+//   such as a canary, cookie affinity or `default-backend`.
 //
 // A backend's name has the form `NAMESPACE-SERVICE-PORT`. An Ingress's key is its `namespace/name`, and its `features`
 // are its parsed annotations.
@@ -24,7 +26,7 @@ export class IngressGroups {
   readonly #groupOf = new Map<string, string>()
   /** The keys of each group's Ingresses. */
   readonly #members = new Map<string, readonly string[]>()
-  /** The Ingresses that use each host name. */
+  /** The keys of the Ingresses that use each host name. An Ingress is listed once for each use. */
   readonly #hosts = new Map<string, string[]>()
   /** For each backend name, the Services that map to it, each with the Ingresses that use it. */
   readonly #backends = new Map<string, Map<string, string[]>>()
@@ -36,6 +38,7 @@ export class IngressGroups {
   readonly hostsOf: (parsed: ParsedIngress) => readonly string[]
 
   constructor(annotationsPrefix: () => string) {
+    // `claimsOf` lists every host name that the Ingress mentions. `oncePerObject` caches the result for each Ingress.
     this.hostsOf = oncePerObject(({ ingress }: ParsedIngress) =>
       claimsOf(ingress, annotationsPrefix()).flatMap(({ name, source }) => (source === 'tls' ? [] : name)),
     )
@@ -68,8 +71,8 @@ export class IngressGroups {
   }
 
   /**
-   * Adds, replaces or (for `undefined`) removes Ingresses. Returns the names of the groups that changed or no longer
-   * exist.
+   * Adds, replaces or (for `undefined`) removes Ingresses. Returns the names of the groups that are new, changed or
+   * gone. The groups of the changed Ingresses are broken up, and their members are grouped again.
    */
   update(changes: ReadonlyMap<string, ParsedIngress | undefined>): ReadonlySet<string> {
     const changed = new Set<string>()
@@ -107,7 +110,7 @@ export class IngressGroups {
     // To "follow" a host or backend is to add all Ingresses that use it to the group.
     const followedHosts = new Set<string>()
     const followedBackends = new Set<string>()
-    // The members' other backends. They link no Ingresses, unless a later member turns out to modify its backends.
+    // The members' backends that have not been followed. They are kept in case a later member modifies its backends.
     const unfollowedBackends = new Set<string>()
     let modifiesBackends = false
     const absorb = (keys: readonly string[] = []): void => {
@@ -127,7 +130,7 @@ export class IngressGroups {
       const newBackends = backendsOf(parsed).flatMap(({ name }) => (followedBackends.has(name) ? [] : name))
       for (const name of newBackends) unfollowedBackends.add(name)
       modifiesBackends ||= modifiesItsBackends(parsed)
-      // Once a member modifies its backends, the backends of all earlier members must be followed too.
+      // If one member modifies its backends, all backends of the group count as modified, those of earlier members too.
       for (const name of modifiesBackends ? unfollowedBackends : newBackends) {
         const byService = this.#backends.get(name) ?? new Map<string, string[]>()
         const isModified = modifiesBackends || this.#modifiedBy.has(name)

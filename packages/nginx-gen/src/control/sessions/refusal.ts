@@ -13,7 +13,7 @@ import type { RequestSession, Session } from '../../read/model/session.ts'
 /** The reasons for ending a session, which `describeCause` spells out. They are also the values of a metric label. */
 export const refusalCauses = ['address', 'login', 'certificate', 'gone', 'grant', 'denied'] as const
 
-/** Why a session is denied, and the object whose rule denies it. */
+/** Why a session is denied, and the object whose rule denies it. `undefined` stands for the controller's ConfigMap. */
 export interface Refusal {
   readonly cause: (typeof refusalCauses)[number]
   readonly object: ObjectRef | undefined
@@ -31,6 +31,7 @@ export function checkAdmission(
 ): Refusal | undefined {
   const addressResult = checkChangedRanges(requirements, session)
   const passed = requirements.logins.filter((authMethod) => session.logins.includes(authMethod))
+  // With nginx's `satisfy any`, an allowed address or one kind of authentication is enough.
   if (requirements.satisfiesAny && (addressResult === 'allowed' || passed.length > 0)) return undefined
   if (addressResult === 'denied') return { cause: 'address', object }
   return passed.length < requirements.logins.length ? { cause: 'login', object } : undefined
@@ -44,16 +45,18 @@ function checkChangedRanges(
   requirements: AccessRequirements,
   { client, logins, applied = [] }: RequestSession,
 ): ReturnType<typeof checkAddress> {
-  // `applied` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
-  // In that mode, credentials may have admitted a client that does not pass the address lists.
+  // A client certificate does not count, because it cannot replace the address check under `satisfy any`.
   const hasAuthenticated = logins.some((authMethod) => authMethod !== 'certificate')
+  // `applied` has a token for each check that nginx applied when the session began, and `any` stands for `satisfy any`.
   const wasSatisfyAny = applied.includes('any')
-  const hasPassedLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
+  // Under `satisfy any`, credentials may have admitted a client that fails the address lists. Its admission is then
+  // relied on only if it did not authenticate and the rule still has `satisfy any`.
+  const isKnownToPassLists = wasSatisfyAny ? requirements.satisfiesAny && !hasAuthenticated : true
   const rangesIfChanged = (list: RangeList): readonly string[] => {
     // An unknown client address is not checked at all.
     if (client === '') return []
     // The token of an address list contains a hash of its ranges, so it is found only if the list is unchanged.
-    const isAlreadyPassed = hasPassedLists && applied.includes(rangesToken(list, requirements[list]))
+    const isAlreadyPassed = isKnownToPassLists && applied.includes(rangesToken(list, requirements[list]))
     return isAlreadyPassed ? [] : requirements[list]
   }
   const addressResult = checkAddress(

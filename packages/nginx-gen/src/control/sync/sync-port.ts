@@ -1,5 +1,8 @@
-// The interface through which the synchronizer (synchronizer.ts) reaches nginx, the clock and the log. ingress-ts
-// implements it, and tests simulate it.
+// The interface through which the synchronizer (synchronizer.ts) reaches nginx, the clock and the log. The controller
+// daemon, ingress-ts, implements it, and tests simulate it.
+//
+// The synchronizer brings nginx up to date with the cluster, and one such run is a "sync". It either reloads nginx, or
+// "pushes" backends, certificates and routes to nginx's shared memory, which needs no reload.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -32,7 +35,7 @@ export interface Accepted {
   readonly ingresses: readonly Ingress[]
   readonly problems: readonly Problem[]
   readonly certificates: readonly (readonly [host: string, certificate: Certificate])[]
-  /** The `KIND namespace/name` of each route that was changed or deleted. */
+  /** The `KIND namespace/name` of each Gateway API route that was changed or deleted. */
   readonly routes: readonly string[]
   readonly haveGatewaysChanged: boolean
 }
@@ -57,7 +60,7 @@ export type SyncReport =
    * set, its paths answer 503.
    */
   | { readonly kind: 'access-pending'; readonly object: ObjectRef; readonly isDenied: boolean }
-  /** nginx rejects the configuration with the extension from `file`, so that version of the extension is ignored. */
+  /** nginx rejects what the operator's extension in `file` adds to nginx.conf, so that version of it is ignored. */
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
   /** The start of nginx is waiting for `count` referenced Secrets to be read. */
   | { readonly kind: 'unread-secrets'; readonly count: number }
@@ -68,13 +71,13 @@ export type SyncReport =
 /** The synchronizer's side effects. A rejected promise fails the sync, which is then retried. */
 export interface SyncPort extends PatternCompiler {
   nowMs(): number
-  /** Schedules the synchronizer's timer event, `elapsed`, for this time. It replaces any earlier request. */
+  /** Sets the timer that wakes the synchronizer at `atMs`. It replaces any earlier request. */
   wakeAt(atMs: number): void
   /** Called just before the synchronizer reads the cluster state that the next `accepted` report will describe. */
   beforeUpdate(): void
   /**
-   * Waits briefly for Secrets that were looked up for the first time. Resolves to true if the pipeline, which
-   * translates cluster objects into configuration, should be updated again.
+   * Called after cluster objects have been translated into configuration. Waits briefly for the Secrets that they
+   * refer to for the first time, and resolves to true if the translation should be repeated.
    *
    * @param externalNames - the host names of ExternalName Services to start resolving, if they have changed
    * @param hasStarted - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
@@ -82,15 +85,17 @@ export interface SyncPort extends PatternCompiler {
   settle(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>
   pushChange(change: DataChange): Promise<void>
+  /** Pushes the complete data rather than a change. `routes` may be omitted, as after a reload that loaded them. */
   pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
   /** Runs `nginx -t`. Several calls may run concurrently. */
   readonly test: ConfigTest
   /** Starts or reloads nginx, and resolves only when workers with exactly this configuration answer. */
   reload(request: ReloadRequest): Promise<void>
-  /** Adds routes and their files to a reload that is in progress. */
+  /** Adds newly pushed routes and their files to a reload in progress, so that the new workers have them too. */
   amendReload(routes: DataChange['routes'], files: readonly NamedFile[]): void
   /** Makes this process the controller of an nginx that another controller process started. */
   takeOver(): Promise<void>
+  /** Reports whether workers from before a reload are still running. */
   hasOldWorkers(): boolean
   report(report: SyncReport): void
 }

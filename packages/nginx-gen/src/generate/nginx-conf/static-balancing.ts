@@ -40,7 +40,11 @@ export function upstreamArgument(backend: string, backends: Backends): TextArgum
   return canaryOf(backend, backends) === undefined ? literal(backend) : word(`$upstream_${idOf(backend)}`)
 }
 
-/** Renders the redirect from HTTP to HTTPS. In the mode `tls`, only a host with a certificate redirects. */
+/**
+ * Renders the redirect from HTTP to HTTPS. In the mode `tls`, only a host with a certificate redirects. It uses two
+ * variables defined elsewhere: `$pass_access_scheme` (the client's scheme) and `$slashless_uri` (`$request_uri` without
+ * a trailing slash).
+ */
 export function renderStaticRedirect(
   redirect: SslRedirect,
   mode: 'always' | 'tls' | 'off',
@@ -65,8 +69,8 @@ export function renderStaticUnavailable(name: string, backends: Backends): reado
 }
 
 /**
- * Renders maps for the `http` block: `$redirect_host` (the host without its port), and the choice between each backend
- * and its canary.
+ * Renders maps for the `http` block: `$redirect_host` (the requested host, `$best_http_host`, without its port), and
+ * the choice between each backend and its canary.
  */
 export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
   const host = block(
@@ -150,7 +154,10 @@ function cookieVariable(name: string | undefined): string | undefined {
   return name !== undefined && /^[A-Za-z0-9_]+$/.test(name) ? `$cookie_${name}` : undefined
 }
 
-/** Returns a backend's first canary, or `undefined` if there is none or it has no endpoints. */
+/**
+ * Returns the first of a backend's canaries (`alternatives`), or `undefined` if there is none or it has no endpoint
+ * with an IP address.
+ */
 function canaryOf(
   name: string,
   backends: Backends,

@@ -2,10 +2,13 @@
 // all routes with equal settings share; it is unrelated to the GatewayClass resource. A target is one backendRef of a
 // rule.
 //
-// A class contains the directives that annotations would produce, plus those needed for filters, mirrors, retries and
-// backend TLS. Everything that Lua can read from the routing table is kept out of it, because a new class needs a
-// reload. `features` are the parsed annotations of a target, from its ExtensionRef filters and its Gateway's policy.
-// `RenderedSettings` has the directives for the location (`body`), and those that it needs in `server` and `http`.
+// Lua looks a request up in the routing table, which is in shared memory, and jumps to the class of the chosen target.
+// A new class needs a reload, so whatever Lua can read from the table is kept out of the class.
+//
+// A class is rendered like an Ingress location, from `features`: the target's settings in the form of parsed Ingress
+// annotations, which come from its ExtensionRef filters and its Gateway's policy. The directives for its "transport"
+// (filters, mirrors, retries and backend TLS) are then added. `RenderedSettings` has the directives for the location
+// (`body`), and those that it needs in `server` and `http`.
 
 import { type ConfigNode, type Directive, directive, type LuaBlock, lua, word } from '../../language/syntax/node.ts'
 import { upstreaming } from '../../read/annotations/backend-protocol.ts'
@@ -34,7 +37,7 @@ export interface TargetTransport {
   readonly hasAction: boolean
   /** The number of `mirror` directives. If a rule has fewer mirrors, Lua ends the spare subrequests. */
   readonly mirrorSlots: number
-  /** The status codes that cause a retry. Set only if Lua counts the attempts. */
+  /** The status codes that cause a retry. Set, possibly empty, if Lua rather than nginx limits the attempts. */
   readonly retryCodes?: readonly number[] | undefined
   readonly tls?: RouteUpstreamTls | undefined
   readonly auth?: AuthTransport | undefined
@@ -68,13 +71,13 @@ export type SplitTarget = (route: Route, features: FeatureValues, transport: Tar
 const maxCachedTransports = 256
 
 /**
- * Creates a `SplitTarget` function that renders each distinct set of settings only once. `splitOnce` is a cached
- * `splitSettings`, which separates the settings class from the values that are stored with the route.
+ * Creates a `SplitTarget` function that caches what it renders. `splitOnce` separates rendered directives into the
+ * settings class and the values that go into the routing table.
  */
 export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): SplitTarget {
   // The ConfigMap's `hsts` applies only to Ingresses.
   const model = { ...base.model, settings: { ...base.model.settings, hsts: false } }
-  // Each variant needs its own cache of rendered locations (`rendered`).
+  // Targets with and without an action render differently, so each kind has its own cache of locations (`rendered`).
   const renderWithoutAction: RenderModel = { ...base, model, rendered: new WeakMap() }
   // A target with an action takes the standard request headers from variables, so that a filter can change them.
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
@@ -99,6 +102,7 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
 
   return (route, routeFeatures, transport) => {
     const features = cachedWithHeaderBuffer(routeFeatures)
+    // `field` names a field of an Ingress, so it is empty for a route.
     const location: Location = {
       route,
       field: '',
@@ -209,7 +213,8 @@ function renderPass(
   // Otherwise Lua would change the underscores in a response header's name to hyphens.
   if (hasAction) body.push(directive('lua_transform_underscores_in_response_headers', 'off'))
   if (isHttp2 && hasDefaultBuffers(features, render)) body.push(directive('grpc_buffer_size', headerBuffer))
-  // In a bidirectional gRPC stream, the request body may be idle for as long as the response.
+  // In a bidirectional gRPC stream, the request body may be idle for as long as the response. A rule with its own
+  // timeouts or retries (`retryCodes` is set) leaves those to Lua, so nginx's limit is then a whole day.
   if (isHttp2 && !render.model.settings['location-snippet'].includes('client_body_timeout'))
     body.push(directive('client_body_timeout', retryCodes === undefined ? `${readTimeout}s` : '1d'))
   if (tls !== undefined) body.push(...renderBackendTls(module, tls, render))

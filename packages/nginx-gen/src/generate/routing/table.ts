@@ -15,8 +15,9 @@ export interface RouteTable {
 }
 
 /**
- * Builds the table from hosts, their aliases and www redirects (`moved`), in addition to the entries in `extraEntries`. If a
- * name occurs twice, a redirect wins over a host, and a host over an alias.
+ * Builds the table from hosts, their `server-alias` names, `from-to-www-redirect` redirects (`moved`), and entries that
+ * are already serialized (`extraEntries`). If a name occurs twice, the order of precedence is: extra entry, redirect,
+ * host, alias.
  */
 export function routeTable(
   hosts: readonly { readonly server: Server; readonly entry: HostRoutes }[],
@@ -36,7 +37,7 @@ export function routeTable(
   return Object.fromEntries(table)
 }
 
-/** Returns a function that looks up and parses a host's entry, as the Lua router does. Pass it to `matchRoute`. */
+/** Returns a function that looks up and parses a host's entry, as the Lua router does. */
 export function lookupIn(table: RouteTable): RouteLookup {
   return (host) => {
     const text = Object.hasOwn(table, host) ? table[host] : undefined
@@ -47,8 +48,8 @@ export function lookupIn(table: RouteTable): RouteLookup {
 }
 
 // The defaults for the fields of an entry. Most hosts have only a path or two, so empty fields are not serialized.
-// `lookupIn` and lua/kubewire/routes.lua restore them. `prefix` has the path prefixes that end in a slash, and `odd`
-// has the other prefixes.
+// `lookupIn` and lua/kubewire/routes.lua restore them. The paths are indexed by type: `exact` has the exact paths,
+// `prefix` the prefixes that end in a slash, `odd` the other prefixes, and `patterns` the regexes.
 export const entryDefaults: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 'odd' | 'patterns'> = {
   redirects: [],
   exact: {},
@@ -57,6 +58,7 @@ export const entryDefaults: Pick<HostRoutes, 'redirects' | 'exact' | 'prefix' | 
   patterns: [],
 }
 
+/** Serializes a host's entry. Empty fields are set to `undefined`, which `JSON.stringify` omits. */
 function textOf(entry: HostRoutes): string {
   return JSON.stringify({
     ...withoutEmptyPaths(entry),

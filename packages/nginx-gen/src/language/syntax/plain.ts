@@ -1,11 +1,11 @@
-// Normalizes a configuration tree to what nginx sees after parsing it, without quoting, comments or argument kinds. Two
-// trees mean the same if their plain forms are equal. Used to inspect snippets and to compare configurations.
+// Normalizes a configuration tree to what nginx sees after parsing it, without quoting or comments. Two trees mean the
+// same if their plain forms are equal. Used to inspect snippets and to compare configurations.
 
 import type { ConfigNode, ConfigTree } from './node.ts'
 import { parseConfig } from './parse.ts'
 import { argumentText } from './quote.ts'
 
-/** A node as nginx sees it: its arguments are unquoted strings, and it has no position or origin. */
+/** A node as nginx sees it: its arguments are unquoted strings, and it does not record where it came from. */
 export interface PlainNode {
   readonly name: string
   readonly args: readonly string[]
@@ -16,7 +16,7 @@ export interface PlainNode {
 
 /**
  * Converts a tree to plain nodes. Comments are dropped, and raw snippets are parsed, skipping invalid statements.
- * `parent` is the name of the enclosing block.
+ * `parent` is the name of the enclosing block, which helps to decide whether a literal `$` in an argument is escaped.
  */
 export function plainTree(tree: ConfigTree, parent = ''): readonly PlainNode[] {
   return tree.flatMap((node) => plainNode(node, parent))
@@ -37,6 +37,7 @@ function plainNode(node: ConfigNode, parent: string): PlainNode[] {
     case 'lua':
       return [{ name: node.name, args: [], code: node.code.replaceAll(/[ \t]+$/gm, '').trim() }]
     default: {
+      // nginx never sees a NUL character, because it is dropped when nginx.conf is printed.
       const args = node.args.map((arg, index) =>
         argumentText(arg, { directive: node.name, index, parent }).replaceAll('\0', ''),
       )

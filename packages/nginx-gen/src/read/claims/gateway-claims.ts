@@ -1,6 +1,6 @@
 // Lists the host names that Gateway API routes and listeners claim (want to use) when they share an address with
-// Ingresses. It is the counterpart of claims.ts, and is used when Gateways are translated. ownership.ts decides between
-// the claims.
+// Ingresses. claims.ts does the same for Ingresses, and ownership.ts decides who may use a name that several objects
+// claim. A "claimant" is an object together with its claims.
 //
 // A "multi-tenant" Gateway accepts routes from other namespaces, as that of a platform team does (`servesOthers`).
 
@@ -60,6 +60,7 @@ export function routeClaimant(
       ...(isSolver && { isChallenge: true }),
     }),
   )
+  // The namespaces of the route's Gateways and ListenerSets, which already receive its traffic.
   const parents = new Set(
     listeners.flatMap((listener) => [listener.ref.namespace ?? '', listener.gateway.namespace ?? '']),
   )
@@ -67,9 +68,9 @@ export function routeClaimant(
 }
 
 /**
- * Returns a Gateway and its ListenerSets, each with the hostnames of its listeners as claims. That includes
- * ListenerSets that are waiting for the Gateway to be accepted. On a multi-tenant Gateway, listeners from the
- * Gateway's own namespace claim nothing, because they are provided for other namespaces.
+ * Returns the claimants among a Gateway and its ListenerSets. Each claims the hostnames of its listeners, even a
+ * ListenerSet that is still waiting for the Gateway to be accepted. Two kinds of listener claim nothing: those without
+ * a hostname, and those from a multi-tenant Gateway's own namespace, which are provided for other namespaces.
  */
 export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[] {
   // A listener's `ref` is the Gateway or ListenerSet that defines it.
@@ -95,6 +96,7 @@ export function listenerClaimants(gateway: ResolvedGateway): readonly Claimant[]
     })
 }
 
+/** Reports whether a rule does nothing but redirect to HTTPS, with the same host and path. */
 function redirectsToHttps({ targets }: ResolvedRule): boolean {
   return targets.every(({ filters: { redirect } }) => {
     const keepsHostAndPath = redirect?.hostname === undefined && redirect?.path === undefined

@@ -1,9 +1,10 @@
-// Expands a host name with the search domains of resolv.conf, as the system resolver does. ingress-ts uses it to
+// Expands a host name with the search domains of resolv.conf, as the system resolver does. The controller uses it to
 // resolve names for nginx. Source: resolv.conf(5), `search` and `ndots`.
 
 /** The search settings of a resolv.conf. */
 export interface SearchList {
   readonly domains: readonly string[]
+  /** A name with at least this many dots is tried as it is before the search domains, and any other name after them. */
   readonly ndots: number
 }
 
@@ -12,12 +13,14 @@ export interface SearchList {
  */
 export function parseSearchList(resolvConf: string): SearchList {
   const lastValue = (line: RegExp): string | undefined => [...resolvConf.matchAll(line)].at(-1)?.[1]
+  // `domain` is the obsolete form of `search`. `#` and `;` start a comment.
   const searchLine = lastValue(/^[ \t]*(?:search|domain)[ \t]+([^#;\n]*)/gm) ?? ''
   const ndots = lastValue(/^[ \t]*options\b.*\bndots:(\d+)/gm) ?? '1'
   const domains = searchLine.split(/\s+/).map((domain) => domain.replace(/\.$/, ''))
   return { domains: domains.filter((domain) => domain !== ''), ndots: Number(ndots) }
 }
 
+/** The maximum length of a DNS name, without its trailing dot. */
 const maxNameLength = 253
 
 /** Returns the fully qualified names to try for `host`, in order and without a trailing dot. */

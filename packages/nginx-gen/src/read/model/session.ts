@@ -5,12 +5,12 @@
 import type { ObjectRef } from '@kubewire/kube-model'
 
 /**
- * The fields of an HTTP session that use the same nginx variables in every location. The first identifies the socket,
- * and ends with nginx's port. `$kubewire_filter_login` is `external` for a route with an ExternalAuth filter. Only the
- * last three fields can contain a tab.
+ * The fields of an HTTP session that use the same nginx variables in every location. In the full record they follow
+ * three fields that depend on the location: `@` and its access rules (see `applied`), the client address, and the
+ * subject of the client certificate.
  *
- * In the full record, three location-specific fields precede these: `@` followed by the location's access rules, the
- * client address, and the subject of the client certificate.
+ * The first field below identifies the socket. `$kubewire_filter_login` is `external` for a Gateway API route with an
+ * ExternalAuth filter. Only the last three fields can contain a tab, so a `?` marks where the query string begins.
  */
 export const requestFields: readonly string[] = [
   '$realip_remote_addr $realip_remote_port $server_addr $server_port',
@@ -36,8 +36,8 @@ interface CommonSession {
   /** The host of the request. For a stream, the TLS server name (SNI), or empty if there is none. */
   readonly host: string
   /**
-   * The Ingress or route that accepted the session or has since taken it over. For an HTTPRoute or GRPCRoute, the kind
-   * may be just `route`.
+   * The Ingress or route that accepted the session or has since taken it over. The record of a request does not say
+   * whether its route is an HTTPRoute or a GRPCRoute, so the kind may be just `route`.
    */
   readonly owner: ObjectRef | undefined
   /** The Service of the matched rule. For passthrough on an HTTPS port, all Services of the rule. */
@@ -52,6 +52,7 @@ export interface RequestSession extends CommonSession {
   readonly uri: string
   /** The query string. It may contain a token, so the controller neither stores nor prints it. */
   readonly args: string
+  /** The path of the matched rule, as opposed to that of the request. */
   readonly rulePath: string
   /** The backend that received the request. For a canary, this differs from the rule's backend. */
   readonly backend: string
@@ -69,7 +70,8 @@ export interface RequestSession extends CommonSession {
   /** The subject of the client certificate. */
   readonly subject: string | undefined
   /**
-   * All request headers, with values only for those that a route match tested. `undefined` if no match tested a header.
+   * The names of all request headers. A header's value is recorded only if routing tested it, as an HTTPRoute's header
+   * match does. The whole map is `undefined` if routing tested no header.
    */
   readonly headers: ReadonlyMap<string, string | undefined> | undefined
 }

@@ -1,6 +1,6 @@
-// Reads the data that the main ConfigMap refers to: global request and response headers, Diffie-Hellman parameters and
-// the session ticket key. Called by model-parts.ts. The content of a referenced ConfigMap is untrusted too
-// (CVE-2025-15566), so it is validated like an annotation.
+// Reads the settings of the controller's main ConfigMap that refer to another object or need a file: global request and
+// response headers, Diffie-Hellman parameters and the session ticket key. Headers from a referenced ConfigMap end up in
+// nginx.conf, so they are validated like annotations to prevent configuration injection (CVE-2025-15566).
 
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
 import { decodeBase64, decodeBase64Bytes } from '../../language/encoding/base64.ts'
@@ -70,13 +70,14 @@ function readHeaders(
 }
 
 /**
- * Reports whether `value` is safe in a header: one line of limited length, whose variables are built in or accepted by
- * `isDefined`.
+ * Reports whether `value` is safe in a header: one line whose nginx variables are built in or accepted by `isDefined`,
+ * and whose length is well below the 4 KiB that nginx allows for one argument.
  */
 function isHeaderValue(value: string, isDefined: (variable: string) => boolean): boolean {
   return value.length <= 3000 && !controlCharacters.test(value) && unknownVariable(value, isDefined) === undefined
 }
 
+/** Returns the file for the Secret that `ssl-dh-param` names, or `undefined` if it is not set, missing or invalid. */
 function dhParamFile({ settings, snapshot, options }: ReadContext, problems: Problem[]): ConfigFile | undefined {
   const reference = settings['ssl-dh-param']
   if (reference === '') return undefined
@@ -105,6 +106,7 @@ function ticketKeyFile({ settings, options }: ReadContext, problems: Problem[]):
   return undefined
 }
 
+/** Creates a warning about `key` in the main ConfigMap (`namespace/name`). `fallback` says what happens instead. */
 function settingProblem(configMap: string | undefined, key: string, message: string, fallback: string): Problem {
   const [namespace = '', name = ''] = (configMap ?? '').split('/')
   const object: ObjectRef = { kind: 'ConfigMap', namespace, name }
