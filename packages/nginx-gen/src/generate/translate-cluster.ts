@@ -70,8 +70,8 @@ export function translateCluster(snapshot: ClusterSnapshot, options: Partial<Ext
 }
 
 /**
- * The translation steps for Gateway API. They are passed in rather than imported, so that a bundler can omit them from
- * a program that only uses `generateNginx`.
+ * The translation steps for Gateway API. `translateWith` takes them as an argument instead of calling the imports, so
+ * that a bundler can omit them from a program that only uses `generateNginx`.
  */
 interface GatewaySteps {
   readonly readGateways: typeof readGateways
@@ -96,14 +96,14 @@ export function translateWith(
   ]
   const candidates = withDenials(parsedIngresses, invalid, base)
   const gateways = steps?.readGateways(context, reader)
-  // Decides which namespace may use each host name. Without `--host-ownership`, only `server-alias` names can be
-  // rejected.
+  // A claimant is an object that wants to use host names. `ownership` decides which namespace may use each name, given
+  // the owners already recorded in the cluster. Without `--host-ownership`, only `server-alias` names can be rejected.
   const claimants = joinClaimants([...selected, ...invalid], gateways, annotationsPrefix)
   const ownership = hostOwnership
     ? decideOwnership(claimants, recordedOwners(snapshot, options))
     : decideAliases(claimants)
   const overBudget = overServerBlockLimit(candidates, context.options)
-  // Keeps the part of each Ingress that those two decisions allow.
+  // Keeps the part of each Ingress that host ownership and the limit on server blocks allow.
   const allowed = candidates.flatMap((parsed) => {
     const decisions = {
       rejected: ownership.rejected.get(printRef(parsed.ref)) ?? [],
@@ -122,7 +122,7 @@ export function translateWith(
       stream: streamServices(context, slicesOf, problems),
     },
     problems,
-    // Omits the stand-ins that `withDenials` has added, which are not real Ingresses.
+    // Omits the placeholders that `withDenials` has added to answer 503, which are not real Ingresses.
     accepted: hosts.ingresses.filter((parsed) => !denialIn(parsed.ingress)).map((parsed) => parsed.ref),
     refused: [
       ...selectionProblems.filter(keepsLastGood).map(({ object }) => object),
@@ -203,7 +203,7 @@ function ownIngresses({ snapshot, options }: TranslationBase['context']): {
 
 /**
  * Reports whether an Ingress that `selectIngresses` rejected with this problem may keep serving its last valid version.
- * A catch-all Ingress that `--disable-catch-all` forbids may not.
+ * A catch-all Ingress that `--disable-catch-all` forbids may not. Only that problem has the path `spec.defaultBackend`.
  */
 export function keepsLastGood({ path }: Problem): boolean {
   return path !== 'spec.defaultBackend'

@@ -1,5 +1,6 @@
-// Renders the configuration that the nginx of ingress-ts would run for a model, in the form that the simulator needs.
-// Requests to both Ingresses and Gateways are simulated against it.
+// Prepares the input of the simulator, which predicts how nginx handles a request to an Ingress or Gateway without
+// running nginx. It renders the configuration that the controller (ingress-ts) would give nginx for a `Model`, that is,
+// for the translated objects of a cluster.
 
 import type { RouteLookup } from '../generate/routing/match.ts'
 import { renderRouted } from '../generate/routing/render-routed.ts'
@@ -12,10 +13,13 @@ import type { LuaPort } from './lua-port.ts'
 import { dynamicRoutingLua } from './model-lua.ts'
 import { type SourceNode, sourceTree } from './source-tree.ts'
 
-/** The nodes of nginx.conf, the routing table, and the model of the Lua code that reads the table. */
+/** What the simulator needs to follow a request through nginx. */
 export interface SimulatedConfig {
+  /** The directives and blocks of nginx.conf. */
   readonly nodes: readonly SourceNode[]
+  /** The hosts and paths that Lua routes, instead of `server` blocks. */
   readonly table: RouteTable
+  /** A TypeScript reimplementation of the Lua code that reads `table`. */
   readonly lua: LuaPort
 }
 
@@ -24,13 +28,14 @@ export interface SimulatedConfig {
  * possible. The result is cached per model.
  */
 export const runningConfig: (model: Model) => SimulatedConfig = oncePerObject((model: Model) => {
+  // Like the controller, `withRouteData` puts per-route settings, such as timeouts, in the table too.
   const { tree, table } = renderRouted({ ...model, options: withRouteData(model.options) })
   return { nodes: sourceTree(tree), table, lua: dynamicRoutingLua(model, cachedLookup(table)) }
 })
 
 /**
- * Caches parsed entries, because one entry contains all paths of its host and a tool may send a request to each of
- * them.
+ * Returns a lookup that parses each entry of the table only once. An entry contains all paths of its host, and a caller
+ * may simulate a request to each of them.
  */
 function cachedLookup(table: RouteTable): RouteLookup {
   const lookup = lookupIn(table)

@@ -29,6 +29,7 @@ function toServe(
   if (!/^(?:[\w.*-]+|\[[\da-f:.]+\])(?::\d+)?$/i.test(request?.host ?? ''))
     throw new Error(`expected [METHOD] URL such as GET https://shop.example.org/, found ${quoteFound(requestInput)}`)
   const wanted = normalizeExpectation(controller, answer)
+  // `undefined` lets the host select the Gateway. The callback simulates the Ingresses.
   const simulation = simulateController(controller.model, request, undefined, () => controller.request(request))
   // Each outcome is the list of all expectations that would match it.
   const outcomes = simulation.branches.flatMap((branch) => matchingExpectations(controller, branch))
@@ -48,8 +49,9 @@ function toServe(
 }
 
 /**
- * Throws if the simulation may differ from a real cluster, unless the expectation passes and this controller has a rule
- * for the request. A Gateway regex that cannot be evaluated (`isUncertain`) always throws.
+ * Throws if the simulation may differ from a real cluster, so that a test does not pass or fail on a guess. A doubtful
+ * result is tolerated only if it matches the expectation (`pass`) and comes from a rule of this controller. It is never
+ * tolerated if a Gateway route has a regex that cannot be evaluated (`isUncertain`).
  */
 function throwIfInconclusive(
   controller: IngressUnderTest,
@@ -72,8 +74,8 @@ function throwIfInconclusive(
 }
 
 /**
- * Picks the text for the failure message from the expectations that match one outcome. For a backend these start with
- * `backend NAME` and `backend NAME PATH`, and the second is shown. The built-in default backend is shown as `404`.
+ * Picks the text for the failure message from the expectations that match one outcome: the second, which is the more
+ * detailed (`backend NAME PATH` after `backend NAME`), or the only one. The built-in default backend is shown as `404`.
  */
 function describeOutcome([first, second]: readonly string[]): string | undefined {
   return first === '404' ? first : (second ?? first)
@@ -136,7 +138,7 @@ function resolveService({ model, servicePorts = [] }: IngressUnderTest, name: st
   )
 }
 
-/** Returns the names by which a test may refer to a backend: `namespace/service`, that with `:port`, and its own. */
+/** Returns the names by which a test may refer to a backend: `shop/api`, `shop/api:80`, and its upstream name. */
 function namesOf({ name, service, port, servicePort }: Backend): readonly string[] {
   if (service === undefined) return [name]
   const key = `${service.namespace}/${service.name}`

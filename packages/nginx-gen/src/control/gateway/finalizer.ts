@@ -1,5 +1,5 @@
-// Plans the finalizer that prevents the deletion of a GatewayClass while Gateways use it. ingress-ts writes the result
-// to the API server.
+// Plans the finalizer that prevents the deletion of a GatewayClass while Gateways use it. The controller (ingress-ts)
+// writes the result to the API server.
 //
 // Source: Gateway API 1.7, GatewayClass.
 
@@ -12,8 +12,8 @@ const finalizer = `gateway-exists-finalizer.${gatewayGroup}`
  * Returns this controller's GatewayClasses whose finalizer must be added or removed, each with its new list of
  * finalizers.
  *
- * @param isLastReplicaStopping - whether the last replica is stopping. The finalizer is then removed, because no
- * controller would remove it later.
+ * @param isLastReplicaStopping - whether the controller's last Pod is stopping. The finalizer is then removed even from
+ * classes in use, because no controller would remove it later.
  */
 export function planClassFinalizers(
   { gatewayClasses, gateways }: GatewaySnapshot,

@@ -1,6 +1,7 @@
-// The last stage of the pipeline (../graph/graph.ts explains stages). TCP and UDP streams run in a second nginx, so
-// that HTTP reloads do not end their sessions. This stage renders its configuration and its *stream tables*: files of
-// targets that an njs script reads for each session, so that endpoints change without a reload.
+// Renders the configuration of a second nginx, which serves TCP and UDP streams so that HTTP reloads do not end their
+// sessions. It also renders the *stream tables*: files of targets that an njs (nginx JavaScript) script reads for each
+// session, so that endpoints change without a reload. This is the last *stage* of the controller's pipeline. A stage is
+// a function that the `graph` runs again when something it has read changes.
 //
 // A `Model` has two lists of streams: `stream` has the ports of the TCP and UDP ConfigMaps, and `gateway.streams` the
 // TLS, TCP and UDP listeners of Gateways. A listener's `localPort` is the port on which nginx listens for it.
@@ -32,7 +33,8 @@ export interface WantedStreams {
 }
 
 /**
- * Adds the stage `stream-nginx` to the graph.
+ * Adds the stage `stream-nginx` to the graph. It stores its result in the returned table `wanted`, under the key `''`.
+ * Without `options.streamNginx` there is no second nginx, and the stage does nothing.
  *
  * @param modelOf - returns the model with the streams that are not in the main nginx.conf
  * @param runningModel - returns the model of the configuration that the HTTP nginx is running
@@ -63,8 +65,9 @@ export function addStreamStage(
     const textOf = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
     const streams = model.gateway?.streams ?? []
-    // Keep the old text if the only changes are removed listeners or backends, that is, if putting them back gives that
-    // text. A reload would end every UDP session, and the script closes the connections of a port without a table.
+    // A changed nginx.conf needs a reload, which would end every UDP session. Removing a listener, or its last backend,
+    // needs none, because the script closes the connections of a port without a table. To detect that nothing else has
+    // changed, put the removed parts back and compare the result with the previous text.
     const previous = hasStreams && script !== undefined ? lastRendered : undefined
     const keepsText =
       previous !== undefined && textOf(withRemovedStreamsRestored(model, previous.streams)) === previous.text
@@ -95,8 +98,8 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
  */
 function withRemovedStreamsRestored({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const byLocalPort = new Map(before.map((stream) => [stream.localPort, stream]))
-  // Drop an old stream if the HTTP nginx now uses its local port. `own` has the passthrough ports of a Gateway with its
-  // own address.
+  // Drop an old stream if the HTTP nginx now uses its local port, for HTTP, HTTPS or TLS passthrough. `own` is set for
+  // passthrough on a Gateway with its own address. Entries without a local port delete port 0, which has no effect.
   for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])
     byLocalPort.delete(port?.localPort ?? 0)
   for (const stream of gateway?.streams ?? []) {

@@ -1,8 +1,8 @@
 // Plans the status updates of Gateway API objects from what nginx has accepted: each Gateway's addresses, its
-// `Programmed` condition, and the supported features. ingress-ts writes them to the API server.
+// `Programmed` condition, and the supported features. The controller writes them to the API server.
 //
-// A Gateway either *shares* the address of the Ingresses, or has its own Service, which the controller creates. A
-// `Fault` is the reason and message of a condition that is false.
+// A Gateway either *shares* the load balancer address through which this controller serves Ingresses, or has its own
+// Service, which the controller creates. A `Fault` is the reason and message of a condition that is false.
 
 import { keyOf, type LoadBalancerIngress, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -57,16 +57,17 @@ export function planGatewayStatuses(
     options: { gateway: options },
   } = model
   if (gateway === undefined || options === undefined) return []
+  // The explanation to give if there is no routing table. `whyNoGateways` covers missing Lua and incompatible snippets.
   const whyNotServed =
     whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
-  // Gateways need the Lua routing table. A configuration has that table only if it has settings classes (`classes`),
-  // which are the named locations that routes share.
+  // Gateways are served only through dynamic routing: Lua looks a request up in a routing table, and sends it to a
+  // named nginx location. `running.classes` lists those locations, so it is empty if there is no such table.
   const hasRoutingTable = running.classes.length > 0
   // `denied` is set if an access restriction in the main ConfigMap cannot be applied, so that every route answers 503.
   const denialError = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
 
-  // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. `undefined` means that this is not known
-  // yet.
+  // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. Returns `undefined` if the Gateway shares
+  // an address that is not known yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
     const serviceError = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
@@ -81,7 +82,8 @@ export function planGatewayStatuses(
 
     const fault =
       denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options)
-    // `notices` are additional conditions. `options.shared` is the list of `--shared-gateways`.
+    // `notices` are additional, informational conditions. A Gateway that is shared although `--shared-gateways`
+    // (`options.shared`) is empty gets one, because it may be more public than its owner expects.
     const sharesByDefault = isShared && !options.shared?.length
     return { addresses, fault, notices: sharesByDefault ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway) }
   }
@@ -142,6 +144,7 @@ function addressesOf(service: Service | undefined): readonly LoadBalancerIngress
     : (service?.spec?.clusterIPs ?? []).map((ip) => ({ ip }))
 }
 
+/** Returns a fault if an address requested in `spec.addresses` is not assigned, or if the Gateway has no address. */
 function addressError({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
   const unusable = spec?.addresses?.find(({ value }) => value && !addresses.some((one) => one.value === value))
   if (unusable !== undefined)
@@ -166,8 +169,8 @@ function pendingPorts(
   const hasEndpoints = ['ipv4', 'ipv6'].some(
     (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
   )
-  // With TLS passthrough, one Service port covers two sockets: the passthrough port (`own.localPort`) and the HTTPS
-  // port behind it. So such a port is counted twice.
+  // `listenersBySocket` has one entry for each port that the listeners need, but two if TLS passthrough and HTTPS
+  // listeners share a port. The Service has only one port for both, so the open passthrough ports are counted again.
   const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
     openPorts.some(({ localPort }) => localPort === own?.localPort),
   )
@@ -204,6 +207,7 @@ function supportedGatewayFeatures({ options, settings }: Model): readonly string
     ...(settings['use-http2'] && hasHttp2Directive(options)
       ? withPrefix('', 'GRPCRoute GRPCRouteNamedRouteRule GRPCRouteRequestHeaderModifier HTTPRouteBackendProtocolH2C')
       : []),
+    // The remaining features need Gateways with their own Service (`--gateway-service-type`).
     ...(serviceType === undefined
       ? []
       : withPrefix(

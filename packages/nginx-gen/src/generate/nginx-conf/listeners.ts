@@ -25,8 +25,8 @@ function listenersOf(model: Model, defaultServerParameters: readonly string[]): 
   // Newer versions of nginx enable HTTP/2 with a directive, and older ones with a parameter of `listen`.
   const usesHttp2Directive = hasHttp2Directive(options)
   const http2 = settings['use-http2'] && !usesHttp2Directive ? ['http2'] : []
-  // With SSL passthrough, a stream server owns the HTTPS port. It forwards the other connections to
-  // `passthroughProxyPort`, always with a PROXY protocol header.
+  // With SSL passthrough, a stream server owns the HTTPS port. It forwards the connections that nginx must decrypt
+  // itself to `passthroughProxyPort`, always with a PROXY protocol header.
   const httpsPort = options.sslPassthrough ? options.passthroughProxyPort : options.httpsPort
   const passthroughProxyProtocol = options.sslPassthrough && !settings['use-proxy-protocol'] ? ['proxy_protocol'] : []
   const addresses = listenAddresses(model)
@@ -73,14 +73,14 @@ export function listenArgument(address: string, port: number): Argument {
   return list(':', literal(host), word(port))
 }
 
-/** Returns the `backlog=` parameter of `listen`, or nothing if the kernel's limit is unknown. */
+/** Returns the `backlog=` parameter of `listen`, which is `net.core.somaxconn`, or nothing if that is unknown. */
 export function backlogOf({ backlog }: ControllerOptions): readonly string[] {
   return backlog === undefined ? [] : [`backlog=${backlog}`]
 }
 
 /**
- * Renders `proxy_protocol_timeout` for a stream server that expects the PROXY protocol. No session limit applies to a
- * connection until its header arrives, so nginx's default wait of 30 s is too long.
+ * Renders `proxy_protocol_timeout` for a stream server that expects the PROXY protocol. A connection that has not sent
+ * its header yet counts against no session limit, so nginx's default wait of 30 s is too long.
  */
 export function renderProxyProtocolTimeout(
   usesProxyProtocol: boolean,

@@ -2,6 +2,9 @@
 //
 // nginx reuses an idle upstream connection by address alone. With a shared pool, one Ingress could get a connection
 // that was opened with another's client certificate and verification settings.
+//
+// With Lua, locations normally share the upstream `upstream_balancer`, in which Lua picks the endpoint. Without Lua,
+// each backend has its own upstream, and `$proxy_upstream_name` contains its name.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type Directive, directive } from '../../language/syntax/node.ts'
@@ -57,7 +60,8 @@ export function withTlsPool(
   // If the TLS settings contain a variable, they can differ between requests, so connections must not be reused.
   const hasVariable = tlsSettingsText.includes('$')
   const withoutReuse = renderWithoutReuse(model.options, hasVariable)
-  // Without Lua, each backend and canary gets a second upstream, `tls~NAME`, which never reuses connections.
+  // Without Lua, the backend and its canaries (`alternatives`) each get a second upstream, `tls~NAME`, which never
+  // reuses connections. The TLS server name, which defaults to the upstream's name, is set back to plain `NAME`.
   if (!hasLua(model.options)) {
     const names = [location.route.backend, ...(backends.get(location.route.backend)?.alternatives ?? [])]
     return {
@@ -80,9 +84,9 @@ export function withTlsPool(
 }
 
 /**
- * Renders the directives that disable connection reuse in an upstream. Old nginx versions reject `keepalive 0`, and new
- * ones need it. So if the version is unknown and the TLS settings contain a variable, `keepalive_requests 1` is used,
- * which all versions accept.
+ * Renders the directives that disable connection reuse in an upstream. Since 1.29.7, nginx needs `keepalive 0` for
+ * that, whereas older versions reject it and need nothing. An unknown version is assumed to be old. If the TLS settings
+ * contain a variable, a wrong guess is unsafe, so `keepalive_requests 1` is used, which all versions accept.
  */
 function renderWithoutReuse(options: ControllerOptions, hasVariable: boolean): readonly ConfigNode[] {
   if (hasVariable && options.nginxVersion === undefined) return [directive('keepalive_requests', 1)]

@@ -1,9 +1,9 @@
 // Decides which settings classes (named locations that routes with equal settings share) stay in nginx.conf although
 // the new routes no longer use them. Called by render-routed.ts.
 //
-// Routes are pushed after a reload, so the new workers first serve the old routes and need their classes. Old and new
-// classes therefore coexist, and anything that a class defines outside its location, such as a zone or an upstream,
-// must be named after its content.
+// Routes are not in nginx.conf: the controller sends them to Lua after a reload. So the new workers first serve the old
+// routes and need their classes. Old and new classes therefore coexist, and anything that a class defines outside its
+// location, such as a zone or an upstream, must be named after its content to avoid a name conflict.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { RenderModel } from '../nginx-conf/render-model.ts'
@@ -47,12 +47,13 @@ export function createClassKeeper(): ClassKeeper {
     return running.all.flatMap((name) => {
       const old = remembered.get(name)
       if (old === undefined || used.has(name)) return []
+      // The class is serialized only to search it for variable names and file paths.
       const text = JSON.stringify(old.settingsClass)
       // A ConfigMap change may have removed a map that the class reads, such as the one for `$hsts`.
       const removedMaps = old.maps.filter((map) => !defined.has(variableOf(map)) && text.includes(variableOf(map)))
       // A class that the running routes still use is always kept, together with any such map.
       if (entered.has(name)) return [{ ...old.settingsClass, http: [...old.settingsClass.http, ...removedMaps] }]
-      // An unused class that refers to a file is dropped, because unused files are deleted after the reload.
+      // An unused class is dropped if it needs a removed map, or a file: unused files are deleted after the reload.
       if (removedMaps.length > 0 || text.includes(paths.filesDir)) return []
       if (unusedSlotsLeft === 0) return []
       unusedSlotsLeft--

@@ -2,11 +2,12 @@
 -- IDs, and another maps IDs to PEM. An ID is a content hash, so a parsed certificate never goes stale. A host without
 -- an entry, or with the ID "default", gets the default certificate on disk.
 --
--- The first dictionary has these keys:
+-- The controller pushes the content of both dictionaries. The first has these kinds of keys:
 --
 -- - `shop.example`: an Ingress host
 -- - `C shop.example`: marks a name that must not get the certificate of a wildcard `server-alias`
--- - `Lhttps shop.example`: a Gateway listener, by scheme or port (its *socket*) and hostname
+-- - `Lhttps shop.example`: a Gateway listener, by *socket* and hostname. The socket is `https` on the address that
+--   Ingresses and Gateways share, and otherwise the number of the Gateway's own nginx port
 -- - `M1 Lhttps shop.example`: the first extra certificate of that listener
 
 local hostnames = require("kubewire.hostnames")
@@ -48,13 +49,13 @@ function _M.of_listener(socket, host)
   end
 end
 
--- Caches `is_registered` for one version of the pushed data.
+-- Caches the results of `is_registered` by host, until the controller's next push.
 local registered, registered_version, registered_count = {}, nil, 0
 -- Bounds the cache, because clients choose the host names.
 local max_hosts = 10000
 
--- Reports whether the host has a certificate entry, even one for the default certificate. `version` is that of the
--- pushed data.
+-- Reports whether an Ingress host has a certificate entry, even one for the default certificate. `version` changes with
+-- every push from the controller, which clears the cache.
 function _M.is_registered(host, version)
   if not host then
     return false
@@ -74,6 +75,7 @@ end
 -- Drops the parsed certificates that are no longer in the dictionary.
 function _M.forget_deleted()
   for _, id in ipairs(parsed:get_keys()) do
+    -- ttl() returns nil for a missing key, and unlike get() it does not copy the PEM.
     if not pems:ttl(id) then
       parsed:delete(id)
     end
@@ -125,9 +127,9 @@ local function add_extra_certificates(key)
   end
 end
 
--- Sets the handshake's certificate for the SNI `name`, or keeps the default if there is none. `staples` adds the OCSP
--- response, which is not possible in the ssl_client_hello phase. `gateway_port` is set on a port that serves no
--- Ingress.
+-- Sets the handshake's certificate for the SNI `name`, or keeps the default if there is none. If `staples` is true, the
+-- OCSP response is added, which is not possible in the ssl_client_hello phase. `gateway_port` is the port number if the
+-- connection arrived on a Gateway's own port, which serves no Ingress.
 function _M.choose(name, staples, gateway_port)
   -- On the address that Ingresses and Gateways share, an Ingress's certificate takes precedence.
   local id = not gateway_port and name and id_of(name)

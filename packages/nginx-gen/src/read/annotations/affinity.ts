@@ -27,9 +27,11 @@ const cookieName: ValueParser<string> = {
   parse: (text) => (/^[A-Za-z0-9._~-]+$/.test(text) ? text : undefined),
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// The fields of the definitions below:
+// - `invalid: 'ignore'`: a malformed value is ignored, and the default applies, which `fallback` describes in words.
+// - `access: 'harmless'`: changing the annotation cannot affect who is admitted.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `tier`: a ranking from 1 (common) to 3 (rare), with no effect on behaviour.
 const common = { group: 'balancing', scope: 'ingress', invalid: 'ignore' } as const
 
 const affinityType = defineAnnotation({
@@ -114,6 +116,7 @@ const sessionCookiePath = defineAnnotation({
   names: ['session-cookie-path'],
   access: 'harmless',
   risk: 'Medium',
+  // The `unvalidated` parser applies with `--enable-annotation-validation=false`.
   value: { ...url, unvalidated: anyLine },
   fallback: 'the rule path',
   summary: 'Path of the cookie; needed with use-regex',
@@ -186,8 +189,10 @@ export const affinity: BuiltInFamily<AffinitySettings> = {
     conditionalSameSiteNone,
     changeOnFailure,
   ],
+  // The Gateway API equivalent of these annotations. ingress-ts is this controller.
   gatewayApi: 'HTTPRoute: an ExtensionRef of ingress-ts',
   changesBackends: ({ isOn, mode }) => isOn || mode !== undefined,
+  // Affinity adds no access control or limit.
   protections: () => ({}),
   resolve: (read) => ({
     isOn: read(affinityType) === 'cookie',
@@ -199,6 +204,7 @@ export const affinity: BuiltInFamily<AffinitySettings> = {
       domain: read(sessionCookieDomain),
       sameSite: exactSameSite(read(sessionCookieSameSite)),
       conditionalSameSiteNone: read(conditionalSameSiteNone) ?? false,
+      // `false` counts as unset: the cookie is then Secure only on HTTPS connections.
       secure: read(sessionCookieSecure) || undefined,
       expiresSeconds: read(sessionCookieExpires),
       maxAgeSeconds: read(sessionCookieMaxAge),
@@ -208,8 +214,8 @@ export const affinity: BuiltInFamily<AffinitySettings> = {
 }
 
 /**
- * COMPAT: the annotation is valid in any letter case, but only these exact spellings reach the cookie
- * (lua-resty-cookie, bake).
+ * COMPAT: ingress-nginx accepts the annotation in any letter case, but its cookie library writes only these exact
+ * spellings (`bake` in lua-resty-cookie).
  */
 function exactSameSite(text: string | undefined): string | undefined {
   return text === 'None' || text === 'Lax' || text === 'Strict' ? text : undefined

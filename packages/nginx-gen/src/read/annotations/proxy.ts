@@ -103,6 +103,7 @@ function proxyAnnotation<T>(
   })
 }
 
+// An annotation's `gatewayApi` text describes its Gateway API equivalent. ingress-ts is this controller.
 const gatewayTimeout =
   'HTTPRoute: timeouts.backendRequest, a deadline for the whole request and not an idle timeout; or an ExtensionRef of ingress-ts'
 
@@ -205,7 +206,10 @@ const redirectFrom = proxyAnnotation(
 )
 const redirectTo = proxyAnnotation('proxy-redirect-to', url, 'replacement for proxy-redirect-from', 2, 'Medium')
 
-/** The annotation family for proxy settings. */
+/**
+ * The family (group of related annotations) for proxy settings. `resolve` computes the settings of an Ingress, and
+ * `render` turns them into directives. `protections` lists the limits whose weakening `kubewire diff` reports.
+ */
 export const proxy: BuiltInFamily<ProxyAnnotations> = {
   name: 'proxy',
   annotations: [
@@ -267,6 +271,7 @@ export const proxy: BuiltInFamily<ProxyAnnotations> = {
     // If Lua applies the timeouts, the directives keep the defaults, so that the location can be shared.
     const luaAppliesTimeouts = timeoutsAsData(resolved, context) !== undefined
     const value = luaAppliesTimeouts ? { ...resolved, ...defaultTimeouts(settings) } : resolved
+    // `setHeader` is the directive that sets request headers for the backend's protocol.
     const isGrpc = setHeader === 'grpc_set_header'
     // `at` places directives in a section of the location. `proxy_redirect` must follow `proxy_pass`.
     return [
@@ -393,13 +398,14 @@ function renderRedirect(
   { protocol }: UpstreamSettings,
   hasConstantPass: boolean,
 ): ConfigNode[] {
-  // COMPAT: without `proxy-redirect-to`, ingress-nginx writes no directive, so nginx's default applies (nginx.tmpl,
-  // ProxyRedirectTo).
+  // COMPAT: if `proxy-redirect-from` has a text but `proxy-redirect-to` is `off`, ingress-nginx writes no directive, so
+  // nginx's default applies (nginx.tmpl, ProxyRedirectTo).
   const isDefault = from === 'default' || (from !== 'off' && to === 'off')
   if (isDefault && !hasConstantPass) {
     return [directive('proxy_redirect', interpolated('$scheme://$proxy_upstream_name/'), '/')]
   }
-  // Only HTTP and HTTPS have a `proxy_pass` without a variable: AUTO_HTTP uses `$scheme`, and the others have none.
+  // nginx accepts `default` only for the backend protocols HTTP and HTTPS. AUTO_HTTP has the variable `$scheme` in its
+  // `proxy_pass`, and the other protocols do not use `proxy_pass`.
   if (isDefault) return [directive('proxy_redirect', /^HTTPS?$/.test(protocol) ? 'default' : 'off')]
   if (from === 'off') return [directive('proxy_redirect', 'off')]
   return [directive('proxy_redirect', interpolated(from), interpolated(to))]

@@ -33,9 +33,11 @@ const gzipOn = [
 ]
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted, so `kubewire diff` need not compare its effect. `needs` is like `plain`, for a key that needs
- * an optional nginx module.
+ * The definition of each key:
+ * - `plain(parser, default, description)` defines a key that renders no directive itself.
+ * - `needs(module, parser, default, description)` does the same for a key that needs an optional nginx module.
+ * - `harmless` marks a key that cannot affect access control, so the command `kubewire diff` need not compare it.
+ * - `use-gzip` is written out in full, because it renders `gzipOn` in the `http` block. `fallback` is its default.
  */
 export const compressionSettings: SettingTable<CompressionSettings> = {
   'use-gzip': {
@@ -61,8 +63,8 @@ export const compressionSettings: SettingTable<CompressionSettings> = {
 }
 
 /**
- * Renders the compression directives that depend on several keys. `gzip on` is not among them: `use-gzip` renders that
- * itself.
+ * Renders the directives of the enabled compression methods, except those in `gzipOn`, which the definition of
+ * `use-gzip` renders.
  */
 export function renderCompression(settings: CompressionSettings, modules: InstalledModules): Directive[] {
   return [...renderGzip(settings), ...(modules.brotli ? renderBrotli(settings) : [])]

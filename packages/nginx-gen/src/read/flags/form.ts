@@ -1,7 +1,10 @@
 // Decides which of the four forms of nginx.conf is generated; they differ in how much is moved from the file into Lua.
-// The form depends on the options `balancing` (whether Lua holds the endpoints), `routes` (whether it holds hosts and
-// paths) and `routeData` (whether it also holds settings such as timeouts), and on whether an extension adds
-// annotations (`extraFamilies`). Other code calls these functions instead of reading those options.
+// The controller (ingress-ts) and the library functions use the checks here instead of reading these inputs directly:
+//
+// - `balancing`: `static` puts the endpoints in nginx.conf, so that Lua is not needed.
+// - `routes`: `static` puts hosts and paths in nginx.conf, and `data` puts them in a routing table that Lua reads.
+// - `routeData`: whether that table also has the settings of each route, such as timeouts.
+// - `extraFamilies`: the groups of annotations that a user's plug-in (an extension) adds.
 
 import type { ControllerOptions } from './controller-options.ts'
 
@@ -14,8 +17,8 @@ import type { ControllerOptions } from './controller-options.ts'
  *   it, and `renderConfig` returns it.
  * - `routed`: hosts and paths are in the Lua routing table. `renderRouted` returns it, and ingress-ts uses it if an
  *   extension adds annotations.
- * - `route-data`: timeouts, source ranges and the rest of `RouteData` are in the routing table too. This is the default
- *   of ingress-ts.
+ * - `route-data`: timeouts, source ranges, CORS, auth URLs and rate limit keys are in the routing table too. This is
+ *   the default of ingress-ts.
  */
 export type ConfigForm = 'without-lua' | 'server-blocks' | 'routed' | 'route-data'
 
@@ -34,6 +37,7 @@ export function chooseForm(
 
 /** Reports whether the configuration uses Lua, as every form except `without-lua` does. */
 export function hasLua(options: FormOptions): boolean {
+  // Either value of `routes` gives the same answer here.
   return chooseForm(options, 'static') !== 'without-lua'
 }
 
@@ -43,16 +47,16 @@ export function hasRoutingTable(form: ConfigForm): boolean {
 }
 
 /**
- * Reports whether Lua decides for each request to fall back to the Service of the `default-backend` annotation. A
- * backend can then lose or gain its endpoints without a reload.
+ * Reports whether the Service of the `default-backend` annotation is a standby: Lua sends a request to it if the
+ * regular backend has no endpoints at that moment. A backend can then lose or gain its endpoints without a reload.
  */
 export function hasStandbyBackends(options: FormOptions): boolean {
   return hasLua(options) && options.routeData === true
 }
 
 /**
- * Reports whether the nginx workers close open sessions that the current rules would deny, and enforce
- * `limit-connections` in Lua.
+ * Reports whether the nginx workers track long-lived connections (sessions) in `sessionsDirectory`. They then close
+ * those that the current access rules would deny, and enforce `limit-connections` in Lua.
  */
 export function watchesSessions(options: ControllerOptions): boolean {
   return hasLua(options) && options.host?.sessionsDirectory !== undefined

@@ -13,14 +13,19 @@ import type { ParsedIngress } from './drafts.ts'
 import { compareIngresses } from './select.ts'
 
 /**
- * Reports whether an Ingress's hosts need server blocks (see generate/routing/plan-hosts.ts). Snippets are not counted,
- * because their authors are trusted like administrators.
+ * Reports whether an Ingress's hosts need server blocks that count against the limit. Snippets are not counted, because
+ * their authors are trusted like administrators.
+ *
+ * @param prefix - the annotation prefix, such as `nginx.ingress.kubernetes.io`
  */
 export function needsServerBlocks({ features, ingress, isCanary }: ParsedIngress, prefix: string): boolean {
+  // A canary only adds a backend to the paths of another Ingress.
   if (isCanary) return false
+  // `featureOf` returns the parsed values of one group of annotations. nginx sets these TLS options per server.
   if (featureOf(features, clientCertificates) !== undefined) return true
   const { ciphers, prefersServerCiphers, aliases } = featureOf(features, serverAnnotations)
   if (ciphers !== undefined || prefersServerCiphers !== undefined) return true
+  // A `server-alias` with a wildcard or regex needs a block, and so does a named capture group, such as `(?<id>…)`.
   if (aliases.flatMap(aliasPatterns).some(({ match }) => match !== 'exact')) return true
   if (captureNames(ingress, prefix).size > 0) return true
   return Object.entries(ingress.metadata?.annotations ?? {}).some(
@@ -31,7 +36,7 @@ export function needsServerBlocks({ features, ingress, isCanary }: ParsedIngress
 function annotationNeedsBlock(name: string, text: string): boolean {
   if (name === 'enable-modsecurity' || name === 'enable-owasp-core-rules') return true
   if (name.endsWith('-snippet')) return false
-  // Lua can expand capture groups such as `$1` only in these two annotations.
+  // Lua can expand a reference such as `$1` or `${1}` only in these two annotations. In any other, it needs a block.
   if (name === 'rewrite-target' || name === 'x-forwarded-prefix') return false
   return /\$\{?[1-9]/.test(text)
 }
@@ -42,8 +47,8 @@ export function blockLimit({ maxServerBlocks = budgets.serverBlocksPerNamespace 
 }
 
 /**
- * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Older Ingresses have
- * priority.
+ * Given the Ingresses of one namespace that need server blocks, returns those that exceed `limit`. Each distinct host
+ * counts as one block. Older Ingresses have priority, and one that does not fit uses none of the limit.
  */
 export function overBlockBudget(needingBlocks: readonly ParsedIngress[], limit: number): readonly ParsedIngress[] {
   const hosts = new Set<string>()

@@ -68,6 +68,7 @@ export function createSelector(
  * - the option `watchWithoutClass`.
  */
 export function ownClass(snapshot: ClusterSnapshot, options: ControllerOptions): (ingress: Ingress) => boolean {
+  // The IngressClasses that name this controller, and with `classByName` also the one called `options.ingressClass`.
   const classes = new Set<string>()
   for (const ingressClass of snapshot.ingressClasses) {
     const name = ingressClass.metadata?.name ?? ''
@@ -137,13 +138,14 @@ const controlCharacter = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/
 
 /** An invalid field that `inspect` found. */
 export interface InvalidField {
+  /** The field path, such as `spec.rules[0].host`. */
   readonly path: string
   readonly message: string
 }
 
 /**
- * Returns the first host, path or name of an Ingress that is malformed or looks malicious, or `undefined` if there is
- * none.
+ * Returns the first host, path or name of an Ingress that is malformed or, with `deepInspect`, looks malicious. Returns
+ * `undefined` if there is none.
  */
 export function inspect(ingress: Ingress, options: Pick<ControllerOptions, 'deepInspect'>): InvalidField | undefined {
   if (isPlain(ingress)) return undefined
