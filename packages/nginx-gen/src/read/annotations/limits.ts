@@ -46,6 +46,6 @@ export function exceededLimit<T>(annotation: string, value: T): T | undefined {
   const limit = annotationLimits[annotation]
   // A value of another type than its limit, such as `undefined` for an invalid annotation, is not compared.
   if (typeof limit !== typeof value || limit === undefined) return undefined
-  // `bytesOf` applies a suffix `k`, `m` or `g`and leaves a plain integer as it is, so it also suits counts.
+  // `bytesOf` applies a suffix `k`, `m` or `g` and leaves a plain integer as it is, so it also suits counts.
   return bytesOf(String(value)) > bytesOf(String(limit)) ? (limit as T) : undefined
 }
