@@ -1,5 +1,6 @@
-// Builds the simulator's model of the Lua code for a translated cluster, by giving `kubewireLua` the data that a
-// running nginx would have in its shared dictionaries.
+// Lets the request simulator predict the decisions of the controller's Lua code without running nginx. `kubewireLua`
+// imitates that code in TypeScript. This file gives it the data that a running nginx would have in shared memory, taken
+// from a `Model`: the hosts, backends and certificates computed from the cluster's objects.
 
 import { namesUnderAliases } from '../generate/routing/listed-names.ts'
 import type { RouteLookup } from '../generate/routing/match.ts'
@@ -10,8 +11,8 @@ import { kubewireLua, type LuaPort } from './lua-port.ts'
 const cache = new WeakMap<Model, LuaPort>()
 
 /**
- * Returns the `lua` option of `simulateRequest` for a model. It simulates HTTPS redirects by the model's certificates,
- * and 503 for backends without endpoints. The result is cached per model.
+ * Returns the `lua` option of `simulateRequest` for a model. The simulation then includes HTTPS redirects, which depend
+ * on the model's certificates, and the 503 of a backend without endpoints. The result is cached per model.
  */
 export function modelLua(model: Model): LuaPort {
   const lua = cache.get(model) ?? createLua(model)
@@ -19,22 +20,24 @@ export function modelLua(model: Model): LuaPort {
   return lua
 }
 
-/** Like `modelLua`, but for a configuration with dynamic routing and this routing table. The result is not cached. */
+/** Like `modelLua`, but Lua also routes requests, using the routing table `routes`. The result is not cached. */
 export function dynamicRoutingLua(model: Model, routes: RouteLookup): LuaPort {
   return createLua(model, routes)
 }
 
 function createLua(model: Model, routes?: RouteLookup): LuaPort {
-  const counts = new Map(model.backends.map((backend) => [backend.name, backend.endpoints.length]))
-  // The host names that must not use the wildcard certificate of another host's alias.
+  const endpointCounts = new Map(model.backends.map((backend) => [backend.name, backend.endpoints.length]))
+  // If one Ingress has the `server-alias` `*.example.org`, another's host `shop.example.org` must not use the alias's
+  // certificate. These are such hosts.
   const underAliases = new Set(namesUnderAliases(model))
   return kubewireLua({
     isUnderAlias: (host) => underAliases.has(host),
     hasCertificate: (host) => Object.hasOwn(model.tls.hosts, host),
-    // If several Services would get the same backend name, a longer, qualified name tells them apart. Lua asks with
-    // that name whether such a backend exists.
-    isQualified: (backend) => counts.has(backend),
-    endpointCount: (backend) => counts.get(backend),
+    // Services such as `shop/eu-api` and `shop-eu/api` would get the same backend name, so they get longer, qualified
+    // names. This is called with a qualified name, and reports whether the model uses it.
+    isQualified: (backend) => endpointCounts.has(backend),
+    endpointCount: (backend) => endpointCounts.get(backend),
+    // The probability that the canary of the backend `name` gets a request. `serving` lists at most those two backends.
     canaryShare: (name, headers) => {
       const serving = servingBackends(model, name, { host: '', headers: Object.fromEntries(headers) })
       return serving.find(({ backend }) => backend.name !== name)?.probability ?? 0

@@ -1,6 +1,8 @@
-// Translates a snapshot for `generateNginx`, whose output must run on stock nginx, without add-on modules such as Lua.
-// Snippets that nginx would reject are removed. The controller finds those with `nginx -t`; here they are predicted. As
-// in the controller, an affected Ingress is not served, and its paths are denied if it may have access rules.
+// Translates a snapshot of cluster objects for `generateNginx`, whose output must run on stock nginx, without add-on
+// modules such as Lua. No nginx is available to run `nginx -t`, so this file predicts which snippets it would reject.
+//
+// An Ingress with such a snippet is not served. If it may have access rules, it is replaced by a *denial*: an Ingress
+// that rejects requests for the same paths. If the snippet is in the controller's ConfigMap, all requests are denied.
 
 import {
   type ClusterSnapshot,
@@ -26,7 +28,10 @@ const addedModuleDirective =
   /_by_lua|^(?:lua_|more_|js_|perl|brotli|geoip|modsecurity|opentelemetry|image_filter|xslt_)/
 const snippetKey = /(?:^|\/)(?:main|http|server|location|configuration|auth|global-auth)-snippet$/
 
-/** Translates without Lua. The result's `problems` name each Ingress or ConfigMap that was removed or replaced. */
+/**
+ * Translates without Lua. The result's `problems` name each Ingress or ConfigMap that was removed or replaced, and a
+ * problem's `fallback` describes what happens instead.
+ */
 export function translateForStock(snapshot: ClusterSnapshot, flags: Partial<ControllerOptions>): Translation {
   const translation = translateWith(snapshot, { ...flags, balancing: 'static', metrics: false })
   const errors = [...missingModuleErrors(snapshot, translation), ...predictSnippetFaults(snapshot, translation)]
@@ -74,6 +79,7 @@ function missingModuleErrors(
   }
   const checkSnippets = (object: Problem['object'], field: string, entries: readonly [string, unknown][]): void => {
     for (const [key, text] of entries.filter(([key]) => snippetKey.test(key))) {
+      // `snippetNode` rewrites directives of the set-misc module to `set_by_lua`, so those are found too.
       const directives = nestedDirectives(snippetDirectives(snippetNode(String(text)).text))
       // `hasStockForm` is true for the headers-more directives that response-headers.ts can replace.
       const found = directives.find((one) => addedModuleDirective.test(one.name) && !hasStockForm(one))
@@ -96,15 +102,17 @@ function missingModuleErrors(
 }
 
 /**
- * Returns the Ingress that denies the paths of a faulty one, if needed. A snippet that nginx cannot read always counts
- * as an access rule, because it may contain a misspelled `deny`.
+ * Returns the denial for a faulty Ingress, or `undefined` if it needs none. If the Ingress only needs missing modules,
+ * it is denied only if it has access rules. After any other snippet error, `strictDenialOf` assumes that it has some,
+ * because the snippet may contain a misspelled `deny`.
  */
 function denyingReplacement(ingress: Ingress, errors: readonly Problem[], model: Model): Ingress | undefined {
-  const unreadable = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
-  if (unreadable.length === 0) return denialOf(ingress, model)
+  const snippetErrors = errors.filter(({ code }) => code !== 'NGX_NEEDS_MODULE')
+  if (snippetErrors.length === 0) return denialOf(ingress, model)
   const serverSnippet = `metadata.annotations["${model.options.annotationsPrefix}/server-snippet"]`
-  const isHostWide = unreadable.some(({ path }) => path === serverSnippet)
-  // A protection that applies to a whole host requires denying the whole host.
+  const isHostWide = snippetErrors.some(({ path }) => path === serverSnippet)
+  // The whole host is denied if the Ingress protects it with client certificates or a `server-snippet`. A faulty
+  // `server-snippet` counts as a protection.
   const hostProtection = hostGuardOf(ingress, model) ?? (isHostWide ? 'server-snippet' : undefined)
   return strictDenialOf(ingress, model, hostProtection)
 }

@@ -1,6 +1,6 @@
-// Reads the access checks of an Ingress path or a route target from its parsed annotations, and separates the checks
-// that the object sets from those that it inherits from the main ConfigMap. host-changes.ts and route-changes.ts
-// compare the results.
+// Reads the access checks (source ranges, authentication, client certificates) of an Ingress path or of a backend of a
+// Gateway API route, and separates the checks that the object sets from those that it inherits from the main ConfigMap.
+// The callers compare the checks before and after a change, to find paths that have gained protection.
 
 import { deepEqual, type Ingress } from '@kubewire/kube-model'
 import { snippetDirectives } from '../../language/syntax/snippet.ts'
@@ -35,7 +35,10 @@ const checkSources: readonly { kind: CheckKind; annotations: readonly string[]; 
   { kind: 'basic', annotations: ['auth-type'] },
 ]
 
-/** Returns the access checks of a path. `features` holds the parsed values of its annotations. */
+/**
+ * Returns the access checks of a path. `features` contains the parsed values of its annotations, and `host` the
+ * `server-snippet` and client certificate settings of its host.
+ */
 export function readAccess(
   features: FeatureValues,
   path: string,
@@ -52,8 +55,8 @@ export function readAccess(
     .flatMap(snippetDirectives)
     .filter(({ name, args }) => /^(?:deny|auth_basic|auth_request)$/.test(name) && args[0] !== 'off')
   const { clientAuth } = host
-  // nginx tests the certificate's subject (`auth-tls-match-cn`) on plain HTTP too. An unusable client certificate
-  // setting (`denied`) also rejects both schemes.
+  // Plain HTTP requests are normally exempt from the client certificate check. They are rejected too if the subject
+  // must match `auth-tls-match-cn`, or if the certificate settings are unusable (`denied`).
   const checksSubject = clientAuth?.kind === 'denied' || clientAuth?.matchCn !== undefined
   const checks = {
     allowlist: allowed.length > 0 ? allowed : undefined,
@@ -66,7 +69,7 @@ export function readAccess(
   return { checks, satisfiesAny, allowsAll: allowed.includes('0.0.0.0/0'), exemptsHttp: !checksSubject }
 }
 
-/** Creates a `HasAnnotation` test for an Ingress. */
+/** Creates a `HasAnnotation` test for an Ingress. `prefix` is normally `nginx.ingress.kubernetes.io`. */
 export function annotationTestOf({ metadata }: Ingress, prefix: string): HasAnnotation {
   return (...names) => names.some((name) => metadata?.annotations?.[`${prefix}/${name}`] !== undefined)
 }
@@ -99,6 +102,7 @@ export function withoutInheritedChanges(
   const inherited = checkSources.flatMap(({ kind, annotations, setting }) => {
     if (setting === undefined || hasAnnotation(...annotations)) return []
     const isNewCheck = before.checks[kind] === undefined
+    // If the ConfigMap's value is unchanged, a new check can only come from a change to the object.
     const isEnabledByObject = isSameObject && isNewCheck && deepEqual(running[setting], wanted[setting])
     return isEnabledByObject ? [] : kind
   })

@@ -1,6 +1,9 @@
-// The pipeline stages that turn Ingresses into hosts. A stage computes one *cell* for each key, and publishes the
-// results in pipeline tables. A cell is recomputed when a value that it has read changes. Reads with `peek` do not
-// count (../graph/graph.ts).
+// Turns Ingresses into nginx servers incrementally, so that a change recomputes only the affected hosts.
+//
+// The work is divided into *stages*. A stage is a function that runs once for each key, and puts its results into
+// tables. The computation for one key is a *cell*. A cell runs again when its key is added to the stage's `dirty` set,
+// or when a table value that it has read changes, unless it read the value with `peek`. A stage or table with only one
+// value uses the key `''`.
 //
 // Ingresses that can affect each other, for example because they share a host, form a *group*. Each group is translated
 // alone. Most hosts then become entries of the *routing table*, which nginx's Lua router reads from shared memory, so
@@ -40,8 +43,8 @@ export interface HostLayout {
 }
 
 /**
- * Returns a test for whether a name must be listed in the router's `server_name`, so that no wildcard or regex server
- * block captures it.
+ * Returns a test for whether a host name must be listed in the `server_name` of the Lua router's server block, so that
+ * no wildcard or regex server block captures it. The test is cached for each layout.
  */
 export const needsListingTestOf: (layout: HostLayout) => (name: NamePattern) => boolean = oncePerObject(
   ({ patterns }: HostLayout) => createNeedsListing(patterns),
@@ -94,16 +97,16 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   // The groups that influence the layout. They have their own table, so that other groups do not rerun `layout`.
   const layoutGroups = graph.table<Group>()
-  // A single value, under the key `''`.
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })
   // The groups that go into nginx.conf.
   const inBaseConfig = graph.table<Group>()
 
-  // Called when an Ingress to translate is added, changed or removed. Adding a key to `dirty` schedules that cell.
+  // Called when an Ingress to translate is added, changed or removed.
   outputs.onTranslated = (key, chosen) => {
     changed.set(key, chosen?.parsed)
     regroupStage.dirty.add('')
   }
+  // Assigns the changed Ingresses to groups, and schedules the translation of each affected group.
   const regroupStage = graph.stage('regroup', () => {
     for (const group of groups.update(changed)) groupStage.dirty.add(group)
     changed.clear()
@@ -117,6 +120,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
     translated.put(key, group)
     if (group.serversNeedingBlocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
   })
+  // Computes the `HostLayout` from the settings and from all servers that need a server block.
   const layoutStage = graph.stage('layout', () => {
     const { model, form, routingOf } = settings()
     const builtIn = builtInHosts().servers.map(({ server }) => server)
@@ -203,7 +207,8 @@ function translateGroup(
   for (const member of ingresses) outputs.putDiagnostics(diagnosePorts(member, base.context))
   outputs.putResources(model)
   for (const [name, draft] of backends) {
-    // `origin` is the Ingress that sets the backend's load balancing.
+    // `origin` describes the Ingress that sets the backend's load balancing: its age, and whether it names the backend
+    // in `spec.defaultBackend`.
     const origin = draft.origin && {
       isFromDefaultBackend: draft.origin.isFromDefaultBackend,
       ...ageOf(draft.origin.ingress),

@@ -27,8 +27,8 @@ interface RuleOnPort {
 }
 
 /**
- * Returns the matching rules on a socket (`http`, `https` or a port number). `isNamed` says whether a listener or route
- * has a hostname for the host, rather than matching every host.
+ * Returns the rules that may match the session's request on a socket (`http`, `https` or a port number). `isNamed` is
+ * true if the request's host matches a hostname of a listener or route, and false if they only accept every host.
  */
 export function findRouteRules(
   session: RequestSession,
@@ -36,7 +36,8 @@ export function findRouteRules(
   rules: SessionRules,
 ): { readonly candidates: readonly MatchingRule[]; readonly isNamed: boolean } {
   const { headers } = session
-  // The worker records only some header values. A condition on another header makes a match uncertain.
+  // The worker records only some header values. A header that was sent but not recorded has the value `undefined`, and
+  // a condition on it makes a match uncertain.
   const isUnrecorded = (name: string): boolean => {
     if (headers === undefined) return true
     return headers.has(name) && headers.get(name) === undefined
@@ -58,17 +59,17 @@ export function findRouteRules(
 }
 
 /**
- * Returns the route matches that the request fails when it is evaluated here, but that nginx may have used for it. Only
- * those with the session's `rulePath` count. There are two cases:
+ * Returns the route matches that nginx may have used for the request, although the request does not satisfy them here.
+ * Only matches with the session's `rulePath` count. There are two cases:
  *
- * - A worker of release 0.3.0 reported too few details, so that no match of the owner is satisfied.
+ * - The worker runs kubewire 0.3.0, which reports fewer request details, and no match of the owner is satisfied.
  * - A regex cannot be evaluated outside nginx (`isUncertain`).
  */
 function findUncertainMatches(
   { matches: satisfied, all: allMatches, isUncertain }: GatewayMatch,
   session: RequestSession,
 ): readonly MatchEntry[] {
-  // The last variable that a target sets is `$location_path`, which holds the rule's path.
+  // `set` has the values of the nginx variables for a target (a backend of the rule). The last is the match's path.
   const hasPath = ({ targets }: MatchEntry): boolean => targets[0]?.set.at(-1) === session.rulePath
   const isOwn = (match: MatchEntry): boolean => isOwner(session, routeOf(match))
   const hasRegex = ({ pattern, headers = [], query = [] }: MatchEntry): boolean =>
@@ -130,18 +131,19 @@ function checkTarget(
   const key = extensionKey(route.namespace, target.filters.extensions)
   const defaultFeatures = rules.features('')
   const ruleFeatures = rules.features(key)
+  // `deniesRoutes` is true if a protection in the main ConfigMap cannot be applied, so that all routes deny requests.
   if (defaultFeatures === undefined || ruleFeatures === undefined || rules.deniesRoutes())
     return { cause: 'denied', object: route }
   const context = { features: { '': defaultFeatures, [key]: ruleFeatures }, policy: port.policy, settings }
   // `served` has the features that apply to this target, and in `failure` the reason if it cannot be served.
   const served = serveTarget(context, route.namespace, rule, target)
-  // A target that fails ends the session only if the session's Service still exists. Deleting the Service does not end
-  // it, just as losing all endpoints does not.
+  // Deleting the session's Service also causes a `failure`, but must not end the session, just as losing all endpoints
+  // does not. `printOrigin` formats the route and its Services as the key for `hasService`.
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const requirements = readAccessRequirements(served.features, path, settings)
-  // `logins` lists the kinds of authentication that the client must have passed.
   const hasExternalAuthFilter = target.filters.externalAuth !== undefined
+  // `logins` lists the kinds of authentication that the client must have passed.
   return checkAdmission(
     hasExternalAuthFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,
     session,

@@ -1,8 +1,12 @@
-// Keeps nginx in sync with the cluster. ingress-ts creates one `Synchronizer` and dispatches an event for each change.
+// Keeps nginx in sync with the cluster. The controller has one `Synchronizer`, and sends it an event for each change.
 //
-// The state machine in sync-machine.ts decides what to do next, and its header explains the phases. This file executes
-// its commands: it updates the pipeline, which computes the configuration incrementally; pushes data to shared memory;
-// tests and reloads nginx; and quarantines (leaves out) the objects that nginx rejects.
+// The state machine in sync-machine.ts decides what to do next, and this file executes its commands:
+//
+// 1. `render` updates the *pipeline*, which computes the configuration incrementally.
+// 2. If nginx.conf can stay as it is, `push` sends the changed data, such as routes, to nginx's shared memory.
+// 3. Otherwise `test` runs `nginx -t`, and `reload` follows. If the test fails, `isolate` finds the objects at fault
+//    and *quarantines* them, which leaves them out of the configuration.
+// 4. Changes that need no reload do not wait for step 3: `push-early` sends them before it, and `side-push` during it.
 //
 // A *settings class* is a named location that paths with equal settings share. The *base configuration* is nginx.conf
 // without its settings classes. To `commit` a pipeline output is to record that its changes are handled.
@@ -43,8 +47,8 @@ export interface SynchronizerOptions {
 }
 
 /**
- * How long a change waits for its reload while the running configuration also fails `nginx -t`. After that, served
- * objects may be quarantined.
+ * The running configuration can start to fail `nginx -t`, for example when a host name in it no longer resolves. That
+ * blocks every reload. Objects that nginx still serves may be quarantined only after it has lasted this long.
  */
 const outageLimitMs = 120_000
 
@@ -156,6 +160,7 @@ export class Synchronizer {
         this.#outageSinceMs = undefined
         break
       case 'report-unread':
+        // Unread Secrets are needed by the configuration, but have not been fetched from the API server yet.
         port.report({ kind: 'unread-secrets', count: this.#state.wanted?.unreadSecrets ?? 0 })
         break
       case 'report-failure':
@@ -281,9 +286,9 @@ export class Synchronizer {
   }
 
   /**
-   * Finds what made `nginx -t` fail with `message`, and leaves it out. It tries a new `--extension` module first, then
-   * the unused settings classes, and then the cluster's objects. In each case the result is the event `quarantined`,
-   * which makes the state machine render again.
+   * Finds what made `nginx -t` fail with `message`, and leaves it out. It first suspects a new version of the user's
+   * extension module (the `--extension` flag), then the unused settings classes, and then the cluster's objects. In
+   * each case the result is the event `quarantined`, which makes the state machine render again.
    */
   async #isolate(message: string): Promise<NginxSyncEvent> {
     const { baseConfig, used: usedClasses, classes, files } = this.#next as NextConfig
@@ -336,6 +341,7 @@ export class Synchronizer {
 
   async #reload(): Promise<NginxSyncEvent> {
     const { text, baseConfig, classes, settings, contents, files, data, access } = this.#next as NextConfig
+    // `isForeign` means that another controller process started nginx, so its shared-memory data is unknown.
     await this.#port.reload({ text, files, data, isForeign: this.#state.isForeign })
     this.#pipeline.outputs.data.routes.commitAll(data.routes)
     for (const update of access) commitAccess(this.#pipeline.outputs, update)

@@ -1,8 +1,7 @@
-// Renders the configuration of the TCP/UDP nginx, a second nginx process that ingress-ts runs for stream traffic only.
-// Called by the controller's pipeline.
+// Renders the configuration of the TCP/UDP nginx, a second nginx that the controller runs for stream traffic only.
 //
-// A reload ends all UDP sessions, so nothing in this configuration depends on HTTP settings or routes. SSL passthrough
-// on the HTTPS port stays in the HTTP nginx.
+// A reload ends all UDP sessions, so this nginx is kept apart from the HTTP nginx and the reloads that HTTP routes
+// cause. SSL passthrough on the HTTPS port stays in the HTTP nginx.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -62,11 +61,12 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
   if (closesDeniedSessions) modules.push('ndk_http_module', 'ngx_http_lua_module')
+  // Of the ConfigMap's `main-snippet`, only the `load_module` directives for further stream modules are copied.
   const snippetModules = statementsOf(model.settings['main-snippet'])
     .filter(({ name, text }) => name === 'load_module' && text.includes('ngx_stream_'))
     .filter(({ text }) => !modules.some((loaded) => text.includes(loaded)))
-  // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can use `nginx
-  // -t` to find the Ingress with a broken snippet. Only the snippets' other directives are copied here.
+  // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can find the
+  // Ingress with a broken snippet by running `nginx -t`. Only the snippets' other directives are copied here.
   const snippetStatements = streamSnippetsOf(model)
     .flatMap(statementsOf)
     .filter(({ name }) => name !== 'server' && name !== 'upstream')
@@ -77,6 +77,7 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
     ...snippetModules.map(({ text }) => raw(text)),
+    // The main context and the `events` block. The last argument is empty to omit the rest of `main-snippet`.
     ...renderProcess({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
     renderStatus(directory, closesDeniedSessions ? luaStreamWatch(paths.luaDir) : []),
     block(
@@ -125,7 +126,7 @@ function statementsOf(snippet: string): readonly { readonly name: string; readon
     const start = lineStart + column - 1
     return { name: node.kind === 'comment' ? undefined : node.name, start }
   })
-  // Comments are skipped only now, because they end the statement before them.
+  // A statement's text ends where the next node starts. Comments count as nodes here, so that they are not included.
   return nodes.flatMap(({ name, start }, index) => {
     const end = nodes[index + 1]?.start
     return name === undefined ? [] : { name, text: snippet.slice(start, end).trim() }

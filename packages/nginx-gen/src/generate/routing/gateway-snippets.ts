@@ -1,6 +1,6 @@
-// Inspects the snippets in the controller's ConfigMap to decide how they combine with Gateway API routes. Routes with
-// equal settings share one named location (a "settings class"), which inherits or includes these snippets. Used when
-// Gateways are rendered and when their status is written.
+// Inspects the nginx snippets in the controller's ConfigMap to decide how they combine with Gateway API routes. Routes
+// are served by generated named locations, which inherit or include these snippets, so a snippet's directives can
+// conflict with the generated ones.
 
 import { nestedDirectives, snippetDirectives } from '../../language/syntax/snippet.ts'
 import type { Settings } from '../../read/config-map/registry.ts'
@@ -11,8 +11,8 @@ const snippetKeys = ['http-snippet', 'server-snippet', 'location-snippet'] as co
 type SnippetKey = (typeof snippetKeys)[number]
 
 /**
- * Matches the Lua hooks that a route's filters would replace, and `include`, because an included file may contain such
- * hooks.
+ * Matches the Lua response hooks. A route's location defines its own, which would replace those of a snippet. Also
+ * matches `include`, because an included file may contain such hooks.
  */
 const replacedHooks = /^(?:(?:header|body)_filter_by_lua\w*|include)$/
 
@@ -25,7 +25,10 @@ const unsupportedDirectives: { readonly [key in SnippetKey]?: RegExp } = {
   'location-snippet': /^(?:location|alias|\w+_pass)$/,
 }
 
-/** Returns the names of the snippet directives that apply to routes. Nested ones count only in `location-snippet`. */
+/**
+ * Returns the names of the snippet directives that apply to routes. Nested directives count only in `location-snippet`,
+ * which is part of a route's location. A block in another snippet does not enclose that location.
+ */
 function inheritedNames(settings: Settings, key: SnippetKey): readonly string[] {
   const nodes = snippetDirectives(settings[key])
   return (key === 'location-snippet' ? nestedDirectives(nodes) : nodes).map(({ name }) => name)
@@ -73,15 +76,16 @@ export function directivesSetBySnippet(settings: Settings): readonly string[] {
   )
 }
 
-/** Reports whether a snippet sets one of the buffer sizes that nginx validates against each other. */
+/** Reports whether a snippet's text mentions one of the buffer sizes that nginx validates against each other. */
 export function setsBuffers(snippet: string): boolean {
   // `bu` is the start of `buffer_size`, `buffers` and `busy_buffers_size`.
   return /(?:proxy|grpc)_(?:bu(?!ffering)|temp_file|max_temp)/.test(snippet)
 }
 
 /**
- * If the snippets deny `all`, `0.0.0.0/0` or `::/0`, returns the other ranges that they deny. Otherwise returns
- * `undefined`.
+ * Returns the ranges that must stay denied when a route for ACME challenges is exempted from the snippets' `deny all`.
+ * For `deny 10.0.0.0/8; deny all;` that is `['10.0.0.0/8']`. Returns `undefined` if the snippets deny none of `all`,
+ * `0.0.0.0/0` and `::/0`.
  */
 export function explicitlyDeniedRanges(snippets: readonly string[]): readonly string[] | undefined {
   const denied = snippets.flatMap(snippetDirectives).flatMap(({ name, args }) => (name === 'deny' ? args : []))

@@ -1,6 +1,5 @@
 // Computes the settings ("features") for one target (a backend with its filters) of a Gateway API rule, by combining
-// the rule's own filters with its Gateway's policy. Used when rules are rendered, when route conditions are set and
-// when sessions are re-authorized.
+// those of the rule's own filters with those of its Gateway.
 //
 // A route can add to its Gateway's access rules but cannot override them. If nginx cannot apply both together, the
 // target denies all requests. Redirects and ACME challenges are exempt from some rules; see `forRedirects` and
@@ -45,7 +44,7 @@ export interface ServedTarget {
 const allowKeys = ['allowlist-source-range', 'whitelist-source-range']
 const accessKeys = [...allowKeys, 'denylist-source-range', 'auth-url', 'auth-type']
 
-/** Combines the settings of a target with those of its Gateway. */
+/** Combines the settings of a target with those of its Gateway. `namespace` is that of the target's route. */
 export function serveTarget(
   context: TargetContext,
   namespace: string | undefined,
@@ -83,7 +82,7 @@ export function redirectsAfterAccessCheck(
 ): boolean {
   const { allowed, denied } = featureOf(features, sourceRanges)
   const hasRanges = allowed.length + denied.length > 0 && !satisfiesAny(features)
-  // `before` has the filters that precede the ExternalAuth filter in the rule.
+  // `before` has the filters that precede the ExternalAuth filter. A redirect that is not among them comes after it.
   const authenticatesFirst = filter !== undefined && filter.before?.redirect === undefined
   return redirect !== undefined && (hasRanges || authenticatesFirst)
 }
@@ -149,13 +148,14 @@ function satisfiesAny(features: FeatureValues): boolean {
 /** Returns a cached function that combines a route's settings with a Gateway's policy. */
 const underPolicy = oncePerObject(({ features: gatewayFeatures }: GatewayPolicy) =>
   oncePerObject((routeFeatures: FeatureValues): FeatureValues => {
-    // The Gateway's authentication must ignore `no-auth-locations`. That setting matches the path of a rule, which the
-    // route's author chooses and can rewrite.
+    // The ConfigMap's `no-auth-locations` exempts paths from authentication. A route's author could match such a path
+    // and rewrite it to a protected one, so `isMandatory` makes the Gateway's authentication ignore that setting.
     const mandatory = (key: string, family: Family<object | undefined>): FeatureValues =>
       isSetExplicitly(gatewayFeatures, key)
         ? { [family.name]: { ...featureOf(gatewayFeatures, family), isMandatory: true } }
         : {}
-    // If the Gateway has opted out of `global-auth-url`, its routes do too, unless they configure it themselves.
+    // If the Gateway has no external authentication, for example because it opted out of `global-auth-url`, its routes
+    // have none either, unless they configure it themselves.
     const dropsGlobalAuth =
       featureOf(gatewayFeatures, externalAuth) === undefined &&
       !isSetExplicitly(routeFeatures, 'auth-url', 'enable-global-auth')
@@ -231,8 +231,9 @@ export const withoutGlobalAuth: (features: FeatureValues) => FeatureValues = onc
 )
 
 /**
- * Reports whether a rule only forwards ACME challenge paths. cert-manager exempts its solver Ingress from source ranges
- * by an annotation, but cannot do that for a route, so solver rules are recognized by their shape.
+ * Reports whether a rule is a *solver*, which only forwards ACME HTTP-01 challenge paths. cert-manager exempts its
+ * solver Ingress from source ranges by an annotation, but cannot do that for a route. A solver rule is therefore
+ * recognized by its exact challenge paths, and by having no filter that changes or copies the request.
  */
 function isSolver({ matches }: ResolvedRule, { filters }: RuleTarget): boolean {
   const { extensions, requestHeaders, mirrors, rewrite, externalAuth: filter } = filters

@@ -121,12 +121,13 @@ function printHead(node: Directive | Block, parent: string): string {
   const { name, args } = node
   if (name === 'if' && node.kind === 'block') {
     const condition = printArguments(node, parent, '')
-    // nginx recognizes a quote only at the start of a token, so a space must separate it from the parenthesis.
+    // nginx recognizes a quote only at the start of a token, so a space must separate it from the opening parenthesis.
+    // A parenthesis at either end of the condition is likewise kept apart from the enclosing ones.
     const open = /^["'()]/.test(condition) ? '( ' : '('
     const close = /[()]$/.test(condition) ? ' )' : ')'
     return `if ${open}${condition}${close}`
   }
-  // Names are quoted too, because inside `map` and `geo` the name is a key, which may contain any character.
+  // Names are also quoted where needed, because in `map` and `geo` the name is a key, which may contain any character.
   return args.length === 0 ? quoteText(name) : printArguments(node, parent, quoteText(name))
 }
 

@@ -5,12 +5,15 @@ local ffi = require("ffi")
 
 ffi.cdef("int inet_pton(int family, const char *text, void *bytes);")
 
+-- The values on Linux.
 local AF_INET, AF_INET6 = 2, 10
 local buffer = ffi.new("unsigned char[16]")
+-- The first 12 bytes of an IPv4-mapped IPv6 address, such as ::ffff:192.0.2.1.
 local mapped_ipv4 = ("\0"):rep(10) .. "\255\255"
 
 local _M = {}
 
+-- Returns the bytes of an IPv4 or IPv6 address, or nil if the text is not an address.
 local function parse(text)
   if ffi.C.inet_pton(AF_INET, text, buffer) == 1 then
     return ffi.string(buffer, 4)
@@ -20,6 +23,7 @@ end
 
 _M.parse = parse
 
+-- Returns the first and last address of a CIDR. Without a prefix length, the range is that one address.
 local function range_of(cidr)
   local text, bits = cidr:match("^([^/]*)/?(%d*)$")
   local address = assert(parse(text), "failed to parse a source range")
@@ -46,6 +50,7 @@ local function index(cidrs)
     end
     return a.last > b.last
   end)
+  -- Two CIDRs are either disjoint or nested, and the wider one is sorted first. Keep only the outermost ones.
   for _, range in ipairs(ranges) do
     local list = by_length[#range.first]
     if #list == 0 or range.first > list[#list].last then
@@ -55,6 +60,7 @@ local function index(cidrs)
   return by_length
 end
 
+-- Reports whether a range contains the address. Only the last range that starts at or before the address can.
 local function covers(by_length, address)
   local list = by_length[#address]
   local low, high = 1, #list
@@ -69,7 +75,8 @@ local function covers(by_length, address)
   return high > 0 and list[low].first <= address and address <= list[low].last
 end
 
--- Compiles the CIDR lists `ranges.denied` and `ranges.allowed`.
+-- Compiles the CIDR lists `ranges.denied` and `ranges.allowed` for `admits`. An empty allow list restricts nothing, and
+-- is compiled to false.
 function _M.compile(ranges)
   return { denied = index(ranges.denied), allowed = #ranges.allowed > 0 and index(ranges.allowed) }
 end

@@ -4,10 +4,11 @@
 local _M = {}
 
 local max_hops = 10
--- Lower, because each mirror multiplies the requests in a loop.
+-- The limit for mirroring is lower, because each mirror multiplies the requests in a loop.
 local max_mirrored_hops = 2
 
 local function hop_count()
+  -- The 0 lifts the limit on the number of headers read. A repeated header is returned as a table.
   local value = ngx.req.get_headers(0)["x-ingress-hops"]
   return tonumber(type(value) == "table" and value[1] or value) or 0
 end
@@ -18,10 +19,11 @@ local function reject_loop()
   ngx.status = 508
   ngx.header["Content-Type"] = "text/plain"
   ngx.print("loop detected\n")
+  -- This only ends the request. The status 508 has already been sent.
   return ngx.exit(ngx.HTTP_OK)
 end
 
--- rewrite phase: increments the counter, or answers 508 at the limit.
+-- Runs in the rewrite phase. Increments the counter, or answers 508 if it is negative or has reached the limit.
 function _M.count()
   local hops = ngx.var.http_x_ingress_hops and hop_count() or 0
   -- This is also false for NaN, which a client can send.
@@ -32,7 +34,7 @@ function _M.count()
   ngx.req.set_header("X-Ingress-Hops", math.floor(hops) + 1)
 end
 
--- Reports whether a header is the counter, which no filter may change.
+-- Reports whether a header is the counter, which the header filters of a Gateway API route must not change.
 function _M.is_counter(name)
   return #name == #"x-ingress-hops" and name:lower() == "x-ingress-hops"
 end

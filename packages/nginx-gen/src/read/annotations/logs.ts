@@ -1,5 +1,4 @@
-// Parses and renders the annotations `enable-access-log` and `enable-rewrite-log`. registry.ts lists this family (group
-// of related annotations).
+// Parses and renders the annotations `enable-access-log` and `enable-rewrite-log`.
 
 import { directive } from '../../language/syntax/node.ts'
 import { flag } from '../../language/values/values.ts'
@@ -13,9 +12,9 @@ export interface Logs {
   readonly rewrite: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `access: 'harmless'` means that a change cannot affect which clients are admitted, and
+// `invalid: 'ignore'` that a malformed value is ignored. `risk` is compared with the ConfigMap's
+// `annotations-risk-level`, `fallback` describes the default, and `tier` ranks usage from 1 (common) to 3 (rare).
 const enableAccessLog = defineAnnotation({
   names: ['enable-access-log'],
   access: 'harmless',
@@ -43,8 +42,10 @@ const enableRewriteLog = defineAnnotation({
 })
 
 /**
- * The annotation family for logging. Requests to the built-in default backend are logged only if the ConfigMap enables
- * that.
+ * The two annotations as one "family": `resolve` reads them from an Ingress, and `render` turns the result into
+ * directives. They have no Gateway API equivalent, change no backends and add no access controls or limits.
+ *
+ * Requests to the controller's own default backend are logged only if the ConfigMap enables that.
  */
 export const logs: BuiltInFamily<Logs> = {
   name: 'logs',
@@ -54,8 +55,8 @@ export const logs: BuiltInFamily<Logs> = {
   protections: () => ({}),
   resolve: (read) => ({ access: read(enableAccessLog) ?? true, rewrite: read(enableRewriteLog) ?? false }),
   render: (value, { location, settings }) => {
-    const isBuiltIn = location.route.ingress === undefined && location.route.backend === defaultBackendName
-    const logsAccess = value.access && (!isBuiltIn || settings['enable-access-log-for-default-backend'])
+    const isBuiltInDefaultBackend = location.route.ingress === undefined && location.route.backend === defaultBackendName
+    const logsAccess = value.access && (!isBuiltInDefaultBackend || settings['enable-access-log-for-default-backend'])
     return [
       // `at` places the directives in the `logs` section of the location.
       at(

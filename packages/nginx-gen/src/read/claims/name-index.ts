@@ -5,8 +5,9 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import { mayOverlap, type NamePattern } from './name-pattern.ts'
 
 /**
- * Finds the entries whose host name pattern (`claim`) can match the same host as a given pattern. A regex or prefix
- * alias (`www.*`) only receives hosts that nothing else matches, so it overlaps only an identical alias.
+ * Finds the entries whose host name pattern (`claim`) can match the same host as a given pattern. For example,
+ * `*.b.org` overlaps `a.b.org`. A `server-alias` that is a regex or a prefix (`www.*`) only receives hosts that nothing
+ * else matches, so the index treats it as overlapping only an identical alias.
  */
 export class NameIndex<T extends { readonly claim: NamePattern }> {
   readonly #byName = new Map<string, T[]>()
@@ -19,6 +20,7 @@ export class NameIndex<T extends { readonly claim: NamePattern }> {
   }
 
   overlapping(claim: NamePattern): readonly T[] {
+    // The lookups only give candidates, because the `*` of an Ingress host matches just one label.
     const sameOrCovering = [claim.name, ...wildcardsAbove(claim)].flatMap((name) => this.#byName.get(name) ?? [])
     return [...sameOrCovering, ...(this.#below.get(claim.name) ?? [])].filter((entry) => mayOverlap(entry.claim, claim))
   }
@@ -27,7 +29,7 @@ export class NameIndex<T extends { readonly claim: NamePattern }> {
 /** Returns the wildcards that cover a name: `*.b.org` and `*.org` for `a.b.org`. */
 function wildcardsAbove({ name, match }: NamePattern): readonly string[] {
   if (match === 'regex' || match === 'prefix') return []
-  // The first covering name is the name itself, and the last is `*`.
+  // Drop the first and last results of `coveringHostnames`, which are the name itself and `*`.
   return coveringHostnames(name).slice(1, -1)
 }
 

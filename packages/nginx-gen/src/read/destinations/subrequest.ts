@@ -2,7 +2,8 @@
 // may contain variables, so nginx checks it after expanding them: only an http or https URL without spaces or control
 // characters reaches `proxy_pass`. A client therefore cannot reach a Unix socket or end the request line early.
 //
-// The destination policy (policy.ts) also forbids loopback, link-local addresses and the controller's own ports.
+// The *destination policy* (policy.ts) also forbids loopback, link-local addresses and the controller's own ports. To
+// apply it to host names, nginx uses the controller as its DNS resolver.
 
 import { parseIp } from '@kubewire/kube-model'
 import {
@@ -32,7 +33,10 @@ export interface Subrequest {
   readonly isTrusted: boolean
 }
 
-/** Returns the host and port of a URL, or `undefined` if a variable can change them. */
+/**
+ * Returns the host and port of an http or https URL, or `undefined` if they cannot be read or a variable can change
+ * them. `$uri` and `$request_uri` may follow them directly, because those values start with `/`.
+ */
 export function fixedAuthority(url: string): { readonly host: string; readonly port: number } | undefined {
   const [, scheme = '', host, port] =
     /^(https?):\/\/([\w.-]+|\[[0-9a-f:.]+\])(?::(\d{1,5}))?(?:[/?]|\$(?:request_)?uri\b|$)/i.exec(url) ?? []
@@ -41,8 +45,8 @@ export function fixedAuthority(url: string): { readonly host: string; readonly p
 }
 
 /**
- * Returns why the destination policy forbids a tenant's URL, or `undefined`. Only IP addresses and `localhost` can be
- * checked here; other names are checked when they are resolved.
+ * Returns why the destination policy forbids the URL in an annotation, or `undefined`. Only IP addresses and
+ * `localhost` can be checked here; other names are checked when they are resolved.
  */
 export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: ControllerOptions): string | undefined {
   const { host = '', port = 0 } = fixedAuthority(url) ?? {}
@@ -54,11 +58,11 @@ export function whyForbiddenUrl(url: string, use: Subrequest['use'], options: Co
 /**
  * Renders the last directives of the subrequest's location, and the `map` for the `http` block that validates its URL.
  *
- * The `map` turns `$auth_target` into the URL for `proxy_pass`, which is empty if the target is not acceptable. There
- * are two forms, here for `auth`:
+ * The `map` copies the target URL to the variable that `proxy_pass` uses, or leaves that variable empty if the URL is
+ * not acceptable. For `auth`, the variable is one of these (those for `mirror` are named alike):
  *
- * - `$auth_checked_url`: nginx resolves the host through the controller, which applies the destination policy to the
- *   answer. The host is replaced for that purpose, so the real one must be set as the SNI name.
+ * - `$auth_checked_url`: the host is replaced by a special name that the controller resolves, so that it can apply the
+ *   destination policy to the addresses. The real host must then be set as the SNI name.
  * - `$auth_url`: the URL is used as it is. `isDirect` in the result is then true.
  */
 export function renderSubrequest(

@@ -1,12 +1,12 @@
-// The model's types for TCP and UDP traffic: the ports of the `tcp-services` and `udp-services` ConfigMaps, and the
-// backends of TLS, TCP and UDP routes.
+// Describes the TCP and UDP traffic that nginx's `stream` module proxies: the ports of the `tcp-services` and
+// `udp-services` ConfigMaps, and the backends of TLSRoutes, TCPRoutes and UDPRoutes.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { BackendEndpoint } from './backend.ts'
 
 /**
- * One port that the `tcp-services` or `udp-services` ConfigMap exposes. `Model.stream` is sorted by protocol, then
- * port.
+ * One port that the `tcp-services` or `udp-services` ConfigMap exposes. nginx listens on `port`, and forwards to
+ * `servicePort` of `service`. `Model.stream` lists these ports, sorted by protocol and then by port.
  */
 export interface StreamService {
   readonly protocol: 'TCP' | 'UDP'
@@ -17,8 +17,8 @@ export interface StreamService {
   readonly sendsProxyProtocol: boolean
   readonly endpoints: readonly BackendEndpoint[]
   /**
-   * Set if the controller answers nginx's DNS queries (the option `host.hasResolver`) and the Service is not an
-   * ExternalName.
+   * The same destination as a `StreamBackend`. It is set only if the controller acts as nginx's DNS resolver (the
+   * option `host.hasResolver`) and the Service is not of type ExternalName.
    *
    * @deprecated Since 0.2.0. Use `service`, `servicePort` and `endpoints`.
    */
@@ -37,11 +37,11 @@ export interface StreamBackend {
   readonly protocol: 'TCP' | 'UDP'
   readonly port: number
   /**
-   * Set if the backend is a headless Service that receives TLS passthrough from an HTTPS port. Those connections are
-   * balanced over its endpoints. For other Services they go to one address, normally the cluster IP.
+   * Applies only to TLS passthrough on an HTTPS port. If true, the Service is headless, and connections are balanced
+   * over its endpoints. Otherwise such connections go to one address, normally the cluster IP.
    */
   readonly isHeadless?: boolean
-  /** The distinct ports of the endpoints, sorted. Empty for a Gateway's passthrough on an HTTPS port. */
+  /** The distinct ports of the endpoints, sorted. Empty for TLS passthrough on an HTTPS port. */
   readonly targetPorts: readonly number[]
   readonly endpoints: readonly BackendEndpoint[]
 }

@@ -1,5 +1,6 @@
-// Merges the host-wide settings of all Ingresses that share a host, for finish-server.ts. The oldest Ingress that sets
-// a value wins, except that any Ingress can turn on SSL passthrough or deny the host.
+// Merges the host-wide settings of all Ingresses that share a host. The oldest Ingress that sets a value wins, with two
+// exceptions: any Ingress can turn on SSL passthrough, and unusable client certificate settings in any Ingress make the
+// host deny all requests.
 
 import { clientCertificates } from '../annotations/client-certificates.ts'
 import { proxyTls } from '../annotations/proxy-tls.ts'
@@ -16,16 +17,14 @@ export type HostSettings = Pick<Server, 'clientAuth' | 'ciphers' | 'prefersServe
   readonly wantsPassthrough: boolean
 }
 
-/**
- * Merges the settings of a host's Ingresses, given oldest first. If any has an unusable client CA Secret, the whole
- * host is denied.
- */
+/** Merges the settings of a host's Ingresses, which must be given oldest first. */
 export function mergeHostSettings(ingresses: readonly ParsedIngress[]): HostSettings {
   const perIngress = ingresses.map(({ features }) => hostSettingsOf(features))
   const [only] = perIngress
   if (only !== undefined && perIngress.length === 1) return only
   const clientAuths = perIngress.map(({ clientAuth }) => clientAuth).filter((auth) => auth !== undefined)
   return {
+    // `denied` marks settings that cannot be applied, for example because the CA Secret is unusable.
     clientAuth: clientAuths.find(({ kind }) => kind === 'denied') ?? clientAuths[0],
     ciphers: firstOf(perIngress, (settings) => settings.ciphers),
     prefersServerCiphers: firstOf(perIngress, (settings) => settings.prefersServerCiphers),
@@ -36,7 +35,8 @@ export function mergeHostSettings(ingresses: readonly ParsedIngress[]): HostSett
 }
 
 /**
- * Returns the host-wide settings of one Ingress. It is memoized, because thousands of Ingresses share the same values.
+ * Returns the host-wide settings of one Ingress, given its parsed annotations (`features`). The result is cached for
+ * each `features` object, because thousands of Ingresses can share one.
  */
 const hostSettingsOf = oncePerObject((features: FeatureValues): HostSettings => {
   const { ciphers, prefersServerCiphers, passthrough } = featureOf(features, serverAnnotations)
