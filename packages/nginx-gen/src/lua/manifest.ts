@@ -1,7 +1,8 @@
-// Lists the Lua files that the generated nginx.conf expects in `luaDir`. This package reads no files, so the program
-// that runs nginx must copy them or point to them. package.json exports them as `@kubewire/nginx-gen/lua/*`.
+// Lists the Lua files that the generated nginx.conf loads. This package does no file I/O, so the program that runs
+// nginx must put them in the directory that it passes as the option `luaDir`. package.json exports the files as
+// `@kubewire/nginx-gen/lua/*`.
 
-/** The paths of the Lua files, sorted, relative to the directory in `lua_package_path`. */
+/** The paths of the Lua files, sorted, relative to `luaDir`. */
 export const luaFiles: readonly string[] = [
   'kubewire.lua',
   'kubewire/address_ranges.lua',

@@ -1,5 +1,6 @@
-// Simulates the directives of nginx's rewrite module for run.ts: `set`, `if`, `return`, `rewrite` and `break`, in the
-// order in which they are written.
+// Simulates what nginx's rewrite module does to one request, without running nginx. The directives `set`, `if`,
+// `return`, `rewrite` and `break` run in the order in which they are written. `expand` substitutes the request's
+// variables and regex captures in a directive's argument.
 // Source: nginx ngx_http_rewrite_module, ngx_http_script.c.
 
 import { capturesOf, compilePattern, type PatternMatch } from '../language/values/pattern.ts'
@@ -14,11 +15,13 @@ export type RewriteResult =
       /** The `if` blocks that the request entered. The settings of the last one apply. */
       readonly ifBlocks: readonly SourceNode[]
       readonly status: number
+      /** The target of a redirect, or else the response body. */
       readonly text: string | undefined
+      /** The `return` or `rewrite` directive that produced the response. */
       readonly node: SourceNode
     }
 
-/** Adds a step to the trace, with the directive and a description of its effect. */
+/** Records a directive and a description of its effect, for the trace that explains how the request was handled. */
 export type RecordStep = (node: SourceNode, what: string) => void
 
 /**
@@ -60,6 +63,7 @@ function runDirectives(
       const response = runDirectives(node.children, state, recordStep, progress)
       if (response !== undefined) return response
     } else if (node.name === 'set') {
+      // Variables are stored without their leading `$`.
       state.values.set((node.args[0] ?? '').slice(1), expand(node.args[1] ?? '', state))
     } else if (node.name === 'break') {
       progress.stopped = true
@@ -88,6 +92,7 @@ function rewriteUri(
   progress: Progress,
 ): RewriteResponse | undefined {
   const [pattern = '', replacement = '', flag] = node.args
+  // The regex of `rewrite` is case-sensitive, hence `false`.
   const match = compilePattern(pattern, false)?.exec(state.uri)
   if (!match) return undefined
   storeCaptures(match, state)
@@ -102,6 +107,7 @@ function rewriteUri(
   state.wasRewritten = true
   state.args = query
   recordStep(node, `the URI becomes ${state.uri}${before === state.uri ? ' (as it was)' : ''}`)
+  // With the `break` flag, the request stays in its location although the URI is new.
   progress.uriChanged = flag !== 'break'
   progress.stopped = flag === 'break' || flag === 'last'
   return undefined
@@ -130,6 +136,7 @@ function isConditionTrue(node: SourceNode, state: RequestState): boolean {
   if (operator === undefined) return value !== '' && value !== '0'
   if (operator === '=') return value === expand(right, state)
   if (operator === '!=') return value !== expand(right, state)
+  // The remaining operators are `~`, `~*`, `!~` and `!~*`. Those with `*` ignore case.
   const match = compilePattern(right, operator.endsWith('*'))?.exec(value)
   if (match) storeCaptures(match, state)
   const isNegated = operator.startsWith('!')

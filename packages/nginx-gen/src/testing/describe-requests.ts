@@ -8,12 +8,14 @@ import { type SimulateOptions, simulateRequest } from '../simulate/run.ts'
 import { expectationTextsOf, readRequest } from './read-request.ts'
 import type { RequestRow } from './request-row.ts'
 
-/** A configuration tree, or a function that returns one when each test runs. */
+/** A parsed or generated nginx.conf, or a function that returns one when each test runs. */
 export type TreeUnderTest = ConfigTree | (() => ConfigTree)
 
 /**
- * Defines a test suite named `what`, with one test per row. Vitest and Jest are detected automatically. For node:test,
- * pass `{ describe, test }` as `runner`.
+ * Defines a test suite named `what`, with one test per row. A row has a request, the expected answer and the test's
+ * title. The answer is `backend NAME`, a status such as `404`, or a redirect such as `302 /login`.
+ *
+ * Vitest and Jest are detected automatically. For node:test, pass `{ describe, test }` as `options.runner`.
  *
  * @example
  * describeRequests('the shop', parseConfig(text).value, [
@@ -31,6 +33,7 @@ export function describeRequests(
     for (const [request, answer, title] of rows) {
       test(title, () => {
         const trace = simulateRequest(typeof tree === 'function' ? tree() : tree, readRequest(request), options)
+        // One outcome satisfies several answers, such as `302 /login` and `302`. The most specific comes first.
         const found = expectationTextsOf(trace.outcome)
         if (found.includes(answer)) return
         throw new Error(`expected ${answer}, found ${found[0]}\n${printExplanation(explainRequest(trace))}`)

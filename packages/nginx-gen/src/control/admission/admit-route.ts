@@ -12,7 +12,7 @@ import type { Admission } from './admit-ingress.ts'
  * Decides whether `route` may be created, or may replace the route of the same name. `route.kind` must be set.
  *
  * @param ownershipError - returns why the route may not use its hostnames, or `undefined` if it may. It is called only
- * if `--host-ownership` is set.
+ * with `--host-ownership`, under which a hostname belongs to the namespace that used it first.
  */
 export function admitRoute(
   snapshot: GatewaySnapshot,
@@ -23,7 +23,8 @@ export function admitRoute(
   const none = collectionOf<never>([])
   const isBeingDeleted = Boolean(route.metadata?.deletionTimestamp)
   const onlyRoute: GatewaySnapshot['httpRoutes'] = isBeingDeleted ? none : collectionOf([route])
-  // Translate the cluster without Ingresses and other routes. A route that is being deleted is omitted too.
+  // Translate a copy of the cluster in which this is the only route, and which has no Ingresses or EndpointSlices. A
+  // route that is being deleted is omitted too, so it is always allowed.
   const routeSnapshot: GatewaySnapshot = {
     ...snapshot,
     ingresses: none,
@@ -37,9 +38,11 @@ export function admitRoute(
   const { problems } = translateCluster(routeSnapshot, options)
   let message = problems.find(({ object, reason }) => object.kind === route.kind && reason === 'TooLarge')?.message
   if (message === undefined && options.hostOwnership) {
-    // A claimant is an object together with the hostnames that it wants to use.
+    // A claimant is an object together with the hostnames that it wants to use. Gateways are claimants too, so select
+    // the route by its kind.
     const claimants = claimantsOf(routeSnapshot, options).filter(({ ref }) => ref.kind === route.kind)
     message = claimants.map(ownershipError).find(Boolean)
   }
+  // `configBytes` is the size of the nginx.conf that was checked. None is rendered for a route.
   return { isAllowed: message === undefined, message: message ?? '', warnings: [], configBytes: 0 }
 }

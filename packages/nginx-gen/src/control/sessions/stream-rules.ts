@@ -1,6 +1,9 @@
-// Finds the rules of TLS, TCP and UDP routes and of SSL passthrough Ingresses that match an open TCP or UDP session,
-// and checks whether each would still admit its client. reauthorize-session.ts uses them to re-authorize the session
-// after a configuration change.
+// Finds the TLSRoutes, TCPRoutes, UDPRoutes and SSL passthrough Ingresses that match an open TCP connection or UDP flow
+// (a "session"). After a configuration change, reauthorize-session.ts uses them to decide whether it may stay open.
+//
+// Each match is a `MatchingRule`, or "candidate". Its `check` returns why the client would now be denied, or
+// `undefined` if it is admitted. `isCertain` is always true here, because no match depends on a header or a regex. The
+// special candidate `deadEnd` means that nginx closes the connection, without trying less specific hostnames.
 
 import { printRef } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -15,11 +18,11 @@ import type { SessionRules, SessionServer, StreamHost } from './session-rules.ts
 export function findStreamRules(session: StreamSession, rules: SessionRules): readonly MatchingRule[] {
   const { protocol, port, host } = session
   // `isShared` is true for a port that serves Ingresses, and false for that of a Gateway with its own address.
-  const hasIngresses = protocol === 'TCP' && rules.isShared(String(port))
+  const portServesIngresses = protocol === 'TCP' && rules.isShared(String(port))
   return coveringHostnames(host).flatMap((name) => {
     const streamHost = rules.streamHost(`${protocol} ${port} ${name}`)
     if (streamHost !== undefined) return routeCandidate(streamHost, session, rules)
-    const server = hasIngresses ? rules.serverNamed(name) : undefined
+    const server = portServesIngresses ? rules.serverNamed(name) : undefined
     return server === undefined ? [] : ingressCandidate(server, session)
   })
 }
@@ -27,7 +30,6 @@ export function findStreamRules(session: StreamSession, rules: SessionRules): re
 function ingressCandidate({ isPassthrough, locations }: SessionServer, session: StreamSession): MatchingRule {
   // SSL passthrough uses the backend of the `/` location, which sorts last.
   const root = locations.at(-1)?.route
-  // `deadEnd` means that nginx closes the connection here, without trying less specific hostnames.
   if (!isPassthrough || root === undefined) return deadEnd
   const hasSameService = hasService(session, serviceOf(root))
   return { owner: root.ingress, isCertain: true, hasSameService, check: () => undefined }
@@ -40,13 +42,14 @@ function routeCandidate(
 ): MatchingRule {
   if (route === undefined) return deadEnd
   const check = (): Refusal | undefined => {
-    // All routes deny their clients while a protection in the main ConfigMap cannot be applied.
+    // All routes deny their clients while an access restriction in the controller's ConfigMap cannot be applied.
     if (rules.deniesRoutes()) return { cause: 'denied', object: undefined }
-    // `unmapped` turns an IPv4-mapped IPv6 address into IPv4.
+    // `ranges.denied` already includes `block-cidrs`, so `blocked` is empty. `unmapped` turns an IPv4-mapped IPv6
+    // address into IPv4.
     if (checkAddress({ ...ranges, blocked: [] }, unmapped(session.client)) === 'denied')
       return { cause: 'address', object: gateway }
-    // On an HTTPS port, a worker of release 0.3.0 reports no Service, so check the ReferenceGrants of all the route's
-    // targets instead.
+    // A session may not name its Service: during an upgrade, nginx workers of kubewire 0.3.0 report none on an HTTPS
+    // port. Such a session is refused if every backendRef of the route lacks a required ReferenceGrant.
     const targets = session.services.length > 0 ? [] : rules.rulesOf(printRef(route)).flatMap((rule) => rule.targets)
     const isUngranted = targets.length > 0 && targets.every(({ lacksGrant }) => lacksGrant)
     return isUngranted ? { cause: 'gone', object: route } : undefined

@@ -1,5 +1,8 @@
 // Renders the stream servers for the TLS, TCP and UDP listeners of Gateways. Called by stream.ts; the SSL passthrough
 // code reuses the source ranges and the connect timeout.
+//
+// A "target" is a weighted backendRef of a route. `port` is the port in the Gateway's listener, and `localPort` is the
+// one on which nginx listens for it.
 
 import { block, type ConfigNode, directive, interpolated, literal } from '../../language/syntax/node.ts'
 import type { GatewayStream } from '../../read/model/gateway.ts'
@@ -28,17 +31,18 @@ export function servedHosts({ hosts }: GatewayStream, { gateway }: Model): Gatew
 export function renderGatewayStream(stream: GatewayStream, model: Model, mode: StreamMode): readonly ConfigNode[] {
   const { settings, options } = model
   const { protocol, localPort, parameters } = stream
-  // With the njs script (`isScripted`), targets and source ranges come from table files instead of nginx.conf.
+  // With `isScripted`, an njs (nginx JavaScript) script picks the targets and checks the source ranges, so neither is
+  // written into nginx.conf.
   const { nodes, pass } = mode.isScripted
     ? { nodes: [], pass: renderScriptedPass(options) }
     : renderTargets(stream, model)
   const usesProxyProtocol = protocol !== 'UDP' && (parameters.usesProxyProtocol ?? settings['use-proxy-protocol'])
   // Without `reuseport`, the datagrams of one UDP session would reach different workers.
-  const listen = protocol === 'UDP' ? ['udp', 'reuseport'] : []
-  if (usesProxyProtocol) listen.push('proxy_protocol')
+  const listenFlags = protocol === 'UDP' ? ['udp', 'reuseport'] : []
+  if (usesProxyProtocol) listenFlags.push('proxy_protocol')
   const trusted = usesProxyProtocol ? (parameters.trustedProxies ?? settings['proxy-real-ip-cidr']) : []
   const server = [
-    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listen)),
+    ...listenAddresses(model).map((address) => directive('listen', listenArgument(address, localPort), ...listenFlags)),
     ...renderProxyProtocolTimeout(usesProxyProtocol, settings),
     ...trusted.map((range) => directive('set_real_ip_from', literal(range))),
     ...(mode.isScripted ? [directive('js_access', 'streams.access')] : renderSourceRanges(stream, model)),
@@ -61,7 +65,7 @@ function renderTargets(
 ): { readonly nodes: readonly ConfigNode[]; readonly pass: readonly ConfigNode[] } {
   const { options } = model
   const hosts = servedHosts(stream, model)
-  // Adds a default entry without targets, which closes the connections for all other names.
+  // `*` stands for all other server names. If no route serves it, add it without targets, which closes the connection.
   const fallback = hosts.some(({ hostname }) => hostname === '*') ? [] : [{ hostname: '*', targets: [] }]
   const choices = [...hosts, ...fallback].map(({ hostname, targets }) => ({
     hostname,
@@ -109,8 +113,9 @@ const dnsPort = 53
 const ntpPort = 123
 
 /**
- * Renders the timeouts of a stream server. An idle UDP session is kept for two minutes (RFC 4787, REQ-5). Idle sessions
- * count against the session limit, so a DNS or NTP session ends with its first response instead.
+ * Renders the timeouts and retry limit of a stream server. An idle UDP session is kept for two minutes (RFC 4787,
+ * REQ-5), and counts against the session limit for that time. If the listener or any of its backends uses the DNS or
+ * NTP port, a session therefore ends as soon as each datagram has had one response.
  */
 function renderTimeouts({ protocol, port, hosts }: GatewayStream, { settings }: Model): readonly ConfigNode[] {
   const ports = [port, ...hosts.flatMap(({ targets }) => targets).map(({ backend }) => backend?.port)]

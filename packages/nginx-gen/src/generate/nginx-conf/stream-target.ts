@@ -1,5 +1,6 @@
 // Renders the `proxy_pass` of stream servers whose targets are written into the configuration, with the upstreams and
-// weighted splits that it needs. Used for TCP and UDP services, Gateway listeners and SSL passthrough.
+// weighted splits that it needs. Used for TCP and UDP services, Gateway listeners and SSL passthrough. A "target" is
+// a backend Service with a weight.
 
 import { joinHostPort, parseIp } from '@kubewire/kube-model'
 import { hashText } from '../../language/encoding/hash.ts'
@@ -23,9 +24,9 @@ export const closingUpstream: ConfigNode = renderUpstream(noEndpoints, [])
 
 /** How one nginx process serves TCP and UDP. */
 export interface StreamMode {
-  /** Whether this is the TCP/UDP nginx, which serves no HTTP traffic. */
+  /** Whether this is the separate nginx process for TCP and UDP ports, which serves no HTTP traffic. */
   readonly isStreamOnly: boolean
-  /** Whether the njs script picks the targets. */
+  /** Whether an njs (nginx JavaScript) script picks the targets, instead of their being written into nginx.conf. */
   readonly isScripted: boolean
 }
 
@@ -62,8 +63,10 @@ export function renderNamedTarget(
  */
 export function renderPass(value: TextArgument, options: ControllerOptions): readonly ConfigNode[] {
   return [
+    // With `hasResolver`, the controller answers nginx's DNS queries, so add a `resolver` directive that points to it.
     ...(options.host?.hasResolver ? [renderDestinationResolver(options)] : []),
-    // `set` runs before the SNI name is read, so a value with variables must go directly into `proxy_pass`.
+    // A constant goes through `set`, because nginx would otherwise resolve it when it loads the configuration. A value
+    // with variables goes directly into `proxy_pass`, because `set` runs before the SNI name is read.
     ...(value.kind === 'interpolated'
       ? [directive('proxy_pass', value)]
       : [directive('set', '$stream_target', value), directive('proxy_pass', '$stream_target')]),
@@ -83,7 +86,7 @@ export function renderChoice(
     const passTarget = hopOf(target) ?? targetOf(target, options)
     return { ...passTarget, weight: target.weight }
   })
-  // `shares` is hashed for the variable's name below, so it has only what decides the split.
+  // The `split_clients` variable is named after a hash of `shares`, so equal splits get the same name.
   const shares = weighted.map(({ address, weight }) => ({ address, weight }))
   const upstreams = weighted.flatMap(({ upstream }) => upstream ?? [])
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }

@@ -2,7 +2,8 @@
 // table and to set route conditions.
 //
 // The HTTPRoute wins by default. The GRPCRoute gets the gRPC calls only if the HTTPRoute is in the same namespace and
-// has no access rules that the calls would bypass.
+// has no access rules (authentication or source ranges) that the calls would bypass. A "match" is one element of a
+// rule's `matches`.
 
 import { groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -33,8 +34,10 @@ export interface Contender {
 export const grpcContentType = { name: 'content-type', pattern: '(?i)^application/grpc(?:[+; ].*)?$' } as const
 
 /**
- * Reports whether any rule of a route has authentication or source ranges. A rule whose requests fail (its target has a
- * `failure`) also counts, if it has a filter that may be an access rule.
+ * Reports whether any rule of a route has authentication or source ranges. A rule that answers with an error instead of
+ * proxying (`failure`) counts if it has an ExternalAuth, ExtensionRef or unknown filter, as that may restrict access.
+ *
+ * @param features - the settings that ExtensionRef filters supply, which are those of the Ingress annotations
  */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
   const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {
@@ -51,16 +54,17 @@ export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: 
 }
 
 /**
- * Takes the matches of one hostname in order of precedence. For each GRPCRoute match that wins its ties, inserts
- * `grpcOnlyCopy`, a copy of it that matches only gRPC calls, before the tied HTTPRoute matches.
+ * Lets the GRPCRoutes that win their ties receive the gRPC calls. `sorted` lists the matches of one hostname in order
+ * of precedence. The caller supplies `grpcOnlyCopy`, a copy of a GRPCRoute match that accepts only gRPC calls. The copy
+ * of each winner is inserted before the tied HTTPRoute matches, which still get all other requests.
  */
 export function withGrpcCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
   if (sorted.every(({ grpcOnlyCopy }) => grpcOnlyCopy === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
-  // Groups the winning gRPC matches by the first HTTPRoute match that they tie with. All others get the key
-  // `undefined`.
+  // Group the winning gRPC matches by the first HTTPRoute match that they tie with. All other matches are grouped under
+  // `undefined`, which is never looked up.
   const winnersByTiedMatch = groupBy(sorted, (contender) => {
     const tiedMatches = contender.grpcOnlyCopy === undefined ? [] : tiedHttpMatches(contender.match, byPath)
     return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, contender.route)) ? tiedMatches[0] : undefined
@@ -84,7 +88,8 @@ export interface ContestedListener extends Pick<ResolvedListener, 'ref' | 'hostn
 }
 
 /**
- * Adds a `MatchConflict` condition to each parent on which an HTTPRoute gets calls that this GRPCRoute also matches.
+ * Reports lost ties in the status of a GRPCRoute. Each parent (Gateway or ListenerSet) on which the route loses a tie
+ * gets one condition with the reason `MatchConflict`, which describes the first such tie.
  */
 export function withLostTies(route: ResolvedRoute, listeners: readonly ContestedListener[]): ResolvedRoute {
   const parents = route.parents.map((parent) => {
@@ -96,7 +101,7 @@ export function withLostTies(route: ResolvedRoute, listeners: readonly Contested
   return parents.every((parent, index) => parent === route.parents[index]) ? route : { ...route, parents }
 }
 
-/** Applies `withLostTies` to every GRPCRoute of a resolution. */
+/** Applies `withLostTies` to every GRPCRoute in `resolution`, using the listeners of `ports` that it is attached to. */
 export function withAllLostTies(
   resolution: GatewayResolution,
   ports: readonly GatewayPort[],
@@ -157,13 +162,14 @@ function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<
 
 /**
  * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
- * identical matches only the first is returned, because the others get no requests.
+ * those with identical header conditions, only the first is returned.
  */
 function tiedHttpMatches<T extends Contender>(
   grpc: ResolvedMatch,
   byPath: ReadonlyMap<string, readonly T[]>,
 ): readonly T[] {
   const tied = (byPath.get(grpc.path) ?? []).filter(({ match }) => {
+    // Every gRPC call is a POST, and a match without a method accepts all methods.
     const acceptsPost = (match.method ?? 'POST') === 'POST'
     const acceptsCall = acceptsPost && !haveConflictingHeaders(match, grpc)
     return acceptsCall && compareMatches(match, grpc) === 0
@@ -172,7 +178,7 @@ function tiedHttpMatches<T extends Contender>(
   return [...byHeaders.values()].flatMap(([first]) => first ?? [])
 }
 
-/** Reports whether two matches require different values for the same header. */
+/** Reports whether two matches require different exact values for the same header. */
 function haveConflictingHeaders(a: ResolvedMatch, b: ResolvedMatch): boolean {
   const exactOf = ({ headers }: ResolvedMatch): ResolvedMatch['headers'] =>
     headers.filter(({ type }) => type !== 'RegularExpression')

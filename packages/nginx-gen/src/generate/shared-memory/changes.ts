@@ -1,25 +1,33 @@
-// The types for a state of nginx and for a change to its shared memory, and the functions that explain why a reload is
-// needed. The controller uses the reasons in its logs and metrics.
+// The controller updates nginx in two ways: it changes the data that Lua reads from shared memory, or it reloads
+// nginx.conf. This file has the types for a state of nginx and for a change to that data, with their helpers. It also
+// explains why a reload is needed, for the controller's logs and metrics.
+//
+// A "settings class" is a named location (`@class-HASH`) in nginx.conf, shared by the routes that have equal settings.
+// The routing table in shared memory refers to it by name. A class that nginx.conf does not have yet needs a reload.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { Model } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import type { DynamicData } from './backends.ts'
 
-/** A complete state of nginx: the model, the text of nginx.conf and the contents of shared memory. */
+/** A complete state of nginx. */
 export interface NginxState {
+  /** The hosts, paths and settings that were read from the cluster. */
   readonly model: Model
+  /** The text of nginx.conf. */
   readonly text: string
   /**
-   * Identifies nginx.conf without its settings classes (the named locations that routes share). It is a hash, or the
-   * text itself if there is no dynamic routing.
+   * Identifies everything in nginx.conf except the settings classes, so a different `frame` needs a reload. It is a
+   * hash, or `text` itself if there is no routing table.
    */
   readonly frame: string
-  /** `classes` names the settings classes that routes use. `rendered` names all classes in `text`, used or not. */
+  /** The names of the settings classes that routes use. */
   readonly classes: readonly string[]
+  /** The names of all settings classes in `text`, used or not. */
   readonly rendered: readonly string[]
   /** The hosts that Lua serves from the routing table in shared memory. */
   readonly routed: ReadonlySet<string>
+  /** The contents of shared memory. */
   readonly data: DynamicData
 }
 
@@ -28,12 +36,14 @@ export interface NginxState {
  */
 export interface DataChange {
   readonly backends: { readonly [name: string]: string | null }
+  /** The ID of each host's certificate, which is a key of `certificates`. */
   readonly servers: { readonly [host: string]: string | null }
   readonly certificates: { readonly [id: string]: string | null }
+  /** The entries of the routing table, as JSON. */
   readonly routes: { readonly [host: string]: string | null }
 }
 
-/** Reports whether a change sets and removes nothing, so that it need not be pushed. */
+/** Reports whether a change sets and removes nothing, so that it need not be sent to nginx. */
 export function isEmptyChange(change: DataChange): boolean {
   return Object.values(change).every((part) => Object.keys(part).length === 0)
 }
@@ -58,7 +68,7 @@ const cause = (kind: ReloadCause['kind'], text: string): ReloadCause => ({ kind,
 
 /**
  * Describes for a log what differs between two models, such as settings, hosts and paths. Returns at most ten reasons,
- * followed by a count of the rest.
+ * followed by a count of the rest. If it finds no difference, the only reason is "configuration changed".
  */
 export function reloadReasons(before: Model, after: Model): readonly string[] {
   return reloadCauses(before, after).map(({ text }) => text)
@@ -79,7 +89,7 @@ export function reloadCauses(before: Model, after: Model): readonly ReloadCause[
     ...changedKeys(streamsOf(before), streamsOf(after)).map((port) =>
       cause('stream', `stream service ${port} changed`),
     ),
-    // A file's name is derived from its content.
+    // A file's name is derived from its content, so it is enough to compare the names.
     ...ifChanged(({ files }) => namesOf(files), 'file', 'content of a file'),
     ...ifChanged(({ tls }) => tls.defaultCertificate?.id, 'certificate', 'default certificate'),
     ...ifChanged(gatewayPortsOf, 'other', 'ports of Gateways'),

@@ -22,7 +22,8 @@ local no_action = {}
 -- nothing else until the last attempt.
 local max_tries = 32
 
--- Returns the set of endpoint keys that have already failed for this request.
+-- Adds the previous attempt's endpoint to the request's set of failed endpoint keys, if that attempt failed. Returns
+-- the set, or nil if no attempt has failed.
 local function failed_peers(ctx)
   local last_peer = ctx.kubewire_last_peer
   if not last_peer then
@@ -62,7 +63,8 @@ local function pick(backend, failed)
   return new_peer
 end
 
--- Applies the timeouts of a Gateway API rule to an attempt. Returns false if the request has no time left.
+-- Applies the timeouts of a Gateway API rule to an attempt: `backendTimeout` limits each attempt, and `requestTimeout`
+-- the whole request. Returns false if the request has no time left.
 local function apply_rule_timeouts(ctx, has_another_try)
   local action, now = ctx.kubewire_action or no_action, ngx.now()
   local seconds = action.backendTimeout
@@ -77,7 +79,8 @@ local function apply_rule_timeouts(ctx, has_another_try)
     return false
   end
   ctx.kubewire_deadline = now + seconds
-  -- Shorten the connect timeout, so that an unresponsive endpoint leaves time for the next one.
+  -- Connecting may take at most 5 seconds. If another attempt must fit into `requestTimeout`, it may also take only a
+  -- third of this attempt's time, so that an unresponsive endpoint leaves time for the next one.
   local connect_seconds = seconds
   if has_another_try and action.requestTimeout then
     connect_seconds = math.max(seconds / 3, 0.005)
@@ -94,7 +97,8 @@ local function use_next_endpoint(backend, ctx)
       backend.picker:note_failure(last_peer)
     end
   elseif last_peer and (ctx.kubewire_action or no_action).endsOnTimeout then
-    -- With `endsOnTimeout`, an attempt that connected and then timed out is not retried.
+    -- `endsOnTimeout` is set for a rule that has a timeout but no `retry`. An attempt that connected and then timed out
+    -- is then final, and `kubewire_timed_out` ends the request below.
     local _, status = ngx_balancer.get_last_failure()
     ctx.kubewire_timed_out = status == ngx.HTTP_GATEWAY_TIMEOUT
   end
@@ -107,6 +111,7 @@ local function use_next_endpoint(backend, ctx)
   if timeouts then
     ngx_balancer.set_timeouts(timeouts[1], timeouts[2], timeouts[3])
   end
+  -- A Gateway API rule with a timeout always sets `retries`, so the rule's timeouts are applied in this branch.
   if retries then
     ctx.kubewire_retries = retries - 1
     local has_another_try = retries > 0 and #backend.peers > 1
@@ -120,6 +125,7 @@ local function use_next_endpoint(backend, ctx)
   if ctx.kubewire_tries < max_tries and rule_allows_retry then
     ngx_balancer.set_more_tries(1)
   end
+  -- `dialled` is the endpoint's address, in brackets if it is IPv6.
   local ok, err = ngx_balancer.set_current_peer(peer.dialled, peer.port)
   if not ok then
     ngx.log(ngx.ERR, "endpoint ", peer.key, " of ", backend.name, " cannot be used: ", err)
@@ -141,7 +147,7 @@ function _M.balance()
   return use_next_endpoint(backend, ctx)
 end
 
--- Balances an auth subrequest, whose backend is named by $auth_upstream.
+-- Balances the auth subrequest (the "question") of an Ingress with `auth-keepalive`. $auth_upstream names its backend.
 function _M.balance_question()
   local ctx = ngx.ctx
   local backend = ctx.kubewire_backend or backends.get(ngx.var.auth_upstream)

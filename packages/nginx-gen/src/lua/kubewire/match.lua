@@ -1,6 +1,6 @@
 -- Finds the route for a request within one host's routing table entry, for both Ingress and Gateway API: an exact path,
 -- then the first regex, then the longest prefix. A route is skipped if its method, header or query conditions fail.
--- generate/routing/path-index.ts is the simulator's copy of this logic.
+-- generate/routing/path-index.ts repeats this logic in TypeScript, to simulate requests without nginx.
 --
 -- An entry lists its `routes`. Its tables `exact` and `prefix` map a path to the zero-based index of the first route
 -- for that path, and each route has the index of the `next` one. `patterns` lists the regex paths in order. For
@@ -97,8 +97,8 @@ local function index_chain(routes, at)
   return chain
 end
 
--- Returns the first matching route from several lists of positions. The lists are merged in order, so that a regex
--- error in a later route cannot fail a request that an earlier route matches.
+-- Returns the first matching route among `lists`, each an ascending list of positions in `chain`. The routes are tried
+-- in the order of the chain, so that a regex error in a later one cannot fail a request that an earlier one matches.
 local function first_of(chain, lists, uri, headers, query)
   -- `cursors[i]` is the index of the first untried position in `lists[i]`; nil means 1.
   local cursors = {}
@@ -128,8 +128,10 @@ local function first_match(entry, at, uri)
   if not needs_index then
     return matches_conditions(first, uri) and first or nil
   end
+  -- The chain is built on first use, and cached on its first route.
   first.chain = first.chain or index_chain(entry.routes, at)
   local chain, lists = first.chain, { first.chain.others }
+  -- The argument 0 lifts the default limit of 100 headers or query parameters.
   local headers, query = chain.headers and ngx.req.get_headers(0), chain.query and ngx.req.get_uri_args(0)
   if headers then
     -- Keep the headers, so that a long-running request can be matched again when the rules change.
@@ -182,7 +184,8 @@ end
 -- Finds the longest matching prefix that ends in a slash. It falls back to the result of `find_slashless_prefix`, and
 -- tries no prefix shorter than that.
 local function longest_prefix(entry, uri, slashless_prefix, slashless_index)
-  -- With `isBySegment` (Gateway API), the path "/a" matches the prefix "/a/". `longest` is the longest prefix's length.
+  -- Gateway API (`isBySegment`) lets the path "/a" match the prefix "/a/", so append a slash. `entry.longest` is the
+  -- length of the entry's longest prefix; a path of that length or more gains no match from the slash.
   local adds_slash = entry.isBySegment and #uri < entry.longest
   local path = adds_slash and uri .. "/" or uri
   local min_length = slashless_prefix and #slashless_prefix or 1
@@ -203,7 +206,7 @@ function _M.find(entry, uri)
   end
   local slashless_prefix, slashless_index = find_slashless_prefix(entry, uri)
   -- As in nginx, "/a" is redirected to a location "/a/" before regexes are tried, unless "/a" is a location itself.
-  -- Only a route with `slash`, the target of the redirect, does so.
+  -- The redirect happens only if the route of "/a/" has the field `slash`, which holds the redirect's target.
   if byte(uri, -1) ~= slash_byte and slashless_prefix ~= uri then
     local with_slash = uri .. "/"
     local index = entry.prefix[with_slash] or entry.exact[with_slash]

@@ -33,8 +33,10 @@ export interface Modsecurity {
 }
 
 // In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// `deny` its paths with 503. `protective` marks an annotation that restricts access. `access` says whether a change can
+// affect who is admitted, and whether the `kubewire diff` command can simulate that. `risk` is compared with the
+// ConfigMap's `annotations-risk-level`. `fallback` (the default), `summary`, `tier` (1 is common, 3 is rare),
+// `difference` (from ingress-nginx) and `gatewayApi` (the equivalent there, or empty) are documentation.
 const common = { group: 'other', scope: 'ingress', invalid: 'ignore' } as const
 
 const enableModsecurity = defineAnnotation({
@@ -85,8 +87,9 @@ const modsecuritySnippet = defineAnnotation({
 })
 
 /**
- * The annotation family for ModSecurity. If its rules would block requests but the module or the core rules are
- * missing, the Ingress's paths return 503.
+ * The ModSecurity annotations as a group: `resolve` reads them from one Ingress, and `render` turns the result into the
+ * directives of its locations. If the Ingress's snippet would block requests, but the module or the core rules that it
+ * enables are not installed, its paths return 503.
  */
 export const modsecurity: BuiltInFamily<Modsecurity> = {
   name: 'modsecurity',
@@ -124,6 +127,7 @@ export const modsecurity: BuiltInFamily<Modsecurity> = {
   },
   render: (value, { settings, options }) => {
     const nodes = renderLocation(value, settings, options)
+    // `logs` only names the section of the location block in which the directives are placed.
     return nodes.length === 0 ? [] : [at('logs', ...nodes)]
   },
 }
@@ -177,6 +181,7 @@ function renderLocation(value: Modsecurity, settings: Settings, { modules }: Con
 export function renderModsecurity(settings: Settings, { modules }: ControllerOptions): readonly ConfigNode[] {
   const installed = modules.modsecurity
   if (installed === undefined || !settings['enable-modsecurity']) return []
+  // A snippet replaces the installed rules. They still apply if it is empty, or has an unescaped single quote (null).
   const rules = readAsSingleQuoted(settings['modsecurity-snippet'])
   return [
     directive('modsecurity', 'on'),

@@ -7,8 +7,8 @@
 //
 // With `--host-ownership`, a name belongs to the namespace that claimed it first, which can share it with other
 // namespaces ("guests"). If `shop` has an Ingress for `tea.example`, a later one in `blog` loses that host, unless the
-// first has `kubewire/share-hosts-with: blog`. Without the flag, only aliases are rejected: they lose to older aliases
-// and routes of other namespaces.
+// first has `kubewire/share-hosts-with: blog`. Without the flag, only aliases (names in the `server-alias` annotation)
+// are rejected: they lose to older aliases and routes of other namespaces.
 //
 // The "record" is a ConfigMap that lists the owners from the previous decision (owner-record.ts). An "ACME solver"
 // (`isChallenge`) is an Ingress or route that only answers HTTP-01 challenges, as those of cert-manager do.
@@ -95,7 +95,7 @@ export function decideAliases(claimants: readonly Claimant[]): Ownership {
   )
 }
 
-/** Lists all claims, oldest object first. Objects of equal age are in descending order of name, as Ingresses are. */
+/** Lists all claims, oldest object first. Ties are in descending order of kind, namespace and name. */
 function entriesByAge(claimants: readonly Claimant[]): ClaimEntry[] {
   return claimants
     .toSorted((a, b) => a.createdMs - b.createdMs || compareText(printRef(b.ref), printRef(a.ref)))
@@ -106,7 +106,8 @@ function entriesByAge(claimants: readonly Claimant[]): ClaimEntry[] {
 }
 
 /**
- * Sorts entries by precedence, and adds the recorded owners that shared a name but have no object with it any more:
+ * Sorts entries by precedence, and adds the "absent owners": namespaces that the record lists as sharing a name, but
+ * that no longer have an object with that name. The order is:
  *
  * 1. the entries that can own a name, in the order of the record and then by age. An absent owner keeps its position
  *    here as long as a guest uses its name.
@@ -117,11 +118,11 @@ function sortByPrecedence(entries: readonly ClaimEntry[], record: readonly Recor
   const owning = entries.filter(mayOwn)
   const existingKeys = new Set(owning.map(namespacedNameKey))
   const recorded = record.map(recordedEntry)
-  // Recorded owners that have no object with the name any more, but that shared it with guests.
   const absentOwners = recorded.filter(
     (entry) => !existingKeys.has(namespacedNameKey(entry)) && entry.claimant.sharesWith.length > 0,
   )
   const usedByGuests = ownersWithGuests(absentOwners, owning)
+  // A recorded owner is active while it or one of its guests still claims the name.
   const isActive = (owner: ClaimEntry): boolean => existingKeys.has(namespacedNameKey(owner)) || usedByGuests.has(owner)
   const rankOf = createRanking(recorded, isActive)
   const ranked = [...owning, ...usedByGuests]
@@ -253,7 +254,8 @@ function blocksClaim(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): bool
   // The owner trusts a namespace if it has attached a route for its name to a Gateway there.
   if (grants.isAttachedTo(owner, entry.namespace)) return false
   if (source !== 'route') return true
-  // For a solver route, it is enough that the owner of a wildcard has attached a route for exactly the solver's host.
+  // Only ACME solver routes are left. If the owner holds `*.tea.example` and the solver wants `a.tea.example`, it is
+  // enough that the owner has attached a route for `a.tea.example` to a Gateway in the solver's namespace.
   const ownerAtSolverHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
   return !grants.isAttachedTo(ownerAtSolverHost, entry.namespace)
 }

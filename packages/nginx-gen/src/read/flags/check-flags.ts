@@ -1,5 +1,6 @@
-// Validates the controller's parsed command line: invalid values, and flags that conflict with each other. ingress-ts
-// calls it at startup. Source: ingress-nginx 1.15.1 pkg/flags/flags.go, ParseFlags.
+// Validates the controller's parsed command line: invalid values, and flags that conflict with each other. The ingress
+// controller calls it at startup.
+// Source: ingress-nginx 1.15.1 pkg/flags/flags.go, ParseFlags.
 
 import { parseSelector } from '@kubewire/kube-model'
 import type { IngressFlags } from './flags.ts'
@@ -22,6 +23,7 @@ export function checkIngressFlags(flags: IngressFlags): readonly string[] {
   if (flags['watch-namespace-selector'] !== '' && parseSelector(flags['watch-namespace-selector']) === undefined) {
     errors.push(`failed to parse --watch-namespace-selector=${flags['watch-namespace-selector']}`)
   }
+  // With `data`, Lua routes requests from a table that changes without a reload. `static` has a server block per host.
   if (!['data', 'static'].includes(flags.routes)) errors.push(`expected --routes=data or static, got ${flags.routes}`)
   for (const edition of maxmindEditions(flags)) {
     if (!knownEditions.includes(edition)) errors.push(`unknown Maxmind GeoIP2 edition name: '${edition}'`)
@@ -33,6 +35,10 @@ export function checkIngressFlags(flags: IngressFlags): readonly string[] {
   return [...errors, ...checkGatewayFlags(flags)]
 }
 
+/**
+ * Checks the Gateway API flags. The Gateways in `--shared-gateways` are served on the same address as the Ingresses.
+ * With `--gateway-service-type`, the controller creates a Service of that type for each other Gateway.
+ */
 function checkGatewayFlags(flags: IngressFlags): readonly string[] {
   const { 'gateway-service-type': type, 'shared-gateways': shared } = flags
   if (!flags['enable-gateway-api']) {
@@ -42,11 +48,14 @@ function checkGatewayFlags(flags: IngressFlags): readonly string[] {
   const errors = shared
     .filter((name) => !/^(\*|[a-z0-9-]+\/(\*|[a-z0-9.-]+))$/.test(name))
     .map((name) => `expected namespace/name, namespace/* or * in --shared-gateways, got ${name}`)
+  // `--dynamic` lets Lua change endpoints and certificates without a reload.
   if (!flags.dynamic || flags.routes !== 'data') errors.push('--enable-gateway-api needs --dynamic and --routes=data')
   if (type === '') return errors
   if (!flags['update-status']) errors.push('--gateway-service-type needs --update-status')
   if (!['LoadBalancer', 'NodePort', 'ClusterIP'].includes(type))
     errors.push(`expected LoadBalancer, NodePort or ClusterIP in --gateway-service-type, got ${type}`)
+  // This Service selects the controller's own Pods. The Services of the Gateways get its endpoints, so the controller
+  // must watch its namespace.
   const service = flags['gateway-endpoints-service'] || flags['publish-service']
   if (!service.includes('/'))
     errors.push('--gateway-service-type needs --gateway-endpoints-service or --publish-service, as namespace/name')
@@ -61,7 +70,7 @@ export function maxmindEditions(flags: IngressFlags): readonly string[] {
   return text === '' ? [] : text.split(',')
 }
 
-// Source: internal/nginx/maxmind.go, ValidateGeoLite2DBEditions.
+// Source: ingress-nginx internal/nginx/maxmind.go, ValidateGeoLite2DBEditions.
 const knownEditions: readonly string[] = [
   ...['Anonymous-IP', 'Country', 'City', 'Connection-Type', 'Domain', 'ISP', 'ASN'].map((name) => `GeoIP2-${name}`),
   ...['ASN', 'Country', 'City'].map((name) => `GeoLite2-${name}`),

@@ -1,11 +1,15 @@
-// Adds a backend for each external auth service that uses `auth-keepalive`. Called by backends.ts. Lua resolves and
-// balances it like an ExternalName Service, so a name that does not resolve cannot fail a reload.
+// Adds a backend (a named set of endpoints that Lua balances) for the `auth-url` of each Ingress that has the
+// `auth-keepalive` annotation. The host of the URL is treated like an ExternalName Service: it is resolved at run time,
+// so a name that does not resolve cannot fail an nginx reload.
 
 import { externalAuth } from '../annotations/external-auth.ts'
 import { featureOf } from '../model/annotation.ts'
 import type { BackendDraft, ParsedIngress, ReadContext } from './drafts.ts'
 
-/** Adds the auth services to `backends`. Does nothing if HTTP/2 is on, because `auth-keepalive` is then disabled. */
+/**
+ * Adds the auth services to `backends`. Does nothing if HTTP/2 is on: `auth-keepalive` sends its subrequest from Lua,
+ * which cannot do so under HTTP/2.
+ */
 export function addAuthBackends(
   ingresses: readonly ParsedIngress[],
   { settings }: ReadContext,
@@ -13,6 +17,7 @@ export function addAuthBackends(
 ): void {
   if (settings['use-http2']) return
   for (const { features } of ingresses) {
+    // `features` holds the Ingress's parsed annotations. `keepalive.backend` names the auth service's backend.
     const keepalive = featureOf(features, externalAuth)?.keepalive
     if (keepalive === undefined || backends.has(keepalive.backend)) continue
     backends.set(keepalive.backend, {
@@ -25,7 +30,6 @@ export function addAuthBackends(
       affinityMode: undefined,
       canary: undefined,
       alternatives: [],
-      // Marks the backend as not created by a canary Ingress.
       isCanaryOnly: false,
     })
   }

@@ -18,13 +18,15 @@ import { AnnotationReading, namespaceOf } from './reading.ts'
 import { ruleParts } from './rule-parts.ts'
 
 /**
- * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served,
- * which is exempt from the risk level and the word blocklist.
+ * Reads an Ingress under fixed ConfigMap settings. `isLastGood` marks an earlier version that is still being served
+ * because the current one was rejected. It is exempt from the ConfigMap's `annotations-risk-level` and
+ * `annotation-value-word-blocklist`.
  */
 export type IngressReader = (ingress: Ingress | undefined, isLastGood?: boolean) => ParsedIngress
 
 /**
- * Creates a reader. Pass it `undefined` to read the built-in `/` location of the catch-all server.
+ * Creates a reader. Given `undefined`, the reader returns the values for the `/` location of nginx's default server,
+ * which belongs to no Ingress.
  *
  * Two caches serve different purposes. `featuresByAnnotations` saves parsing for an Ingress whose annotations equal
  * those of an earlier one. `featuresByJson` lets equal results share one object, so that they are rendered once.
@@ -51,10 +53,11 @@ export function createIngressReader(context: ReadContext): IngressReader {
 
   const read = (ingress: Ingress, isLastGood: boolean): ParsedIngress => {
     const annotationText = annotationCacheKey(ingress.metadata?.annotations, annotationsPrefix)
-    // Named capture groups in the Ingress's regexes are renamed, and so are the references to them. The values then
-    // depend on more than the annotation text.
+    // The cache cannot serve an Ingress whose regexes have named capture groups. Reading renames those groups and the
+    // annotations' references to them, so the values depend on more than the annotation text.
     const hasCaptures = captureNames(ingress, annotationsPrefix).size > 0
     const cached = hasCaptures ? undefined : featuresByAnnotations.get(annotationText)
+    // Only results without problems are cached. The size also depends on the hosts and paths, so it is checked again.
     if (cached !== undefined && whyIngressTooLarge(ingress, byteLength(annotationText)) === undefined)
       return toParsedIngress(ingress, cached, noFindings)
 
@@ -63,7 +66,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
       reading.checkRisks()
       reading.checkBlockedWords()
     }
-    // `unapplied` lists the access restrictions of the main ConfigMap that could not be applied.
+    // Make the paths return 503 if the controller's ConfigMap has an access restriction that could not be applied.
     reading.checkUnapplied(context.unapplied ?? [])
     // The families that the Ingress has no annotations for keep their `defaults`.
     const values = reading.annotatedFamilies().map((family) => [family.name, reading.resolve(family)] as const)
@@ -75,7 +78,7 @@ export function createIngressReader(context: ReadContext): IngressReader {
 
     const features = sharedFeatures(values, valuesJson)
     clearIfStale(featuresByAnnotations, context)
-    // A last good version has skipped two checks, so other Ingresses must not reuse its result.
+    // A last good version has skipped the risk and blocklist checks, so other Ingresses must not reuse its result.
     if (reading.dependsOnlyOnText() && !hasCaptures && !isLastGood) featuresByAnnotations.set(annotationText, features)
     return toParsedIngress(ingress, features, reading)
   }
