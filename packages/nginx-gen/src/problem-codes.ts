@@ -1,4 +1,8 @@
-// The codes of the problems that this package reports. A retired code is never reused.
+// The codes of the errors and warnings that this package reports when it translates Kubernetes objects into nginx
+// configuration. A retired code is never reused.
+//
+// The descriptions name two users of the package: `generateNginx` generates a configuration offline, and ingress-ts is
+// the ingress controller. "Tenants" are the authors of Ingresses, and "protective" keys are those that restrict access.
 
 /** Maps each problem code to a one-line description. `docs/errors.md` is generated from it. */
 export const nginxProblemCodes = {

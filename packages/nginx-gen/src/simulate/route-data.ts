@@ -1,5 +1,5 @@
-// Applies a route's data from the routing table, such as its source ranges and CORS origins, to a simulated request.
-// This is a TypeScript copy of lua/kubewire/route_data.lua.
+// Applies a route's allowed and denied client addresses and its CORS origins to a simulated request. These settings are
+// not in nginx.conf, but in a routing table in shared memory. In nginx, lua/kubewire/route_data.lua applies them.
 
 import type { RouteLookup } from '../generate/routing/match.ts'
 import { directive, literal } from '../language/syntax/node.ts'
@@ -9,8 +9,9 @@ import { sourceTree } from './source-tree.ts'
 import type { RequestState } from './variables.ts'
 
 /**
- * Applies the table entry with this key to `state`, and returns false if the entry is missing. Source ranges are
- * converted to the equivalent `allow` and `deny` directives.
+ * Applies the routing table's entry with this key to `state`, and returns false if the entry is missing. An `undefined`
+ * key means that the route has no such settings. Address ranges become the equivalent `allow` and `deny` directives in
+ * `state.routeRules`, which the simulator checks after those of nginx.conf.
  */
 export function applyRouteData(key: string | undefined, lookup: RouteLookup, state: RequestState): boolean {
   const data = key === undefined ? {} : (lookup(key) as RouteData | undefined)
@@ -22,7 +23,8 @@ export function applyRouteData(key: string | undefined, lookup: RouteLookup, sta
     ...(allowed.length > 0 ? [directive('deny', 'all')] : []),
   ])
   const origin = state.request.headers.get('origin') ?? ''
-  // `origins` is a regex of the allowed CORS origins. `$route_cors` is `1` if the request's Origin matches it.
+  // `origins` is a regex of the allowed CORS origins. The nginx variable `$route_cors` is `1` if the request's Origin
+  // matches it, ignoring case (the argument `true`).
   if (data.origins !== undefined)
     state.values.set('route_cors', compilePattern(data.origins, true)?.test(origin) ? '1' : '')
   return true

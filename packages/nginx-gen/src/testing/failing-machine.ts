@@ -1,5 +1,7 @@
-// A simulated controller whose machine has outages, such as a full disk, for the tests of control/sync/. Time advances
-// in steps of 250 ms. Not exported from the package.
+// A simulated controller whose machine has outages, such as a full disk. It is for the tests of the synchronizer
+// (control/sync/), which checks each new configuration with `nginx -t` and then applies it. If nginx rejects one, the
+// synchronizer searches for the invalid Ingress or ConfigMap key and leaves it out ("quarantines" it). Time advances in
+// steps of 250 ms. Not exported from the package.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Rejection } from '../control/quarantine/isolate.ts'
@@ -14,7 +16,7 @@ const stepMs = 250
  * - `names`: no `*.example.test` name resolves.
  * - `memory`: every `nginx -t` exits with 1.
  * - `fork`: `nginx -t` cannot start.
- * - `disk`: no new file can be written, so tests and reloads fail too.
+ * - `disk`: no new file can be written, so `nginx -t` and reloads fail too.
  * - `socket`: reloads fail, and no data can be pushed to nginx.
  */
 export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
@@ -25,8 +27,11 @@ export const outages = ['names', 'memory', 'fork', 'disk', 'socket'] as const
  */
 export class FailingMachine extends SyncSimulation {
   readonly failing: Set<(typeof outages)[number]> = new Set()
+  /** How often the synchronizer has called `nginx -t`. */
   tests = 0
+  /** The time at which the synchronizer has asked to be woken. */
   #wakeMs = 0
+  /** Resolvers that let the waiting `nginx -t` calls finish. */
   readonly #pendingTests: (() => void)[] = []
 
   constructor(objects: readonly KubeObject[]) {
@@ -62,6 +67,8 @@ export class FailingMachine extends SyncSimulation {
   /** Advances the clock by this many seconds, and lets the synchronizer work in each step. */
   async pass(seconds: number): Promise<this> {
     for (let elapsedMs = 0; elapsedMs < 1000 * seconds; elapsedMs += stepMs) {
+      // The base class blocks the synchronizer's calls. `runPushes` releases those that send data to nginx, and
+      // `run(1)` releases the next call of any kind.
       await this.runPushes()
       this.nowMs += stepMs
       if (this.synchronizer.state.phase === 'reloading') await this.run(1)
@@ -72,11 +79,13 @@ export class FailingMachine extends SyncSimulation {
     return this.runPushes()
   }
 
+  /** Returns the sorted keys of the quarantined Ingresses and ConfigMap settings. */
   quarantined(): readonly string[] {
     const { quarantine } = this.pipeline
     return [...quarantine.list('ingress'), ...quarantine.list('setting')].map(({ key }) => key).sort()
   }
 
+  /** Returns the error of `nginx -t`, if any. An outage takes precedence over an error in the configuration itself. */
   #rejectionOf(candidate: CandidateConfig): Rejection | undefined {
     if (this.failing.has('memory')) return { message: 'out of memory' }
     const name = this.failing.has('names') ? /\w+\.example\.test/.exec(candidate.text) : null

@@ -16,7 +16,12 @@ export function regexWarnings(model: Model, ingress: Ingress): readonly string[]
   return [...new Set(warnings)]
 }
 
+/**
+ * Returns the warnings for one host whose paths are regexes. There is one for each path of the Ingress that did not ask
+ * to be a regex, and one more if the Ingress turns the paths of other Ingresses into regexes.
+ */
 function warningsOf({ host, locations }: Server, ingressKey: string): readonly string[] {
+  // Skip the `/` location that a server gets if no Ingress rule defines one.
   const rules = locations.filter(({ isDefaultBackend }) => !isDefaultBackend)
   const ownLocations = rules.filter((location) => ownerOf(location) === ingressKey)
   const otherIngresses = new Set(rules.map(ownerOf).filter((owner) => owner !== ingressKey))
@@ -40,6 +45,7 @@ function isRegexLocation({ features, route }: Location): boolean {
   return forcesRegex(featureOf(features, rewrite), route.rulePath)
 }
 
+/** Returns the `namespace/name` of the Ingress that defines a location. */
 function ownerOf({ route: { ingress } }: Location): string {
   return objectKey(ingress?.namespace, ingress?.name ?? '')
 }

@@ -1,7 +1,9 @@
-// Implements `SessionRules` (../sessions/session-rules.ts) on top of the tables of the pipeline, which translates the
-// cluster's objects incrementally. When the configuration changes, the controller uses these lookups to re-authorize
-// open sessions, such as WebSockets and TCP connections. A table's `peek` returns a key's values without recording a
-// dependency. `oncePerObject` caches a function's result for each argument.
+// Provides the lookups (`SessionRules`) with which the controller checks, after a configuration change, whether open
+// sessions such as WebSockets and TCP connections are still allowed.
+//
+// The lookups read the tables of the pipeline, which translates the cluster's objects into nginx configuration
+// incrementally. `table.peek(key)` returns the list of values under a key. `oncePerObject` caches a function's result
+// for each argument.
 
 import { rangesOf } from '../../generate/nginx-conf/gateway-streams.ts'
 import { listenerKey } from '../../generate/routing/gateway-entry.ts'
@@ -24,9 +26,10 @@ import type { IngressStages } from './ingress-stages.ts'
 import type { StageParts } from './stage-parts.ts'
 
 /**
- * Creates the rules for the pipeline's latest `update`. They become invalid after an `update` that changes more than
- * endpoints. `baseModel` is the model of nginx.conf, without the hosts that Lua routes from shared memory.
- * `streamModel` is that of the TCP/UDP nginx.
+ * Creates the lookups for the pipeline's current state. They become invalid once anything but endpoints changes.
+ *
+ * A `Model` is a translated configuration before it is rendered. `baseModel` describes nginx.conf, and so lacks the
+ * hosts that Lua routes from shared memory. `streamModel` describes the separate nginx process for TCP and UDP.
  */
 export function createSessionRules(
   { outputs, view }: Pick<StageParts, 'outputs' | 'view'>,
@@ -35,9 +38,10 @@ export function createSessionRules(
 ): SessionRules {
   const { httpPort, httpsPort, passthroughProxyPort } = baseModel.options
   return {
+    // Adds `hasEntry` and `rulesEntry`, which read the routing table that Lua uses.
     ...entriesOf(asRouteTable(outputs.data.routes)),
     settings: () => baseModel.settings,
-    // Whether a port of nginx belongs to the address of the Ingresses, rather than to a Gateway with its own.
+    // Whether nginx serves Ingresses on this port. A Gateway with its own IP address gets other ports.
     isShared: (port) => [httpPort, httpsPort, passthroughProxyPort].includes(Number(port)),
     serverNamed: (name) => {
       // A group is a set of Ingresses that are translated together. All Ingresses with the same host are in one group.
@@ -54,18 +58,19 @@ export function createSessionRules(
         return !isCertain || matchesHost(pattern, host) ? { server: toSessionServer(server), isCertain } : []
       }),
     canaryOf: (backend) => {
-      // `alternatives` names the canaries of a backend, of which only the first is used.
+      // `alternatives` names the canary backends of a backend, of which only the first is used.
       const [main] = outputs.backends.peek(backend)
       const [canary] = outputs.backends.peek(main?.alternatives[0] ?? '')
       return canary && { name: canary.name, service: canary.service }
     },
     port: (listener) => portsByListener(baseModel).get(listener),
     rulesOf: (route) => gateway.routes.peek(route)[0]?.rules ?? [],
+    // The parsed values of a Gateway API rule's ExtensionRef filters.
     features: gateway.featuresOf,
     // Whether all routes answer 503, because an access restriction in the main ConfigMap cannot be applied.
     deniesRoutes: () => baseModel.gateway?.denied !== undefined,
-    // An `origin` is a session's route (`owner`) and its Services, printed as one string. A route is permitted to use a
-    // Service of another namespace only with a ReferenceGrant.
+    // Whether a route may still use at least one of a session's Services; another namespace needs a ReferenceGrant.
+    // `origin` encodes the route (`owner`) and the Services in one string.
     permits: (origin) => {
       const { owner, services } = parseOrigin(origin)
       return owner !== undefined && services.some((service) => gateway.permits(owner, service))
@@ -85,7 +90,7 @@ const toSessionServer = oncePerObject(
     snippet: server.snippet,
     hasCertificate: server.certificate !== undefined,
     isPassthrough: server.passthrough !== undefined,
-    // A solver is a server that has only ACME challenge paths.
+    // Whether the server has only ACME challenge paths, and leaves all other paths to Gateway API routes.
     isSolver: solverPaths(server) !== undefined,
   }),
 )
@@ -112,7 +117,7 @@ const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(s
 
 /**
  * Lists the wildcard and regex aliases in nginx's order: the longest wildcard first, and regexes last. A server with
- * such an alias always has a server block, so it is in the model of the base configuration.
+ * such an alias always has a server block in nginx.conf, so `baseModel` has all of them.
  */
 const patternAliases = oncePerObject(({ servers }: Model) => {
   const rank = ({ match, name }: NamePattern): number => (match === 'regex' ? 0 : name.length)
@@ -125,6 +130,7 @@ const patternAliases = oncePerObject(({ servers }: Model) => {
   )
 })
 
+/** Indexes the Gateway, policy and client certificate validation of each port by the keys of its listeners. */
 const portsByListener = oncePerObject((baseModel: Model) => {
   const byListener = new Map<string, ReturnType<SessionRules['port']>>()
   for (const port of baseModel.gateway?.ports ?? []) {
@@ -149,7 +155,7 @@ const streamHosts = oncePerObject((model: Model): ReadonlyMap<string, StreamHost
     }
   }
   for (const listener of model.gateway?.streams ?? []) add(listener, listener.localPort)
-  // Only a Gateway with its own address has `own`. The others pass TLS through on the HTTPS port of the Ingresses.
+  // `own` is set only if the Gateway has its own IP address. Otherwise TLS passthrough uses nginx's HTTPS port.
   for (const listener of model.gateway?.passthrough ?? [])
     add(listener, listener.own?.localPort ?? model.options.httpsPort)
   return byKey

@@ -1,9 +1,9 @@
 // Answers nginx workers that ask whether their open sessions (long-running requests and connections) are still
 // authorized. This is the controller's side of lua/kubewire/session_watch.lua.
 //
-// Sessions are grouped by *site*: a protocol, port and host. A worker submits each session once, and again when a
-// response says that the rules of its site have changed. The controller keeps state only for each site, not for each
-// session.
+// The *rules* are the current configuration, as a set of lookups. Sessions are grouped by *site*: a protocol, port and
+// host. A worker submits each session once, and again when a response says that the rules of its site have changed. The
+// controller keeps state only for each site, not for each session.
 //
 // A worker numbers its queries 1, 2, 3, … in `sequence`. Workers of release 0.3.0, which may still be running after an
 // upgrade, send no number. In the JSON, a *refusal* is the reason why the current rules deny a session.
@@ -32,8 +32,8 @@ export interface WorkerAnswer extends WorkerInstructions {
    */
   readonly refusals: readonly (string | false)[]
   /**
-   * For each entry of `refusals`, the values that the worker stores with the session. `cause` is the kind of denial,
-   * one of `refusalCauses`. `heir` is the Ingress or route that now serves the session in place of its original one.
+   * For each entry of `refusals`, the values that the worker stores with the session. `cause` classifies the denial.
+   * `heir` is the Ingress or Gateway API route that now serves the session in place of its original one.
    */
   readonly notes: readonly Partial<Record<'site' | 'cause' | 'heir', string | undefined>>[]
   /** The sites whose sessions the worker must submit again. `undefined` means all sites. */
@@ -47,10 +47,10 @@ export interface WorkerAnswer extends WorkerInstructions {
   readonly timeoutSeconds?: number
 }
 
-/** The response for a worker, and what the daemon should log about it. */
+/** The response for a worker, and what the controller should log about it. */
 export interface AnsweredQuery {
   readonly answer: WorkerAnswer
-  /** The denial of each session whose grace period begins now. */
+  /** The denial of each session whose grace period begins now. It is empty for a worker of release 0.3.0. */
   readonly newDenials: readonly Refusal[]
   /**
    * The reasons of the denied sessions that cannot be ended, because their HTTP/2 connection carries other requests.
@@ -84,7 +84,10 @@ export class WorkerAnswers {
     return this.#reads.size
   }
 
-  /** Answers one query. It decides on at least one session, and continues while `hasTime` returns true. */
+  /**
+   * Answers one query. It stops after the first session for which `hasTime` returns false, except that a worker of
+   * release 0.3.0 gets decisions on all its sessions.
+   */
   answer(
     query: WorkerQuery,
     instructions: WorkerInstructions,
@@ -134,10 +137,13 @@ export class WorkerAnswers {
     }
   }
 
-  /** Updates a worker's state for a new query. Its `lastChanged` then has the sites that the response must list. */
+  /**
+   * Updates a worker's state for a new query, and forgets the sites that the worker reports as closed. Its
+   * `lastChanged` then has the sites that the response must list.
+   */
   #updateWorker({ pid, sequence, closedSites }: WorkerQuery): Worker {
-    // `sequenceStep` is normally 1. It is lower if the worker is unknown, or is a new process with the same pid. Its
-    // state then starts empty, and the response has `changed: undefined`, meaning all sites.
+    // `sequenceStep` is normally 1. It is lower if the worker is unknown, sends no numbers, or is a new process with
+    // the same pid. Its state then starts empty, so `lastChanged` stays `undefined`, meaning all sites.
     const lastSequence = this.#workers.get(pid)?.sequence
     const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
     if (sequenceStep < 1) this.forget(pid)

@@ -34,13 +34,13 @@ import { renderUpstreams } from './upstreams.ts'
 import { renderVariables } from './variables.ts'
 
 /**
- * The server block for hosts that have no block of their own. Lua looks their routes up in the routing table in shared
- * memory.
+ * The server block for hosts that have no block of their own. Lua looks their routes up in a routing table in shared
+ * memory, which is called dynamic routing.
  */
 export interface Router extends RenderedServer {
   /**
-   * An additional server block whose `server_name` lists hosts of the routing table, so that another block cannot match
-   * them instead. `names` are the names that it lists.
+   * A second such server block, which lists hosts of the routing table (`names`) in its `server_name`. Without it, a
+   * block named `*.example.org` would take the requests for `shop.example.org` from the routing table.
    */
   readonly listing?: { readonly server: ConfigNode; readonly names: readonly NamePattern[] } | undefined
 }
@@ -49,8 +49,8 @@ export interface Router extends RenderedServer {
 export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
   const { model, paths } = render
   const listedNames = router?.listing?.names ?? []
-  // nginx takes the first regex `server_name` that matches, so the order of the servers matters. `early` goes before
-  // the block `router.listing`, and `late` after it (see server-order.ts).
+  // nginx takes the first regex `server_name` that matches. Servers whose aliases could take requests from a wildcard
+  // host are therefore `late`: they follow the other servers and `router.listing`.
   const { early, late } = orderServers(model.servers, listedNames)
   const servers = [
     ...early.map((server) => renderServer(server, render)),
@@ -80,7 +80,7 @@ export function renderHttp(render: RenderModel, router?: Router): ConfigNode {
       ...renderRealIp(model),
       ...renderResponse(model),
       ...renderUpstreams(model),
-      // Without Lua, maps choose between each backend and its canary.
+      // Without Lua, `map` blocks choose between each backend and its canary.
       ...(hasLua(model.options) ? [] : renderStaticChoices(render.backends)),
       // The maps, zones and upstreams that the servers need in this block.
       ...unique(servers.flatMap(({ http }) => http)),
@@ -103,6 +103,7 @@ function renderControlServer({ model: { settings, options }, paths }: RenderMode
 function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
   if (!hasLua(model.options)) return []
   const sharedDicts = { ...configuredDicts(model.settings), ...paths.sharedDicts }
+  // The most requests a second for which a worker records metrics.
   const maxBatchSize = model.options.metrics ? paths.maxMetricsBatch : 0
   const lua = { luaDir: paths.luaDir, sharedDicts, maxBatchSize }
   return [...luaHttpDirectives(lua, model.options), luaLog()]
@@ -111,6 +112,7 @@ function renderLua({ model, paths }: RenderModel): readonly ConfigNode[] {
 function renderTransport({ paths, model }: RenderModel): ConfigNode[] {
   return [
     directive('include', literal(paths.mimeTypes)),
+    // On reload, nginx before 1.25.4 drops the requests that are waiting for a thread.
     ...(hasSafeThreads(model.options) ? [directive('aio', 'threads')] : []),
     directive('tcp_nopush', 'on'),
     directive('tcp_nodelay', 'on'),
@@ -198,7 +200,8 @@ function renderStatusServer({ options, settings }: Model): ConfigNode {
       ...withoutErrorPages(settings),
       ...withoutModsecurity(settings, options),
       directive('access_log', 'off'),
-      // Rejects requests that nginx itself sent here: only proxied requests and auth subrequests have these headers.
+      // Keeps Ingresses from exposing this server. nginx adds these headers to proxied requests and auth subrequests,
+      // and 444 closes the connection without a response.
       ...['$http_x_real_ip', '$http_x_forwarded_for'].map((name) => block('if', [name], [directive('return', 444)])),
       block('location', ['=', literal(options.healthCheckPath)], [directive('return', 200)]),
       block('location', ['=', '/nginx_status'], [directive('stub_status')]),

@@ -1,6 +1,9 @@
 // Renders the `stream` block: the ports of the TCP and UDP ConfigMaps, the stream listeners of Gateways, and SSL
-// passthrough. Called by render.ts. stream-nginx.ts reuses parts of it for the TCP/UDP nginx, a second process that
-// ingress-ts runs next to the HTTP nginx.
+// passthrough.
+//
+// The ingress controller runs two nginx processes. `renderStream` renders the block of the "HTTP nginx". The other
+// exports also serve stream-nginx.ts, which configures the "TCP/UDP nginx". Both can load a script for njs, nginx's
+// JavaScript module, which picks the endpoint for a connection.
 
 import { parseIp } from '@kubewire/kube-model'
 import { block, type ConfigNode, directive, literal, raw } from '../../language/syntax/node.ts'
@@ -28,9 +31,9 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
   const gatewayPorts = [...streams, ...(model.gateway?.passthrough ?? [])]
   const hostnameCount =
     gatewayPorts.flatMap(({ hosts }) => hosts).length + model.servers.filter(({ passthrough }) => passthrough).length
-  const hasMaps = options.sslPassthrough || gatewayPorts.some(({ protocol }) => protocol === 'TLS')
+  const routesByHostname = options.sslPassthrough || gatewayPorts.some(({ protocol }) => protocol === 'TLS')
   const hasPorts = model.stream.length + gatewayPorts.length > 0 || options.sslPassthrough
-  const isNeeded = hasPorts || snippets.length > 0 || hasLogToTest(model)
+  const isNeeded = hasPorts || snippets.length > 0 || changesStreamLogSetting(model)
   if (!isNeeded) return []
   // The njs script records open SSL passthrough connections, so that those that newer access rules reject can be
   // closed.
@@ -42,10 +45,11 @@ export function renderStream({ model, paths }: RenderModel): readonly ConfigNode
       [
         ...renderStreamSettings(model, paths),
         ...renderStreamRealIp(model),
-        ...(hasMaps ? renderMapSizes(hostnameCount) : []),
+        ...(routesByHostname ? renderMapSizes(hostnameCount) : []),
         ...unique([
           ...renderStreamServers(model, paths, { isStreamOnly: false, isScripted: false }),
-          // The script's DNS server needs a UDP port. It takes the number of the default server's TCP port.
+          // nginx fails over between endpoints only if a DNS name resolves to several, so the script runs a small DNS
+          // server. Its UDP port has the same number as the TCP port of the built-in default backend.
           ...(paths.streamScript === undefined
             ? []
             : renderScript(paths.streamScript, options.defaultServerPort, options)),
@@ -75,7 +79,8 @@ export function renderMapSizes(hostnameCount: number): readonly ConfigNode[] {
 }
 
 /**
- * Renders the servers and upstreams for the ports of the TCP and UDP ConfigMaps and the stream listeners of Gateways.
+ * Renders the servers and upstreams for the ports of the TCP and UDP ConfigMaps (`model.stream`) and the stream
+ * listeners of Gateways. `mode.isStreamOnly` is true in the TCP/UDP nginx.
  */
 export function renderStreamServers(model: Model, paths: ConfigPaths, mode: StreamMode): readonly ConfigNode[] {
   const streams = model.gateway?.streams ?? []
@@ -99,9 +104,9 @@ export function renderStreamServers(model: Model, paths: ConfigPaths, mode: Stre
  * running `nginx -t` on the HTTP nginx's configuration only. That configuration then needs a `stream` block with the
  * setting, even though the streams run in the TCP/UDP nginx.
  */
-function hasLogToTest({ settings, options }: Model): boolean {
+function changesStreamLogSetting({ settings, options }: Model): boolean {
   const keys = ['log-format-stream', 'stream-access-log-path'] as const
-  // `options.host` is set only in a running controller.
+  // `options.host` is set only in a running controller. `fallback` is the setting's default value.
   return options.host !== undefined && keys.some((key) => settings[key] !== settingTable[key].fallback)
 }
 

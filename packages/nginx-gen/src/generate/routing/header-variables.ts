@@ -1,6 +1,6 @@
-// Names the nginx variables that carry the request headers of a Gateway API rule with filters. The directives in
-// nginx.conf read these variables and Lua writes them, so both sides take the names from here. A "managed" header is
-// one that nginx sets itself, such as `Host`.
+// Names the nginx variables through which Gateway API filters change request headers or pass them to an ExternalAuth
+// service, and classifies those headers. Lua writes the variables and directives in nginx.conf read them, so both sides
+// take the names from here. A "managed" header is one that nginx sets itself when it proxies, such as `Host`.
 
 import { headerVariable, type RequestHeader } from '../nginx-conf/request-headers.ts'
 
@@ -10,8 +10,8 @@ export function managedVariable(header: string): string {
 }
 
 /**
- * Reports whether a header contains the client's address. Its variable must be a `map`, because `set` would read the
- * address before the realip module has replaced it.
+ * Reports whether a header contains the client's address. The variable of such a header must be defined by `map`,
+ * because `set` would read the address before nginx's realip module has replaced the proxy's with the client's.
  */
 export function hasClientAddress({ name }: RequestHeader): boolean {
   return /^x-(?:real-ip|forwarded-for)$/i.test(name)
@@ -19,7 +19,7 @@ export function hasClientAddress({ name }: RequestHeader): boolean {
 
 /**
  * Returns the name, without `$`, of the variable that contains a header's value. For a managed header, such as
- * X-Forwarded-For, that is the value that nginx sends and not the client's.
+ * X-Forwarded-For, that is the value that nginx sends and not the client's. Any other header gives `http_<name>`.
  */
 export function valueVariable(header: string, managed: readonly RequestHeader[]): string {
   const managedHeader = managed.find(({ name }) => name.toLowerCase() === header.toLowerCase().replaceAll('_', '-'))
@@ -27,8 +27,9 @@ export function valueVariable(header: string, managed: readonly RequestHeader[])
 }
 
 /**
- * The headers that every ExternalAuth subrequest declares. nginx needs header names in its configuration, so declaring
- * common ones avoids a reload for most filters. Headers with an empty value are not sent.
+ * Common headers that nginx.conf declares for every request to an ExternalAuth service. A filter that lists only these
+ * in `allowedHeaders` needs no new directive, and so no reload. The variables of the headers that it does not list stay
+ * empty, and nginx does not send empty headers.
  */
 export const usualAuthHeaders: readonly string[] = [
   ...['accept', 'cookie', 'origin', 'proxy-authorization', 'referer', 'user-agent', 'x-api-key', 'x-requested-with'],

@@ -1,5 +1,5 @@
-// Computes the sizes of nginx's Lua shared dictionaries from the data that they must store. The controller's pipeline
-// uses them to grow a dictionary beyond its size in `lua-shared-dicts`.
+// Computes the sizes of nginx's Lua shared dictionaries from the data that they must store. The controller uses
+// them to grow a dictionary beyond its size in the ConfigMap key `lua-shared-dicts`.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { bytesOf } from '../../language/values/values.ts'
@@ -12,6 +12,7 @@ export interface DictionarySizes {
   readonly [name: string]: string
 }
 
+/** The dictionary that stores each kind of data that the controller sends to nginx without a reload. */
 const dictionaryOf: { readonly [K in keyof DynamicData]: string } = {
   backends: 'configuration_data',
   certificates: 'certificate_data',
@@ -52,8 +53,8 @@ const pageBytes = 4096
 const entryBytes = 80
 
 /**
- * Returns the shared memory that an entry occupies. nginx's slab allocator rounds up to a power of two or, above half a
- * page, to whole pages.
+ * Returns the bytes of shared memory that an entry with the value `text` occupies, or 0 if there is no value. nginx's
+ * slab allocator rounds up to a power of two or, above half a page, to whole pages.
  */
 export function storedBytes(key: string, text: string | undefined): number {
   if (text === undefined) return 0

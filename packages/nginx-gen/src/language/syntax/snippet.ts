@@ -1,4 +1,5 @@
-// Inspects snippets, for code that must know which directives a snippet contains or which variables it defines.
+// Finds the directives that a snippet contains and the variables that it defines. A snippet is nginx configuration text
+// that a user supplies, as in the `server-snippet` annotation.
 
 import { hasKeys } from './directives.ts'
 import { raw } from './node.ts'
@@ -9,13 +10,17 @@ const parseCache = new Map<string, readonly PlainNode[]>()
 /** Parses a snippet and returns its top-level directives. Results are cached. */
 export function snippetDirectives(text: string | undefined): readonly PlainNode[] {
   if (!text) return []
+  // `raw` wraps the text as an unparsed node, which `plainTree` then parses.
   const nodes = parseCache.get(text) ?? plainTree([raw(text)])
   if (parseCache.size > 10_000) parseCache.clear()
   parseCache.set(text, nodes)
   return nodes
 }
 
-/** Flattens the nodes and all their descendants into one list. The entries of `map` and similar blocks are skipped. */
+/**
+ * Flattens the nodes and all their descendants into one list. It does not descend into blocks such as `map` and `geo`
+ * (`hasKeys`), which contain key-value entries instead of directives.
+ */
 export function nestedDirectives(nodes: readonly PlainNode[]): readonly PlainNode[] {
   return nodes.flatMap((node) => [node, ...(hasKeys(node.name) ? [] : nestedDirectives(node.children ?? []))])
 }
@@ -34,7 +39,10 @@ export function definedVariables(text: string): readonly string[] {
   return [...[...targets, ...byLua].map((name) => name.slice(1).toLowerCase()), ...namedGroups(text)]
 }
 
-/** Returns the lower-case names of the named capture groups in a text. nginx defines a variable for each. */
+/**
+ * Returns the lower-case names of the capture groups `(?<name>`, `(?P<name>` and `(?'name'` in a text. nginx defines a
+ * variable for each.
+ */
 export function namedGroups(text: string): readonly string[] {
   return [...text.matchAll(/\(\?(?:P?<|')(\w+)/g)].map(([, name = '']) => name.toLowerCase())
 }

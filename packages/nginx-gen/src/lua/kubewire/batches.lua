@@ -1,20 +1,22 @@
--- Sends rows of metrics or spans to a Unix socket of the controller, as one line of JSON up to ten times a second. A
--- timer does the sending, so no request waits for it.
+-- Collects rows of metrics or trace spans in an nginx worker, and sends them in batches to a Unix socket of the ingress
+-- controller. A timer does the sending, so no request waits for it.
 
 local cjson = require("cjson.safe")
 
 local _M = {}
 _M.__index = _M
 
+-- The seconds for which a batch collects rows.
 local interval = 0.1
 
--- Creates a sender that accepts at most `limit` rows a second (see `has_room`).
+-- Creates a sender. `limit` is the number of calls of `has_room` that succeed in each second.
 function _M.new(socket_name, limit)
   local address = "unix:" .. ngx.config.prefix() .. socket_name
   return setmetatable({ address = address, limit = limit, rows = {}, second = 0, count = 0, dropped = 0 }, _M)
 end
 
--- Sends the rows, and a second line with the number of rows dropped since the last successful batch.
+-- Sends the rows as one line of JSON, and a second line with the number dropped since the last successful batch. If
+-- that fails, the rows are dropped too. The unused first argument is the `premature` flag of nginx's timers.
 local function flush(_, self)
   local rows, dropped = self.rows, self.dropped
   self.rows, self.dropped, self.is_scheduled = {}, 0, false
@@ -47,6 +49,7 @@ function _M:has_room()
   return self.count <= self.limit
 end
 
+-- Adds a row to the next batch. It does not check the limit, so call `has_room` first.
 function _M:add(row)
   self.rows[#self.rows + 1] = row
   self:schedule()

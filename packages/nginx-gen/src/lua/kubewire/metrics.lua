@@ -5,12 +5,14 @@
 local batches = require("kubewire.batches")
 
 local batch
--- The rows of the current batch, by their labels.
+-- `by_labels` indexes rows by their labels. `indexed_rows` is the list of rows for which that index was built.
 local by_labels, indexed_rows
 
 local _M = {}
 
+-- Returns the current batch's row for these labels, which it adds if needed, and makes sure that the batch is sent.
 local function row_of(host, namespace, ingress, service, canary, path, method, status)
+  -- Sending a batch replaces `batch.rows` with a new list, which needs a new index.
   if indexed_rows ~= batch.rows then
     by_labels, indexed_rows = {}, batch.rows
   end
@@ -35,7 +37,8 @@ function _M.note()
   end
   local var = ngx.var
   local path, status = var.location_path or "", var.status or ""
-  -- Skip internal servers, which set no path. Keep 413, which nginx sends before the location sets the path.
+  -- nginx.conf sets $location_path in the locations that serve clients, so a request without it is internal and is
+  -- skipped. The exception is 413 (body too large), which nginx sends before the location sets the variable.
   local is_internal = path == "" and status ~= "413"
   if is_internal or not batch:has_room() then
     return
@@ -61,7 +64,7 @@ function _M.note()
   row[last + 7] = var.bytes_sent or "-"
 end
 
--- init_worker phase: enables metrics for at most this many requests a second.
+-- init_worker phase: enables metrics. Despite its name, `max_batch_size` limits the requests recorded in each second.
 function _M.start(max_batch_size)
   batch = batches.new("metrics.sock", max_batch_size)
 end

@@ -1,5 +1,7 @@
-// Removes the host names that another namespace owns from Ingresses, routes and listeners, before they are translated.
-// A claim is an object's use of a host name, and ownership.ts decides which claims are rejected.
+// Keeps Ingresses, Gateway API routes and listeners from serving host names that another namespace owns.
+//
+// A claim is an object's use of a host name, and ownership.ts decides which claims are rejected. A claim's `source` is
+// the kind of use, such as a rule, a canary's rule or an alias. Its `path` is the field, such as `spec.rules[0].host`.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import { anyHostname, type Condition, coversHostname, type ResolvedRoute } from '@kubewire/kube-model/gateway'
@@ -10,8 +12,8 @@ import { gatewayHostnamePattern, ingressHostPattern } from './name-pattern.ts'
 import type { Ownership, RejectedClaim } from './ownership.ts'
 
 /**
- * Returns a copy of the Ingress without the rules, aliases and redirects of the rejected claims, or `undefined` if no
- * host is left. `prefix` is the controller's annotation prefix.
+ * Returns a copy of the Ingress without the rules, aliases and redirects of the rejected claims, or `undefined` if
+ * that removes its last rule, or the default backend of an Ingress without rules. `prefix` is the annotation prefix.
  */
 export function ingressWithout(
   ingress: Ingress,
@@ -96,7 +98,7 @@ export function withForeignHosts(
   return foreignHosts?.length ? { ...route, foreignHosts } : route
 }
 
-/** Returns the listeners whose claims were rejected, in the form that the Gateway API resolver takes. */
+/** Returns the ID of each Gateway listener whose claim was rejected, with the message that explains why. */
 export function rejectedListeners(rejected: Ownership['rejected']): readonly TakenListener[] {
   return [...rejected.values()].flat().flatMap(({ listener: id, message }) => (id === undefined ? [] : { id, message }))
 }

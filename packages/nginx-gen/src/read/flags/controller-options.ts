@@ -6,8 +6,8 @@ import type { GatewayOptions } from './gateway-options.ts'
 import { type InstalledModules, noOptionalModules } from './optional-modules.ts'
 
 /**
- * The options of translation and rendering. Most correspond to a flag of ingress-nginx. Objects are named as
- * `namespace/name`.
+ * The options for translating Kubernetes objects into nginx.conf. Most correspond to a flag of ingress-nginx. Objects
+ * are named as `namespace/name`. "Tenants" are the authors of Ingresses and routes, as opposed to the administrator.
  */
 export interface ControllerOptions {
   /** The value of the `kubernetes.io/ingress.class` annotation to serve. Default: `nginx`. */
@@ -24,13 +24,16 @@ export interface ControllerOptions {
   readonly watchNamespaceSelector: string | undefined
   /** The main ConfigMap. Without one, the default settings apply. */
   readonly configMap: string | undefined
+  /** The ConfigMaps that list the TCP and UDP ports to expose. */
   readonly tcpServices: string | undefined
   readonly udpServices: string | undefined
   /** The Service for requests that match no rule. Default: a built-in server that returns 404. */
   readonly defaultBackendService: string | undefined
   /** The TLS Secret for hosts without a certificate of their own. */
   readonly defaultCertificate: string | undefined
+  /** Whether Ingresses with `spec.defaultBackend` are rejected. */
   readonly disableCatchAll: boolean
+  /** Whether Services of type ExternalName are refused as backends. */
   readonly disableExternalName: boolean
   /** The prefix of all annotations. Default: `nginx.ingress.kubernetes.io`. */
   readonly annotationsPrefix: string
@@ -58,8 +61,9 @@ export interface ControllerOptions {
    * 10246.
    */
   readonly statusPort: number
-  /** The loopback UDP port that the TCP/UDP nginx uses internally. Default: 10247. */
+  /** The loopback UDP port for internal DNS in the second nginx process, which proxies TCP and UDP. Default: 10247. */
   readonly streamPort: number
+  /** The controller's own ports for health checks and profiling. The TCP and UDP ConfigMaps may not use them. */
   readonly healthzPort: number
   readonly profilerPort: number
   readonly healthCheckPath: string
@@ -84,8 +88,8 @@ export interface ControllerOptions {
    */
   readonly balancing: 'dynamic' | 'static'
   /**
-   * Checks that a private key matches its certificate (see `createKeyMatcher`). Without it, only the public key
-   * embedded in the private key is compared.
+   * Checks that a private key matches its certificate. Without it, the certificate is only compared with the public key
+   * that is embedded in the private key.
    */
   readonly keyMatches?: KeyMatcher
   /** Whether snippet annotations may use Lua, `include` and other directives that reach beyond their Ingress. */
@@ -101,9 +105,9 @@ export interface ControllerOptions {
   /** The `namespace/name` of the ConfigMap that records which namespace owns each host. */
   readonly hostOwnersConfigMap?: string | undefined
   /**
-   * Whether timeouts, source ranges, CORS, auth URLs and rate limit keys are stored in the Lua routing table instead of
-   * nginx.conf, so that changing them needs no reload. ingress-ts sets this. The table then has entries that are not
-   * hosts; their keys start with a capital letter.
+   * Whether timeouts, source ranges, CORS, auth URLs and rate limit keys are stored in the routing table instead of
+   * nginx.conf, so that changing them needs no reload. The routing table is the shared memory in which Lua looks up
+   * hosts. These extra entries have keys that start with a capital letter. The controller (ingress-ts) sets this.
    */
   readonly routeData?: boolean | undefined
   /** The maximum number of hosts per namespace that may have a server block. Default: 1,000. */
@@ -119,14 +123,14 @@ export interface ControllerOptions {
         /** Whether the controller answers nginx's DNS queries for the names that tenants choose. */
         readonly hasResolver: boolean
         /**
-         * The directory in which workers record their open sessions, so that the controller can re-authorize them.
-         * Requires Lua.
+         * The directory in which nginx workers record their long-lived connections, so that the controller can check
+         * that they are still allowed after a configuration change. Requires Lua.
          */
         readonly sessionsDirectory?: string | undefined
       }
     | undefined
   /**
-   * Enables Gateway API. Its routes need dynamic routing, so `renderRouted` renders them and `renderConfig` does not.
+   * Enables Gateway API. Its routes need the routing table, which `renderRouted` produces and `renderConfig` does not.
    */
   readonly gateway?: GatewayOptions | undefined
 }

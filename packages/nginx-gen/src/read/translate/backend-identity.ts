@@ -1,6 +1,7 @@
-// Resolves collisions between backend names, for model-parts.ts. The Services `shop/eu-api` and `shop-eu/api` both give
-// the name `shop-eu-api-80`. All backends with such a name get a unique suffix, so that one never receives the traffic
-// of another.
+// Keeps the backends of different Services from sharing a name, and so from receiving each other's traffic.
+//
+// A backend is named `<namespace>-<service>-<port>`, so port 80 of the Services `shop/eu-api` and `shop-eu/api` both
+// give `shop-eu-api-80`. All backends with such a name get a unique suffix.
 
 import { defaultBackendName } from '../model/backend.ts'
 import type { ParsedIngress } from './drafts.ts'
@@ -12,6 +13,7 @@ export function withDistinctBackends(ingresses: readonly ParsedIngress[]): reado
   const ambiguous = new Set<string>()
   for (const { namespace, backendRefs } of ingresses) {
     for (const { name, backend } of backendRefs) {
+      // The default backend has one fixed name that all Ingresses share, so that is no collision.
       if (name === undefined || name === defaultBackendName) continue
       const service = `${namespace}/${backend.service?.name}`
       const earlier = serviceByName.get(name)
@@ -22,7 +24,7 @@ export function withDistinctBackends(ingresses: readonly ParsedIngress[]): reado
   if (ambiguous.size === 0) return ingresses
   return ingresses.map((parsed) => {
     if (!parsed.backendRefs.some(({ name = '' }) => ambiguous.has(name))) return parsed
-    // `ruleParts` computes the backend names again, and adds the suffix to those in `ambiguous`.
+    // `ruleParts` reads the Ingress's rules again, and now adds the suffix to the backend names in `ambiguous`.
     const qualified = { ...parsed, ambiguous }
     return { ...qualified, ...ruleParts(parsed.ingress, qualified) }
   })

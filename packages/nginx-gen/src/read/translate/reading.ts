@@ -66,10 +66,10 @@ export class AnnotationReading {
   readonly #captures: ReadonlySet<string>
   /** The annotations that have already been reported as invalid. */
   readonly #reportedInvalid = new Set<Annotation<unknown>>()
-  /** Whether a family has read more than the annotations, so that its result cannot be reused for other Ingresses. */
+  /** Whether a family has read the Ingress itself or other objects, so that other Ingresses cannot reuse its result. */
   #isIngressSpecific = false
 
-  /** `ingress` is `undefined` for the built-in `/` location of the catch-all server. */
+  /** `ingress` is `undefined` for the built-in `/` location of nginx's default server, which no Ingress defines. */
   constructor(ingress: Ingress | undefined, readContext: ReadContext) {
     const { options } = readContext
     this.#ingress = ingress
@@ -115,6 +115,7 @@ export class AnnotationReading {
       },
       settings,
       options,
+      // Whether the annotation is present under its main name, but neither that nor an alias has a non-blank value.
       isBlank: (annotation) =>
         this.#find(annotation) === undefined && this.#values[this.#prefix + annotation.names[0]] !== undefined,
       has: (annotation) => this.#find(annotation) !== undefined,
@@ -134,7 +135,8 @@ export class AnnotationReading {
   readonly reader: AnnotationReader = (annotation) => {
     const found = this.#find(annotation)
     if (found === undefined) return undefined
-    // Named capture groups get generated names, so that they cannot shadow nginx variables. References must follow.
+    // In nginx.conf, named capture groups get generated names, so that they cannot shadow nginx variables. A `$name` in
+    // the value that refers to such a group is renamed to match.
     const text = withCaptureVariables(found.text, this.#captures)
     const value = parseValue(annotation.value, text, this.context.options.validatesAnnotations)
     if (value === undefined) this.#reportInvalid(annotation, found.text.trim())
@@ -203,8 +205,8 @@ export class AnnotationReading {
    * `annotationBytes`, are copied for each host and path.
    */
   checkSize(annotationBytes: number): void {
-    // A denial is a synthetic Ingress that answers 503 on the paths of a rejected one. It has no settings to copy, so
-    // its size is bounded by the API server's limit on objects.
+    // Skip a "denial": a stand-in Ingress that the controller creates to answer 503 on the paths of a rejected one. It
+    // has no settings to copy, so its size is bounded by the API server's limit on objects.
     if (denialIn(this.#ingress ?? {}) !== undefined) return
     const message =
       this.#captures.size > budgets.captureNames
@@ -251,8 +253,9 @@ export class AnnotationReading {
     const parsesWithoutValidation = parseValue(annotation.value, text, false) !== undefined
     const remedy = parsesWithoutValidation ? ' (accepted with --enable-annotation-validation=false)' : ''
     const message = `expected ${annotation.value.expected}, got ${quoteFound(text)}${remedy}`
-    // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Access restrictions are still
-    // enforced here.
+    // `annotation.invalid` is the effect of an invalid value.
+    // COMPAT: with validation off, ingress-nginx ignores a value that it cannot parse. Here, an annotation that
+    // restricts access (`protective`) still rejects the Ingress, and `deny` applies in any case.
     const isEnforced = this.context.options.validatesAnnotations || annotation.protective
     if (annotation.invalid === 'refuse' && isEnforced) this.#refuse('NGX_ANNOTATION_VALUE', annotation, message)
     else if (annotation.invalid === 'deny') this.#deny('NGX_ANNOTATION_VALUE', annotation, message)
@@ -286,8 +289,8 @@ export class AnnotationReading {
   }
 
   /**
-   * Describes the effect of rejecting this Ingress. If it protects whole hosts, as with client certificates, those
-   * hosts fail closed.
+   * Describes the effect of rejecting this Ingress. If it restricts access to whole hosts, as client certificates do,
+   * those hosts deny all requests, so that other Ingresses do not serve them unprotected.
    */
   #rejectionEffect(): string {
     if (hostGuardOf(this.#ingress ?? {}, this.context) === undefined)
@@ -318,6 +321,10 @@ export class AnnotationReading {
     })
   }
 
+  /**
+   * Records a file for nginx to read, and returns its name. `kind` is `passwd` (htpasswd), `ca`, `crl` or `pair` (a
+   * certificate with its private key).
+   */
   #addFile(kind: string, content: string): string {
     const extension = kind === 'passwd' ? '' : '.pem'
     const name = `${kind}-${hashText(`${this.context.key}\0${kind}\0${content}`)}${extension}`
