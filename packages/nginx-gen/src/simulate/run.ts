@@ -4,6 +4,7 @@
 //
 // The result is a trace. Each of its steps has a description (`what`), and may have a machine-readable tag (`fact`). In
 // its outcome, `answer` is a response from nginx itself, and `refused` is a connection or handshake that fails.
+// `proxy` is a request that goes to a backend.
 
 import type { ConfigTree } from '../language/syntax/node.ts'
 import { checkAccess } from './access.ts'
@@ -22,7 +23,7 @@ import { expand, type RequestState } from './variables.ts'
 
 /** The options of `simulateRequest`. */
 export interface SimulateOptions {
-  /** Models the configuration's Lua blocks, such as `modelLua(model)`. Without it, Lua blocks do nothing. */
+  /** A function that stands in for `rewrite_by_lua_block`, such as `modelLua(model)`. Without it, Lua is skipped. */
   readonly lua?: LuaPort
 }
 
@@ -39,7 +40,8 @@ export function simulateRequest(tree: ConfigTree, request: SimulatedRequest, opt
 }
 
 /**
- * Like `simulateRequest`, for the result of `sourceTree`. Use it to simulate many requests against one configuration.
+ * Like `simulateRequest`, but takes a tree that `sourceTree` has already converted for the simulator. Use it to convert
+ * a configuration only once for many requests.
  */
 export function simulateSource(
   nodes: readonly SourceNode[],
@@ -188,7 +190,8 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
   const { state, steps, levels } = run
   const script = effectiveDirectives(levels, 'rewrite_by_lua_block')[0]
   const effect = script === undefined ? undefined : run.options.lua?.(script.code ?? '', state)
-  // Some responses of Lua, such as the redirect of a protected Gateway API rule, wait for the access checks.
+  // Lua can respond (`answer`), jump to a named location (`enter`) or just add a step. Some responses are sent only if
+  // the access checks pass, such as the redirect of a Gateway API rule that restricts access.
   const deferredResponse = effect?.kind === 'answer' && effect.followsAccess ? effect : undefined
   if (effect !== undefined && deferredResponse === undefined) {
     const fact = traceTagOf(effect)
@@ -197,7 +200,7 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
     if (effect.kind === 'enter') return enterNamedLocation(run, effect.location)
   }
   const access = checkAccess(levels, state)
-  // Only the check that decides the request keeps its tag.
+  // `access.tag` is the tag of the check that decides the request. Only steps with that tag get a `fact`.
   for (const { node, description, result, tag } of access.checks)
     steps.push({ phase: 'access', node, what: `${result}: ${description}`, ...(tag === access.tag && { fact: tag }) })
   if (access.status !== undefined) return { kind: 'answer', status: access.status }
@@ -205,8 +208,8 @@ function runContent(run: Run, location: SourceNode | undefined): RequestOutcome 
     steps.push({ phase: 'access', node: script, what: deferredResponse.what })
     return { kind: 'answer', status: deferredResponse.status, ...locationHeader(deferredResponse.location) }
   }
-  const text = location === undefined ? undefined : readLocation(location).text
-  const { node, outcome } = contentOf(levels, text, state)
+  const locationPath = location === undefined ? undefined : readLocation(location).text
+  const { node, outcome } = contentOf(levels, locationPath, state)
   steps.push({
     phase: 'content',
     node,
@@ -262,6 +265,7 @@ function enterNamedLocation(run: Run, name: string): RequestOutcome {
   return runContent(run, named)
 }
 
+/** Converts the result of `return` or of a redirecting `rewrite`. Its `text` is a redirect's URL, or else the body. */
 function responseOf(
   run: Run,
   result: { readonly status: number; readonly text: string | undefined; readonly node: SourceNode },

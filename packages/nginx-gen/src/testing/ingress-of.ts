@@ -20,16 +20,16 @@ export interface IngressUnderTest {
   readonly model: Model
   /** The problems in the objects, and notes about what was inferred. */
   readonly problems?: readonly Problem[]
-  /** The names of each Service port: `namespace/name:number` and `namespace/name:port-name`. */
+  /** The two names by which a test may refer to each Service port, such as `['shop/api:80', 'shop/api:http']`. */
   readonly servicePorts?: readonly (readonly string[])[]
   /**
-   * Returns the reason why the trace may differ from what a cluster does, or `undefined` if it is reliable. `isServed`
-   * says whether a rule of this controller matches the request.
+   * Returns the reason why the trace may differ from what a cluster does, or `undefined` if no reason is known.
+   * `trace` is the result of simulating the request. `isServed` says whether a rule of this controller matches it.
    */
   doubt?(request: SimulatedRequest, trace: Trace, isServed: boolean): string | undefined
   /**
    * Returns simulations of the same objects in other orders of creation, if their ages are unknown and could affect the
-   * request.
+   * request: when Ingresses conflict, the oldest wins. `ingressOf` does not provide this method.
    */
   inOtherOrders?(request: SimulatedRequest): readonly IngressUnderTest[]
   /**
@@ -44,8 +44,9 @@ export interface IngressUnderTest {
  * `kubewire` command does.
  *
  * @param options - the controller's flags, with the defaults of ingress-nginx
- * @param isAlone - whether to ignore other controllers; if false, `.not.toServe` throws for a host that another class
- * may serve
+ * @param isAlone - whether to assume that there is no other ingress controller. If false, `doubt` gives a reason for a
+ * host that another controller may serve, and the test assertion `.not.toServe` then throws. By default it is true if
+ * `options.ingressClass` names the class to simulate.
  * @example
  * const trace = ingressOf(objects).request('GET https://shop.example.org/tea')
  */
@@ -79,6 +80,7 @@ export function ingressOf(
         : findOtherControllerRule(inferred.snapshot, model, [...accepted, ...rejected], name, isServed)
       return otherRule && `${otherRule} may serve ${name}; use toReach, or name the class to simulate with ingressClass`
     },
+    // There is one branch for each weighted backend that the request may go to.
     request: (request) => simulateController(model, readRequest(request)).branches[0].trace,
   }
 }

@@ -1,6 +1,7 @@
 // Predicts, without running nginx, which snippets `nginx -t` will reject: unknown directives, variables and zones,
 // directives in the wrong context, and duplicates. It does not predict invalid argument values or missing files.
-// `generateNginx` uses it, because it cannot run nginx.
+// A snippet is raw nginx configuration in an annotation or a ConfigMap key. `generateNginx`, which builds nginx.conf
+// from manifests, uses this prediction because it cannot run nginx.
 
 import { type ClusterSnapshot, type Ingress, type ObjectRef, type Problem, refOf } from '@kubewire/kube-model'
 import { defaultConfigPaths } from '../../generate/nginx-conf/paths.ts'
@@ -37,7 +38,8 @@ const generatedVariables = /^(?:authheader\d+|auth_cookie|ssl_redirect|cors)$/
 
 /**
  * Returns a problem for each HTTP snippet that nginx is expected to reject, and for each annotation that uses an
- * undefined nginx variable. The second argument is the result of `translateIngresses` for the same snapshot.
+ * undefined nginx variable. The second argument is the result of `translateIngresses` for the same snapshot: `model`
+ * has the servers and ConfigMap settings, and `accepted` lists the Ingresses that are served.
  */
 export function predictSnippetFaults(
   snapshot: ClusterSnapshot,
@@ -100,12 +102,14 @@ function checkVariables(ingress: Ingress, served: readonly Ingress[], model: Mod
     const annotation = `${annotationsPrefix}/${key}`
     const text = annotationText(ingress, annotation, annotationsPrefix)
     if (text === undefined || !expandsInNginx.test(key)) return []
+    // An invalid value is never written to nginx.conf.
     if (parseValue(valueType, text, validatesAnnotations) === undefined) return []
     const message = variableError(text, served, model)
     return message === undefined ? [] : annotationProblem(ingress, annotation, message)
   })
 }
 
+/** Builds the problem for an annotation. "Quarantined" means that the controller does not apply this version. */
 function annotationProblem(ingress: Ingress, annotation: string, message: string): Problem {
   const path = `metadata.annotations["${annotation}"]`
   return problemOf(refOf(ingress, 'Ingress'), path, message, 'the Ingress is quarantined')
@@ -116,7 +120,10 @@ function problemOf(object: ObjectRef, path: string, message: string, consequence
   return { code: 'NGX_CONFIG_DIRECTIVE', severity: 'error', object, path, message, fallback }
 }
 
-/** Returns the value of an annotation as it is written to nginx.conf, with references to regex captures rewritten. */
+/**
+ * Returns the value of an annotation as it is written to nginx.conf. The named regex groups of an Ingress get generated
+ * names there, so references to them are rewritten.
+ */
 function annotationText(ingress: Ingress, annotation: string, prefix: string): string | undefined {
   const text = ingress.metadata?.annotations?.[annotation]
   return text && withCaptureVariables(text, captureNames(ingress, prefix))
@@ -147,7 +154,9 @@ function snippetError(
 ): string | undefined {
   // An added module or an included file can define any directive or variable, so nothing can be predicted.
   if (/\b(?:load_module|include)\s/.test(settings['main-snippet'] + settings['http-snippet'])) return undefined
+  // `snippetNode` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
   const { value, problems } = parseConfig(snippetNode(text).text)
+  // Wrap the snippet in its enclosing blocks, such as `http { server { location / { ... } } }`.
   const tree = context.reduceRight<ConfigTree>(
     (children, name) => [block(name, name === 'location' ? ['/'] : [], children)],
     value,
@@ -192,7 +201,10 @@ function identityOf(node: PlainNode): string {
   return node.name === 'location' ? plainLine(node).replace('^~ ', '') : node.name.replace(/_by_lua.*/, '_by_lua')
 }
 
-/** Matches the results of `identityOf` that nginx rejects if they appear twice in a block. */
+/**
+ * Matches the results of `identityOf` that nginx rejects if they appear twice in a block: exact and prefix locations,
+ * the directives named here, Lua handlers other than `set_by_lua`, timeouts and sizes.
+ */
 const oncePerBlock =
   /^(?:location [=/]|(?:proxy_pass|auth_request|auth_basic|satisfy|expires|(?!set)\w+_by_lua|\w+_(?:timeout|size))$)/
 
@@ -205,6 +217,7 @@ function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>):
   return (parent.children ?? []).flatMap((node) => {
     const identity = identityOf(node)
     if (!snippetIdentities.has(identity)) return []
+    // nginx also rejects a repeated flag, which is a directive that takes `on` or `off`.
     if (seen.has(identity) && (oncePerBlock.test(identity) || directiveRule(node.name)?.isFlag))
       return [`${identity} appears twice in one block`]
     seen.add(identity)

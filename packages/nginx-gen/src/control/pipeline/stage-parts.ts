@@ -1,5 +1,6 @@
-// The types that every stage (step) of the ingress pipeline receives from pipeline.ts. A cell is one run of a stage for
-// one key, such as one Ingress; see ../graph/graph.ts.
+// The types that every stage (step) of the ingress pipeline receives from pipeline.ts. The pipeline turns Kubernetes
+// objects into nginx's configuration. A stage runs once for each key, such as each Ingress, and runs again only if
+// something that it read has changed.
 
 import type { Ingress, Problem } from '@kubewire/kube-model'
 import type { Routing } from '../../generate/routing/routing.ts'
@@ -15,27 +16,36 @@ import type { Outputs } from './outputs.ts'
 
 /**
  * Everything that is derived from the flags, the main ConfigMap, IngressClasses and the user's extension module. When
- * it changes, every cell is recomputed.
+ * it changes, every stage runs again for every key. `TranslationBase` adds the parsed flags and ConfigMap, and `Inputs`
+ * adds the lookups of Kubernetes objects and DNS names.
  */
 export interface PipelineSettings extends TranslationBase, Inputs {
   /** The main ConfigMap's data as it is applied, with rejected values removed or replaced. */
   readonly texts: SettingTexts
+  /** The user's module from the flag `--extension`, which can add annotations or change the generated configuration. */
   readonly extension: NamedExtension | undefined
-  /** Reports whether this controller serves an Ingress. */
+  /** Reports whether this controller serves an Ingress. It may append to `problems`. */
   readonly isSelected: (ingress: Ingress, problems: Problem[]) => boolean
+  /** How much of the configuration, such as endpoints and hosts, is held by Lua instead of written in nginx.conf. */
   readonly form: ConfigForm
-  /** Returns the context for rendering the routing table entries of a model that has these settings. */
+  /**
+   * Returns the context for converting servers into entries of the routing table, from which Lua serves hosts without a
+   * reload. `model` has the servers and backends, and must have been built with these settings.
+   */
   readonly routingOf: (model: Model) => Routing
 }
 
 /**
- * The dependencies of the functions that add stages to the graph. `view` is the live state of the cluster, `outputs`
- * has the tables that the stages share, and `quarantine` lists the objects and settings that nginx has rejected.
+ * The dependencies of the functions that add stages to the pipeline.
  */
 export interface StageParts {
+  /** Holds the stages, and tracks what each of them reads. */
   readonly graph: Graph
+  /** The live state of the cluster. */
   readonly view: ClusterView
+  /** The results of the stages, which later stages read. */
   readonly outputs: Outputs
+  /** The objects and settings that nginx has rejected. */
   readonly quarantine: Quarantine
   readonly settings: () => PipelineSettings
 }

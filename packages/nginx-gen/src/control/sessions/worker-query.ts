@@ -1,5 +1,7 @@
 // Decodes the query in which an nginx worker (lua/kubewire/session_watch.lua) asks the controller whether its open
-// sessions (long-lived requests and connections) are still authorized. A worker of release 0.3.0 sends only `pid`,
+// sessions (long-lived requests and connections) are still authorized. "Refused" in a name means denied.
+//
+// Missing fields are tolerated, because a worker may run older Lua code: that of release 0.3.0 sends only `pid`,
 // `sessions` and `stuck`.
 
 import type { Session } from '../../read/model/session.ts'
@@ -24,13 +26,13 @@ export interface WorkerQuery {
   /** The sites (protocol, port and host) on which the worker no longer has a session. */
   readonly closedSites: readonly string[]
   /**
-   * The denied sessions that are overdue to be closed, but share an HTTP/2 connection with permitted requests. Each is
-   * given as the reason for its denial, or as the session itself.
+   * The denied sessions whose grace period is over, but which stay open because closing their HTTP/2 connection would
+   * also end other requests. Current workers send the reason for each denial. A whole session is accepted too.
    */
   readonly stuck: readonly (string | Session)[]
   /** The number of the worker's sessions that are denied but still open. */
   readonly refusedCount: number
-  /** The number of sessions that the worker has ended since its last query, by cause. */
+  /** The number of sessions that the worker has ended since its last query, by cause of denial. */
   readonly ended: readonly (readonly [Refusal['cause'], number])[]
 }
 
@@ -42,6 +44,7 @@ export function decodeWorkerQuery(value: unknown): WorkerQuery | undefined {
     pid,
     sequence: typeof sequence === 'number' ? sequence : undefined,
     sessions: listOf(sessions).map(decodeSubmitted),
+    // The worker calls them the sites that it has "left".
     closedSites: listOf(left).map(String),
     stuck: listOf(stuck).flatMap((entry) => decodeStuck(entry) ?? []),
     refusedCount: countOf(refusedCount),

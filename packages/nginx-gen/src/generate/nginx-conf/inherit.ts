@@ -44,14 +44,18 @@ function argumentsText(list: readonly Directive[]): string {
 
 /**
  * Reports whether the location defaults can be moved to `http` without changing behaviour. They cannot if there are
- * snippets, or helper locations for authentication, mirroring or error pages. Those would inherit the defaults, which
- * they do not in ingress-nginx.
+ * snippets (raw nginx configuration from users), or helper locations for external authentication, mirroring or error
+ * pages. Such blocks would inherit the defaults from `http`, whereas in ingress-nginx they do not get them.
  */
 export function mayHoist({ settings, servers }: Model): boolean {
   if (settings['http-snippet'] || settings['server-snippet'] || settings['location-snippet']) return false
   return settings['custom-http-errors'].length === 0 && servers.every(hasOnlyPlainLocations)
 }
 
+/**
+ * Reports whether a server has no snippet and needs no helper location. `featureOf` returns a location's parsed value
+ * for one group of annotations. The result is cached for each server object.
+ */
 const hasOnlyPlainLocations = oncePerObject(
   ({ snippet, locations }: Server) =>
     snippet === undefined &&

@@ -3,6 +3,9 @@
 // For each server block with a certificate, nginx reads the file and builds a context, which takes about a millisecond.
 // Most servers therefore have none. Their connections keep the context of the listener's default server, in which Lua
 // has already chosen the certificate by SNI name (nginx 1.22 ngx_http_ssl_module: merge, servername callback).
+//
+// Lua can choose the certificate in two hooks: the ClientHello hook (`luaClientHello`), and the later certificate hook
+// (`luaCertificate`). With `--dynamic=false` there is no Lua, and a host with its own certificate needs a context.
 
 import { type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
 import { luaCertificate, luaClientHello } from '../../read/annotations/lua-directives.ts'
@@ -30,13 +33,16 @@ export function renderTlsContext(server: Server, { model, paths }: ModelAndPaths
   const hasFile = !hasLua(model.options) && hasOwnCertificate(server)
   const pair = renderPair(hasFile ? `${paths.filesDir}/pair-${server.certificate}.pem` : paths.defaultCertificate)
   if (!hasLua(model.options)) return pair
-  // The ClientHello hook runs before nginx selects a server, so it covers all names. A server with its own context
-  // chooses the certificate again in its own hook.
+  // If other servers share the default server's context, its ClientHello hook chooses their certificates, because it
+  // runs before nginx selects a server. In all other cases, each context has a certificate hook.
   const usesClientHello = isDefault && !needsEveryContext(model)
   return [...pair, usesClientHello ? luaClientHello() : luaCertificate(model.settings['enable-ocsp'])]
 }
 
-/** Renders the certificate of a www redirect server. Returns nothing if the default server's context is enough. */
+/**
+ * Renders the certificate of a server that only redirects to or from `www.` (`from-to-www-redirect`). Returns nothing
+ * if the default server's context is enough.
+ */
 export function renderRedirectContext(host: string, { model, paths }: ModelAndPaths): readonly ConfigNode[] {
   const certificate = model.tls.hosts[host]
   const hasFile = !hasLua(model.options) && hasOwnCertificate({ certificate })
@@ -67,8 +73,8 @@ function hasTlsSettings(server: Server, { options }: Model): boolean {
 }
 
 /**
- * Reports whether an Ingress without a host has changed the TLS settings of the default server. If so, other servers
- * must not share that context.
+ * Reports whether a tenant has changed the TLS settings of the default server, through an Ingress without a host. If
+ * so, other servers must not share that context, or those settings would apply to them too.
  */
 export const hasTenantDefaultContext: (model: Model) => boolean = oncePerObject((model: Model) =>
   model.servers.some((server) => server.host === catchAllHost && hasTlsSettings(server, model)),
@@ -81,15 +87,17 @@ const tlsDirective = /\bssl_/
 function needsEveryContext(model: Model): boolean {
   const { settings, options } = model
   if (hasTenantDefaultContext(model)) return true
-  // From nginx 1.29.2, the server is selected by SNI before Lua gets the ClientHello. The hook must then be in each
-  // server, and only a server with its own context can have one.
+  // From nginx 1.29.2, the server is selected by SNI before Lua gets the ClientHello. Each server then needs its own
+  // hook, and only a server with its own context can have one.
   if (choosesServerByHello(options) && hasLua(options)) return true
   // The ClientHello hook is too early for OCSP stapling. nginx takes the later certificate hook from the server that
   // matches the name, so each server needs that hook, and with it a context.
   if (settings['enable-ocsp'] && hasLua(options)) return true
+  // The ConfigMap's snippets apply to all servers, so they may give each one TLS settings or a certificate.
   return tlsDirective.test(settings['server-snippet']) || /\bssl_certificate/.test(settings['http-snippet'])
 }
 
+/** `certificate` is the ID of a certificate. The ID `default` stands for the controller's default certificate. */
 function hasOwnCertificate({ certificate }: Pick<Server, 'certificate'>): boolean {
   return certificate !== undefined && certificate !== 'default'
 }

@@ -1,5 +1,8 @@
-// Converts a server of the model into its entry in the routing table, which the Lua router reads instead of a `server`
-// block. Called by routing.ts.
+// Converts a server (a host and its locations) into its entry in the routing table. That table is data in nginx's
+// shared memory, from which Lua routes requests, so that the host needs no `server` block. Called by routing.ts.
+//
+// Each location is split in two. Its route is the data that goes into the entry, such as the backend. Its settings
+// class is a named nginx location with its directives, which all routes with the same directives share.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import type { HostRedirect } from '../../read/model/annotation.ts'
@@ -12,10 +15,7 @@ import { solverPaths } from './solver-paths.ts'
 import { patternOf, type SplitLocation, type SplitOnce, splitLocation } from './split.ts'
 import { parseTemplate } from './template.ts'
 
-/**
- * A host's entry in the routing table, with the settings classes that its routes use. A settings class is a named
- * location that all routes with the same directives share.
- */
+/** A host's entry in the routing table, with the settings classes that its routes use and its split locations. */
 export interface RoutedHost {
   readonly entry: HostRoutes
   readonly classes: readonly SettingsClass[]
@@ -23,11 +23,10 @@ export interface RoutedHost {
 }
 
 /**
- * Builds the routing table entry of a server. Each location is split into a route, which goes into the entry, and a
- * settings class.
+ * Builds the routing table entry of a server.
  *
- * @param settings - the rendered settings of each of its locations, in the same order
- * @param splitOnce - splits rendered settings in that way, and caches the result
+ * @param settings - the nginx directives rendered for each of the server's locations, in the same order
+ * @param splitOnce - divides those directives between the route and the settings class, and caches the result
  */
 export function hostRoutes(
   server: Server,
@@ -39,6 +38,7 @@ export function hostRoutes(
     return splitLocation(location, settings[index] as RenderedSettings, server, render, splitOnce)
   })
   const { routes, routeIndexes } = withoutDuplicateRoutes(locations)
+  // Pair each path with the index of its route in `routes`.
   const paths = server.locations.map((location, index): IndexedPath => {
     const { match, path } = location.route
     const route = routeIndexes[index] ?? 0
@@ -62,7 +62,8 @@ export function hostRoutes(
 
 /**
  * Builds the entry of a host that only redirects to its name with or without `www.`. The target URL always has a port,
- * and drops a trailing slash of the request URI.
+ * and drops a trailing slash of the request URI (`$slashless_uri`). The `$pass_` variables are the scheme and port
+ * that the client used.
  */
 export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
   return {
@@ -73,9 +74,10 @@ export function movedHost({ to }: WwwRedirect, status: number): HostMoved {
 }
 
 /**
- * Adds the paths that nginx answers itself, such as the health check, to an entry. They go into `odd`, the entry's list
- * of prefixes without a trailing slash (longest first), which is empty until then. A path that is already a key of
- * `entry.prefix` is skipped.
+ * Adds the paths that nginx answers itself, such as the health check, to the catch-all host's entry.
+ *
+ * An entry keeps the path prefixes that end in a slash in `prefix`, and the others in `odd`, longest first. The
+ * built-in paths replace `odd`, so it must be empty. A path that is already a key of `prefix` is skipped.
  */
 export function withBuiltInPaths(
   entry: HostRoutes,

@@ -13,7 +13,8 @@ import type { NginxState } from './changes.ts'
 
 /**
  * Returns the output of a `dbg` command line, such as `['backends', 'list']`, or `undefined` for an unknown command.
- * The output of `certs get` contains a private key.
+ * The output of `certs get` contains a private key. In `state`, `model` has the servers, backends and certificates,
+ * `data` is the content of nginx's shared memory, and `text` is nginx.conf.
  */
 export function inspectState(
   state: Pick<NginxState, 'model' | 'data' | 'text'>,
@@ -35,6 +36,7 @@ export function inspectState(
       return backend === undefined ? 'A backend of this name was not found.\n' : json(describeBackend(backend))
     }
     case 'certs get': {
+      // `data.servers` maps a host to the ID of its certificate. `a.example.org` falls back to `*.example.org`.
       const id = data.servers[name] ?? data.servers[name.replace(/^[^.]+/, '*')]
       const certificate =
         id === defaultCertificateId
@@ -49,6 +51,7 @@ export function inspectState(
   }
 }
 
+/** Converts a backend to the JSON fields that ingress-nginx prints for it. */
 function describeBackend({
   name,
   service,
@@ -62,6 +65,7 @@ function describeBackend({
   return {
     name,
     service: { metadata: { namespace: service?.namespace, name: service?.name } },
+    // A Service port is a number or a name. An empty port is printed as 0.
     port: /^\d*$/.test(port) ? Number(port) : port,
     endpoints: endpoints.map((endpoint) => ({ address: endpoint.address, port: String(endpoint.port) })),
     sessionAffinityConfig: {
@@ -71,6 +75,7 @@ function describeBackend({
     },
     upstreamHashByConfig: balancing.kind === 'hash' ? { 'upstream-hash-by': balancing.key } : {},
     'load-balance': balancing.kind === 'ewma' ? 'ewma' : undefined,
+    // In ingress-nginx, this marks a canary's backend, which is reached only as an alternative to another backend.
     noServer: canary !== undefined,
     trafficShapingPolicy: canary ?? {},
     alternativeBackends: alternatives,
@@ -79,10 +84,11 @@ function describeBackend({
 
 /**
  * Renders each host as a commented-out server block between the two markers that the plugin's `conf --host` searches
- * for. With dynamic routing, most hosts have no real server block.
+ * for. nginx.conf itself may lack these blocks, because by default Lua routes most hosts from shared memory.
  */
 function serverSections(model: Model): string {
-  const render = renderModelOf(model, defaultConfigPaths, undefined, false)
+  // Do not hoist (move shared directives up to `http`), so that each location shows all its directives.
+  const render = renderModelOf(model, defaultConfigPaths, /* previous */ undefined, /* hoists */ false)
   const sections = model.servers.map((server) => {
     const text = printConfig([renderServer(server, render).server]).replaceAll(/^(?=.)/gm, '# ')
     return `\n## start server ${server.host}\n${text}## end server ${server.host}\n`

@@ -53,7 +53,7 @@ export function backtrackingSteps(source: string): (length: number) => number {
   const matchCount = choice(options).matchCount(endOfPattern)
   const isAnchored = tokens[0] === '^' && options.length === 1
   // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
-  // position, which costs a second. The last factor accounts for the size of the pattern.
+  // position, which costs another. The last factor makes the bound grow with the size of the pattern.
   return (length) => matchCount(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
 }
 
@@ -71,6 +71,7 @@ function parseAlternatives(tokens: IterableIterator<string>): Part[] {
     else if (counts !== undefined) items.push(repeat(items.pop() ?? empty, counts))
     else if (text.startsWith('(')) {
       const group = choice(parseAlternatives(tokens))
+      // The openers of lookarounds are `(?=`, `(?!`, `(?<=` and `(?<!`.
       const isLookAround = /[=!]$/.test(text)
       items.push(isLookAround ? lookAround(group) : group)
     } else items.push(atom(text))
@@ -89,6 +90,7 @@ function parseQuantifier(text: string): readonly [min: number, max: number] | un
   return [Number(min), max === '' ? Infinity : Number(max)]
 }
 
+/** Analyzes a token that is not a group, a quantifier or `|`: an anchor, a back reference, or a single character. */
 function atom(text: string): Part {
   if (text === '^' || text === '\\b' || text === '\\B') return empty
   // A back reference can match any text, of any length up to that of the subject.
@@ -149,14 +151,14 @@ function sequence(items: readonly Part[]): Part {
 
 function choice(options: readonly Part[]): Part {
   return {
-    first: options.reduce((all, { first }) => all | first, 0n),
+    first: options.reduce((branches, { first }) => branches | first, 0n),
     mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
     matchCount: (follow) => {
-      const all = options.map((option) => ({ start: startOf(option, follow), matchCount: option.matchCount(follow) }))
+      const branches = options.map((option) => ({ start: startOf(option, follow), matchCount: option.matchCount(follow) }))
       // The engine may have to try all alternatives that can start with the same character, so their counts add up. The
       // largest such sum is the bound.
-      const overlapping = all.map(({ start }) => all.filter((other) => (other.start & start) !== 0n))
-      return (length) => Math.max(1, ...groupTotals(overlapping, all, length))
+      const overlapping = branches.map(({ start }) => branches.filter((other) => (other.start & start) !== 0n))
+      return (length) => Math.max(1, ...groupTotals(overlapping, branches, length))
     },
   }
 }
@@ -164,10 +166,10 @@ function choice(options: readonly Part[]): Part {
 /** Returns, for each group of alternatives, the sum of their match counts for a subject of this length. */
 function groupTotals(
   groups: readonly (readonly { matchCount: MatchCount }[])[],
-  all: readonly { matchCount: MatchCount }[],
+  branches: readonly { matchCount: MatchCount }[],
   length: number,
 ): number[] {
-  const values = new Map(all.map((option) => [option, option.matchCount(length)]))
+  const values = new Map(branches.map((option) => [option, option.matchCount(length)]))
   return groups.map((group) => group.reduce((sum, option) => sum + (values.get(option) ?? 1), 0))
 }
 
@@ -187,6 +189,7 @@ function repeat(body: Part, [min, max]: readonly [number, number]): Part {
       // The number of repetitions is ambiguous if the next character could either repeat the body or continue after it.
       const hasChoice = min < max && (body.mayBeEmpty || (body.first & follow) !== 0n)
       return (length) => {
+        // Beyond the required `min`, each repetition must consume a character, so `length` limits their number.
         const rounds = Math.min(max, Math.max(min, length))
         // A repeated body that may be empty, as in `(a?)*`, counts as at least two ways: it consumes text, or it does
         // not.

@@ -6,7 +6,8 @@ local backends = require("kubewire.backends")
 
 local _M = {}
 
--- Returns true for the canary, false for the main backend, or nil to let the next rule decide.
+-- Applies `canary-by-header`. `policy` holds the `canary-*` annotations of the canary Ingress. Returns true for the
+-- canary, false for the main backend, or nil to let the next rule decide.
 local function header_decides(policy)
   if not policy.header or policy.header == "" then
     return nil
@@ -22,6 +23,7 @@ local function header_decides(policy)
     return nil
   end
   if policy.headerPattern and policy.headerPattern ~= "" then
+    -- The option "o" caches the compiled pattern.
     local from, _, err = ngx.re.find(value, policy.headerPattern, "o")
     if err then
       ngx.log(ngx.ERR, "canary header pattern of a backend does not compile: ", err)
@@ -41,7 +43,7 @@ local function header_decides(policy)
   return nil
 end
 
--- Returns the same values as `header_decides`.
+-- Applies `canary-by-cookie`. Returns true, false or nil, with the same meanings as in `header_decides`.
 local function cookie_decides(policy)
   if not policy.cookie or policy.cookie == "" then
     return nil
@@ -56,7 +58,9 @@ local function cookie_decides(policy)
   return nil
 end
 
+-- `alternative` is the canary's backend. `main` is nil if the main backend has no endpoints.
 local function goes_to_canary(main, alternative)
+  -- A client stays with the backend that its session affinity cookie names.
   if main and affinity.names(main) then
     return false
   end
@@ -77,14 +81,16 @@ local function goes_to_canary(main, alternative)
   return math.random(policy.weightTotal or 100) <= (policy.weight or 0)
 end
 
--- Returns the backend for this request, or nil if the main backend is chosen and has no endpoints.
+-- Returns the backend for this request, or nil if the main backend is chosen and has no endpoints. `version` is the
+-- current version of the backends in shared memory, which tells whether the worker's cached copies are up to date.
 function _M.choose(version)
   local main, canary_name = backends.of_request(version)
   if not canary_name then
     return main
   end
   local alternative = backends.get(canary_name, version)
-  -- A name that several Services share is `ambiguous`, and has no endpoints itself.
+  -- `alternative` is nil if the canary has no endpoints. It is a placeholder marked `ambiguous` if several Services
+  -- give the same backend name, such as `shop/eu-api` and `shop-eu/api`.
   local is_usable = alternative and not alternative.ambiguous
   if not (is_usable and goes_to_canary(main, alternative)) then
     return main

@@ -4,6 +4,7 @@
 local ocsp = require("ngx.ocsp")
 local ssl = require("ngx.ssl")
 
+-- Shared by all workers. Maps a certificate's ID to its response, or to "" while a fetch is running or has just failed.
 local responses = ngx.shared.ocsp_response_cache
 
 local keep_seconds = 3 * 24 * 60 * 60
@@ -38,6 +39,7 @@ local function post(url, body)
     return nil, "the responder answers " .. (status or "nothing")
   end
   local length
+  -- Read at most 100 header lines, looking for Content-Length.
   for _ = 1, 100 do
     local line = socket:receive()
     if not line or line == "" then
@@ -57,6 +59,8 @@ local function post(url, body)
   return text, receive_err
 end
 
+-- Fetches, validates and caches the response for a certificate. It runs as a timer, whose first argument (`premature`)
+-- is unused. The numbers passed to `ocsp` are buffer sizes in bytes, for the URL, the request and the error message.
 local function fetch(_, id, pem)
   local chain = ssl.cert_pem_to_der(pem)
   local url = chain and ocsp.get_ocsp_responder_from_der_chain(chain, 1024)
@@ -80,7 +84,8 @@ local function fetch(_, id, pem)
   responses:set(id, response, keep_seconds)
 end
 
--- Staples the cached response to this handshake, or starts fetching it for later ones.
+-- Staples the cached response to this handshake, or starts fetching it for later ones. `id` identifies the certificate,
+-- and `pem` has its chain. Nothing is fetched if `pem` is nil.
 function _M.staple(id, pem)
   local response = responses:get(id)
   if response then

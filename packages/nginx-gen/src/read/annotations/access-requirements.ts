@@ -33,7 +33,10 @@ export interface AccessRequirements {
   readonly satisfiesAny: boolean
 }
 
-/** Returns the access requirements of a rule, given its path and its parsed annotations by family (`features`). */
+/**
+ * Returns the access requirements of the rule for `path`. `features` has the parsed annotations of its Ingress, grouped
+ * into families of related annotations, such as `basicAuth`. `settings` is the parsed main ConfigMap.
+ */
 export function readAccessRequirements(
   features: FeatureValues,
   path: string,
@@ -78,7 +81,10 @@ export function rangesToken(list: RangeList, ranges: readonly string[]): string 
 
 const hashRanges = oncePerObject((ranges: readonly string[]) => hashText(ranges.join()).slice(0, 16))
 
-/** Returns the token with which an nginx worker reports that it applied an `auth-tls-match-cn` pattern. */
+/**
+ * Returns the token with which an nginx worker reports that it checked the subject of a client certificate against the
+ * pattern of the annotation `auth-tls-match-cn`.
+ */
 export function subjectToken(pattern: string): string {
   return `subject:${hashText(pattern).slice(0, 16)}`
 }
@@ -91,8 +97,8 @@ export function checkAddress(
   { allowed, denied, blocked }: Pick<AccessRequirements, RangeList>,
   address: string,
 ): 'allowed' | 'denied' | 'unlisted' {
-  // nginx treats an IPv4-mapped address as IPv4 only if it has an IPv4 rule, such as the `deny all` after an allow
-  // list.
+  // nginx matches an IPv4-mapped address (`::ffff:10.0.0.1`) as IPv4 only if there is an IPv4 rule, and otherwise as
+  // IPv6. Any allow list provides such a rule, because it is followed by `deny all`.
   const hasIpv4Rule = allowed.length > 0 || hasIpv4(blocked) || hasIpv4(denied)
   const parsed = parseIp(unmapped(address))
   const isIpv4Mapped = parsed?.family === 4 && address.includes(':')
@@ -112,6 +118,7 @@ export function unmapped(address: string): string {
 
 const hasIpv4 = oncePerObject((ranges: readonly string[]) => ranges.some((range) => !range.includes(':')))
 
+/** Reports whether one of the ranges contains `ip`. */
 function isListed(ranges: readonly string[], ip: Ip | undefined): boolean {
   if (ip === undefined || ranges.length === 0) return false
   const bySize = indexRanges(ranges)

@@ -13,9 +13,12 @@ import type { ProxyTls } from '../model/server.ts'
 import { foreignObject, missingObject } from './reference-errors.ts'
 import { withKnownVariables } from './variables.ts'
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// The fields of the definitions below (read/model/annotation.ts describes the rest):
+// - `invalid`: the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or `deny` its paths with 503.
+// - `access`: whether the command `kubewire diff` can simulate how a change affects who is admitted.
+// - `protective`: the annotation restricts access, so a malformed value must not be ignored.
+// - `risk`: the Ingress is rejected if this is above the ConfigMap's `annotations-risk-level`.
+// - `fallback`: a description of the default. `tier`: a ranking from 1 (common) to 3 (rare), with no effect.
 const common = { group: 'proxy', scope: 'ingress', invalid: 'ignore' } as const
 
 const proxySslSecret = defineAnnotation({
@@ -100,7 +103,10 @@ const proxySslVerifyDepth = defineAnnotation({
   tier: 3,
 })
 
-/** The annotation family for TLS to the backend. Its value is `undefined` without a usable `proxy-ssl-secret`. */
+/**
+ * The family (group of related annotations) for TLS to the backend. `resolve` combines the annotations into one value,
+ * which is `undefined` without a usable `proxy-ssl-secret`. `render` turns that value into a location's directives.
+ */
 export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
   name: 'proxy-tls',
   annotations: [
@@ -137,12 +143,14 @@ export const proxyTls: BuiltInFamily<ProxyTls | undefined> = {
       ciphers: read(proxySslCiphers) ?? 'DEFAULT',
       protocols: (read(proxySslProtocols) ?? 'TLSv1.2').split(' ').sort().join(' '),
       verify: read(proxySslVerify) === 'on',
+      // A missing, zero or negative depth becomes 1.
       verifyDepth: Math.max(read(proxySslVerifyDepth) || 1, 1),
       name: withKnownVariables(proxySslName, read(proxySslName), context),
       serverName: read(proxySslServerName) === 'on',
     }
   },
   render: (value, { filePath, setHeader }) => {
+    // `setHeader` is the directive with which the location sets request headers, so it reveals the backend's protocol.
     const isGrpc = setHeader === 'grpc_set_header'
     return value === undefined
       ? []

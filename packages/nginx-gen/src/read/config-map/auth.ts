@@ -6,6 +6,7 @@ import { flag, headerList, hostOfUrl, textOf, urlWithVariables, variables } from
 import { harmless, notSimulated, type SettingTable, simulated } from './define.ts'
 import { anyLines, anyText, plain, protective } from './values.ts'
 
+/** The parsed value of each key. */
 export interface AuthSettings {
   readonly 'global-auth-url': string
   readonly 'global-auth-method': string
@@ -21,9 +22,9 @@ export interface AuthSettings {
 
 /**
  * The definition of each key: `plain(parser, default, description)`, wrapped in these markers:
- * - `harmless`: the key cannot affect who is admitted.
- * - `simulated`: it can, and `kubewire diff` shows the effect.
- * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `harmless`: changing the key cannot affect which requests are allowed.
+ * - `simulated`: it can affect that, and the command `kubewire diff` shows the effect by simulating requests.
+ * - `notSimulated`: it can affect that, but `kubewire diff` cannot show the effect.
  * - `protective`: it restricts access, so an invalid value does not fall back to the default.
  */
 export const authSettings: SettingTable<AuthSettings> = {

@@ -1,10 +1,11 @@
-// The command-line flags of ingress-ts as a table, which the flag parser, `--help` and the manual read. It has every
-// flag of ingress-nginx 1.15.1 with the same default, followed by Kubewire's own flags, which are all optional.
+// The command-line flags of ingress-ts, Kubewire's replacement for the ingress-nginx controller. The flag parser,
+// `--help` and the manual read this table. It has every flag of ingress-nginx 1.15.1 with the same default, followed by
+// Kubewire's own flags, which are all optional.
 
 import { budgets } from './budgets.ts'
 import { defaultGatewayController } from './gateway-options.ts'
 
-/** The type, default and help text of every flag of ingress-ts, by name. */
+/** The type, default and help text of every flag, by name. The default of a `duration` is in milliseconds. */
 export const ingressFlags: IngressFlagTable = {
   'apiserver-host': {
     kind: 'string',
@@ -259,6 +260,7 @@ export const ingressFlags: IngressFlagTable = {
     default: defaultGatewayController,
     help: 'spec.controllerName of the GatewayClasses that this controller handles.',
   },
+  // A shared Gateway has no Service of its own. It uses the controller's address, on which Ingresses are served too.
   'shared-gateways': {
     kind: 'list',
     default: [],

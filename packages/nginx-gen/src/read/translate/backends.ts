@@ -1,5 +1,5 @@
-// Builds the backends (Service ports with their endpoints) that Ingresses refer to. Used by the translation, and to
-// refresh endpoints. A draft is a backend that is still being built.
+// Builds the backends (Service ports with their endpoints) that Ingresses refer to, and refreshes their endpoints. A
+// draft is a backend that is still being built. A user of a backend is an Ingress that refers to it.
 //
 // Several Ingresses can use one backend, but only one of them supplies its settings: the load balancing, and whether it
 // is reachable only as a canary. That Ingress is the first of these that exists:
@@ -31,7 +31,8 @@ import { defaultBackendField, portText } from './rule-parts.ts'
 
 /**
  * Returns the backends by name: first `globalDefault`, for requests that match no rule, then all that `ingresses`
- * (sorted by age) refer to.
+ * (oldest first) refer to, then the external auth services that use `auth-keepalive`. `slicesOf` looks up the
+ * EndpointSlices of a Service.
  */
 export function collectBackends(
   ingresses: readonly ParsedIngress[],
@@ -58,7 +59,8 @@ export function collectBackends(
         draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
         drafts.set(name, draft)
       }
-      // The first canary that uses the backend supplies its canary rules, unless it is another Ingress's default.
+      // The first canary that uses the backend supplies its canary rules (header, cookie and weight), unless another
+      // Ingress defines the backend through `spec.defaultBackend`.
       const isDefaultOfOther = defaultBackendUser !== undefined && defaultBackendUser !== parsed
       if (parsed.isCanary && !isDefaultOfOther) draft.canary ??= featureOf(parsed.features, canary)
     }
@@ -162,7 +164,10 @@ function newDraft(
   }
 }
 
-/** Returns the cluster IP as the only endpoint, for `service-upstream`, or `undefined` if the Service has none. */
+/**
+ * Returns the cluster IP as the only endpoint, for the annotation `service-upstream`. Returns `undefined` if the
+ * Service has no cluster IP, or if `port` is a name that it does not define.
+ */
 function clusterEndpoint(service: Service, port: string): readonly BackendEndpoint[] | undefined {
   const address = service.spec?.clusterIP
   if (address === undefined || address === '' || address === 'None') return undefined
@@ -200,7 +205,8 @@ export function externalTargets(
   const service = backend.service && snapshot.services.get(backend.service.name, backend.service.namespace)
   if (service?.spec?.type !== 'ExternalName' || options.disableExternalName) return []
   if (backend.endpoints.length > 0) return backend.endpoints
-  // A default backend uses the first port.
+  // Gateway API backends have `servicePort`, and those of Ingress rules have `port`. A default backend has neither,
+  // and uses the Service's first port.
   const port = backend.servicePort ?? externalPort(service, backend.port) ?? service.spec.ports?.[0]
   return port === undefined ? [] : externalTarget(service, port)
 }

@@ -1,6 +1,6 @@
 // Extracts the hosts, backend references and locations from the rules of one Ingress, without looking at other objects.
-// read-ingress.ts stores the result with the Ingress, because nearly all of thousands of Ingresses are unchanged
-// between translations.
+// It is one step of translating Ingresses into the model: the servers and backends from which nginx.conf is rendered.
+// read-ingress.ts caches the result for each Ingress, because most Ingresses do not change between two translations.
 
 import type { Ingress, IngressBackend, IngressPath, ObjectRef } from '@kubewire/kube-model'
 import { qualifiedBackendName } from '../model/backend.ts'
@@ -10,7 +10,7 @@ import { catchAllHost } from '../model/server.ts'
 /** The field that names the backend for requests that match no rule of the Ingress. */
 export const defaultBackendField = 'spec.defaultBackend'
 
-/** A reference from an Ingress to a backend. `path` is the field that contains it. */
+/** A reference from an Ingress to a backend. `path` is its field path, such as `spec.defaultBackend`. */
 export interface IngressBackendReference {
   readonly backend: IngressBackend
   readonly path: string
@@ -18,7 +18,7 @@ export interface IngressBackendReference {
   readonly name: string | undefined
 }
 
-/** A location under construction. It must be replaced rather than mutated, because later translations reuse it. */
+/** An nginx location under construction. Replace it rather than mutate it, because later translations reuse it. */
 export interface LocationDraft {
   readonly path: string
   readonly pathType: 'Exact' | 'Prefix'
@@ -65,7 +65,8 @@ export function ruleParts({ spec }: Ingress, source: LocationSource): RuleParts 
   const seen = new Set<string>()
   let lastBackend: NamedBackend | undefined
   const addReference = (backend: IngressBackend, name: string | undefined, path: string): void => {
-    // Two Services can give the same backend name, so the Service's own name is needed to tell them apart.
+    // Two Services can give the same backend name, so the Service's own name is needed to tell them apart. For example,
+    // `api` with port `v1-http` and `api-v1` with port `http` both give `NAMESPACE-api-v1-http`.
     const identity = `${name} ${backend.service?.name}`
     if (name !== undefined && seen.has(identity)) return
     seen.add(identity)
