@@ -1,6 +1,7 @@
-// The extension API behind `--extension`, which replaces the custom template of ingress-nginx. An extension can add
-// annotation families (groups of related annotations) and transform the final configuration tree. Its module exports a
-// function that receives `ExtensionKit`, so that it needs no imports.
+// The API for extensions: user-supplied modules that the controller loads with its `--extension` flag. They take the
+// place of ingress-nginx's custom template. An extension can add annotation families (groups of related annotations)
+// and transform the syntax tree of nginx.conf. Its default export is a function that receives an `ExtensionKit`, so
+// that the module needs no imports, and returns an `Extension`.
 
 import {
   block,
@@ -38,7 +39,7 @@ import type { Model } from './model/model.ts'
 export interface Extension {
   /** Further annotation families. They use the controller's annotation prefix, and run after the built-in ones. */
   readonly families?: readonly Family<unknown>[]
-  /** Transforms the whole configuration tree before it is printed. It must be a pure function. */
+  /** Transforms nginx.conf before it is printed. `tree` was generated from `model`. It must be a pure function. */
   readonly transform?: (tree: ConfigTree, model: Model) => ConfigTree
 }
 
@@ -46,19 +47,27 @@ export interface Extension {
 export interface ExtensionKit {
   readonly defineAnnotation: typeof defineAnnotation
   readonly defineFamily: typeof defineFamily
+  /** Returns the value that a family has resolved from the annotations of a location or Ingress. */
   readonly featureOf: typeof featureOf
+  /** Places directives in a section of the location. `inServer` and `inHttp` place them in the enclosing blocks. */
   readonly at: typeof at
   readonly inServer: typeof inServer
   readonly inHttp: typeof inHttp
+  /** Sets a header of the request to the backend. */
   readonly requestHeader: typeof requestHeader
   readonly block: typeof block
   readonly comment: typeof comment
   readonly directive: typeof directive
+  /** Creates an argument in which nginx variables expand. */
   readonly interpolated: typeof interpolated
+  /** Joins several parts into one argument. */
   readonly list: typeof list
+  /** Creates an argument that nginx reads as exactly the given text. Use it for user input. */
   readonly literal: typeof literal
+  /** Creates configuration text that is printed without escaping. */
   readonly raw: typeof raw
   readonly regex: typeof regex
+  /** Creates an argument from a trusted constant, such as a keyword. */
   readonly word: typeof word
   /** Parsers for the `value` of an annotation definition. */
   readonly values: {
@@ -129,6 +138,7 @@ export function createExtension(defaultExport: unknown): Extension {
   }
   if (!Array.isArray(addedFamilies)) throw new Error('expected a list of families')
   if (transform !== undefined && typeof transform !== 'function') throw new Error('expected a function as transform')
+  // Starts with the names of the built-in families and their annotations.
   const taken = new Set(families.flatMap(namesOf))
   for (const family of addedFamilies as readonly Family<unknown>[]) {
     if (typeof family?.name !== 'string' || !Array.isArray(family.annotations) || typeof family.resolve !== 'function')

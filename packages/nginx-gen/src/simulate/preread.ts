@@ -1,5 +1,8 @@
-// Simulates SSL passthrough for run.ts: a stream server in front of the HTTP servers, which routes connections by the
-// SNI name of the TLS handshake.
+// Predicts from a parsed nginx.conf what SSL passthrough does with a request, without running nginx. With passthrough,
+// a stream server in front of the HTTP servers "prereads" the SNI name of the TLS handshake, and routes by it:
+//
+//   map $ssl_preread_server_name $target { db.example 10.0.0.7:443; default 127.0.0.1:442; }
+//   server { listen 443; ssl_preread on; proxy_pass $target; }
 // Source: ngx_stream_ssl_preread_module, ngx_stream_map_module.
 
 import { compilePattern } from '../language/values/pattern.ts'
@@ -9,26 +12,26 @@ import { childrenNamed, type SourceNode } from './source-tree.ts'
 
 /**
  * Where the stream server sends a connection: to a local HTTPS port (`terminated`), or directly to a backend
- * (`passed`).
+ * (`passed`). `node` is the map entry that decided it.
  */
 export type Preread =
   | { readonly kind: 'terminated'; readonly node: SourceNode; readonly port: number }
   | { readonly kind: 'passed'; readonly node: SourceNode; readonly target: string }
 
 /**
- * Follows an HTTPS request through the stream server on its port. Returns `undefined` if no such server routes by SNI
- * name.
+ * Follows an HTTPS request through the stream server on its port. Returns `undefined` for plain HTTP, if no such
+ * server routes by SNI name, or if `entryFor` finds no map entry.
  */
 export function followPreread(nodes: readonly SourceNode[], request: FullRequest): Preread | undefined {
   if (request.scheme !== 'https') return undefined
   const stream = childrenNamed(nodes, 'stream').flatMap(({ children }) => children)
-  const targetOf = (isWanted: (listen: SourceNode) => boolean): string | undefined => {
+  const proxyPassOf = (isWanted: (listen: SourceNode) => boolean): string | undefined => {
     const server = childrenNamed(stream, 'server').find(({ children }) =>
       childrenNamed(children, 'listen').some(isWanted),
     )
     return server && childrenNamed(server.children, 'proxy_pass')[0]?.args[0]
   }
-  const variable = targetOf((listen) => listenPort(listen) === request.port)
+  const variable = proxyPassOf((listen) => listenPort(listen) === request.port)
   const map = childrenNamed(stream, 'map').find(
     ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === variable,
   )
@@ -38,14 +41,18 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
   const port = /^127\.0\.0\.1:(\d+)$/.exec(mapTarget)?.[1]
   if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
   // The map may name another stream server, which then forwards to the backend.
-  const finalTarget = targetOf(({ args }) => args[0] === mapTarget) ?? mapTarget
+  const finalTarget = proxyPassOf(({ args }) => args[0] === mapTarget) ?? mapTarget
+  // A variable gets its value only at run time, so the target is then described in words.
   return { kind: 'passed', node, target: finalTarget.startsWith('$') ? 'the backend' : finalTarget }
 }
 
 /**
  * Returns the request as the HTTP server behind the stream server sees it. The client's address is kept if the HTTP
- * server reads it from the PROXY protocol, or from a header that the request has. Otherwise the server sees the stream
- * server's address, 127.0.0.1.
+ * server reads it from the PROXY protocol, or if the request has the `real_ip_header`. Otherwise the server sees the
+ * stream server's address, 127.0.0.1.
+ *
+ * @param http - the directives of the `http` block
+ * @param port - the local HTTPS port to which the stream server sent the connection
  */
 export function afterPreread(http: readonly SourceNode[], request: FullRequest, port: number): FullRequest {
   const header = childrenNamed(http, 'real_ip_header')[0]?.args[0]?.toLowerCase() ?? ''

@@ -1,5 +1,6 @@
-// Lenient accessors for parsed YAML of unknown shape. The other files of this directory use them to extract information
-// from malformed objects.
+// Helpers for inspecting manifests that could not be read as valid Kubernetes objects. Most are lenient accessors for
+// parsed YAML of unknown shape. They recover, for example, the hosts and paths of a malformed Ingress, so that the
+// requests that it was meant to protect can be denied.
 
 /** Reports whether a value is a YAML mapping: an object that is not an array. */
 export function isMapping(value: unknown): value is { readonly [key: string]: unknown } {
@@ -11,7 +12,7 @@ export function entriesOf(value: unknown): readonly [string, unknown][] {
   return isMapping(value) ? Object.entries(value) : []
 }
 
-/** Returns a field of a mapping, or `undefined` if the field is `null` or the value is not a mapping. */
+/** Returns a field of a mapping, or `undefined` if the field is absent or `null`, or the value is not a mapping. */
 export function fieldOf(value: unknown, key: string): unknown {
   return isMapping(value) ? (value[key] ?? undefined) : undefined
 }
@@ -27,8 +28,8 @@ export function scalarText(value: unknown): string | undefined {
 }
 
 /**
- * Reports whether an Exact or Prefix path has `//`, `%2f` or a dot segment, which nginx's URI normalization removes
- * from requests. An API server rejects such paths.
+ * Reports whether an Exact or Prefix path of an Ingress can never match, because it has `//`, `%2f`, or a `.` or `..`
+ * segment. nginx normalizes these away before it matches a request. The Kubernetes API server rejects such paths.
  */
 export function matchesNoRequest(path: string, pathType: unknown): boolean {
   return (pathType === 'Exact' || pathType === 'Prefix') && /\/\/|\/\.\.?(?:\/|$)|%2f/i.test(path)

@@ -2,9 +2,8 @@
 // now. sync/pending-access.ts uses the result to decide which matches to deny while a reload fails. "Running" is the
 // configuration that nginx has loaded, and "wanted" the one that the next reload would load.
 //
-// A rule's *targets* are its backends, each with its filters. A route gets the checks of Ingress annotations, such as
-// `auth-url`, through its ExtensionRef filters and through `policy`, the ConfigMap in its Gateway's
-// `parametersRef`. `features` holds their parsed values. `clientValidation` is the Gateway's client certificate check.
+// A rule's *targets* are its backends, each with its filters. A route can use Ingress annotations, such as `auth-url`,
+// through its ExtensionRef filters or through its Gateway's policy. *Features* are the parsed values of annotations.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { ResolvedMatch, ResolvedRoute, ResolvedRule, RuleTarget } from '@kubewire/kube-model/gateway'
@@ -20,14 +19,17 @@ import {
 import { type AccessChange, compareAccess, isGain, openAccess, type PathAccess } from './path-access.ts'
 import { type HasAnnotation, readAccess, type SettingsPair, withoutInheritedChanges } from './read-access.ts'
 
-/** A route as it is attached to one Gateway listener for one hostname. */
+/**
+ * A route as it is attached to one Gateway listener for one hostname. `policy` comes from the ConfigMap in the
+ * Gateway's `parametersRef`, and `clientValidation` is the Gateway's client certificate check.
+ */
 export interface RouteAttachment extends Pick<GatewayPort, 'policy' | 'clientValidation'> {
   readonly route: ResolvedRoute
   /** The parsed values of the route's ExtensionRef filters. */
   readonly features: GatewayModel['features']
-  /** The listener's port in the routing table: `http`, `https`, or the local port of a Gateway with its own address. */
+  /** The listener's port: `http`, `https`, or the local port number if the Gateway has its own address. */
   readonly socket: string
-  /** The key of the routing table entry that contains the route (see `rulesKey`). */
+  /** The key under which the route is stored in the routing table, from which nginx's Lua code routes requests. */
   readonly entryKey: string
 }
 
@@ -41,6 +43,8 @@ export interface MatchChange {
 /**
  * Compares the route that nginx serves now (`running`) with the one that it should serve (`wanted`), and returns the
  * matches whose checks differ. A match that `running` does not cover is treated as having had no checks.
+ *
+ * @param settings - the running and the wanted settings of the controller's main ConfigMap
  */
 export function routeChanges(
   running: RouteAttachment | undefined,
@@ -82,7 +86,8 @@ function targetChanges(
 }
 
 /**
- * Finds the rule that has the same match, or else the one with the longest path that covers all requests of `wanted`.
+ * Finds the rule whose checks count as those that the requests of `wanted` had so far. That is the rule with an
+ * identical match, or else the one with the longest path that covers `wanted.path` and has no other condition.
  */
 function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | undefined {
   const all = rules.flatMap((rule) => rule.matches.map((match) => ({ rule, match })))
@@ -126,7 +131,8 @@ function targetAccess(
   const served = serveTarget({ features, policy, settings }, route.ref.namespace, rule, target)
   const access = readAccess(served.features, match.path, settings)
   const { externalAuth: authFilter, extensions } = target.filters
-  // An ExtensionRef filter that cannot be read may have been an access check, so count it as one.
+  // The ExtensionRef filters of a failed target may have been meant as an access check. The placeholder `'unusable'`
+  // makes them count as one: `external`, the check by an external authentication service.
   const isUnusable = served.target.failure !== undefined && extensions.length > 0
   const external = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
   const checks = {
@@ -134,12 +140,13 @@ function targetAccess(
     external: external ?? (isUnusable ? 'unusable' : access.checks.external),
     certificate: clientValidation?.isOptional === false ? clientValidation : undefined,
   }
+  // `exemptsHttp` would mean that plain HTTP is served without the client certificate.
   return { ...access, checks, exemptsHttp: false }
 }
 
 /**
- * Creates a `HasAnnotation` test over the target's ExtensionRef filters and its Gateway's policy. An ExternalAuth
- * filter counts as `auth-url`.
+ * Returns a function that reports whether the target's ExtensionRef filters or its Gateway's policy set any of the
+ * given annotations. An ExternalAuth filter counts as `auth-url`.
  */
 function annotationsOfTarget({ route, features, policy }: RouteAttachment, target: RuleTarget): HasAnnotation {
   const { extensions, externalAuth: filter } = target.filters

@@ -1,11 +1,11 @@
 // The tables that the ingress controller's pipeline fills as it turns Kubernetes objects into nginx's configuration.
 // Later stages (steps) of the pipeline read them, and so does the synchronizer, which pushes the results to nginx.
 //
-// A table is a map from a string to one or more values (../graph/graph.ts). A *journaled* table also remembers each
-// key's value as it was last *committed*, that is, pushed to nginx or reported. Its pending changes are thus known.
+// A table maps a string to one or more values (../graph/graph.ts). A *journaled* table also remembers the value of each
+// key that was last pushed to nginx or reported ("committed"), so that it can list the changes since then.
 //
-// The *routing table* is not such a table. It is data in nginx's shared memory, from which Lua serves the hosts that
-// have no server block. To *translate* an Ingress is to convert it into servers and backends.
+// The *routing table* is something else: data in nginx's shared memory, from which Lua serves the hosts that have no
+// server block. To *translate* an Ingress is to convert it into servers and backends.
 
 import { deepEqual, type Ingress, type Problem, printProblem } from '@kubewire/kube-model'
 import type { TakenListener } from '@kubewire/kube-model/internal/gateway'
@@ -28,8 +28,8 @@ import type { Graph, PipelineTable } from '../graph/graph.ts'
 import type { IngressVersion } from '../quarantine/quarantine.ts'
 
 /**
- * The definition of a backend by one group of Ingresses or one route. The `backends` stage picks one for each backend
- * name.
+ * A backend (a Service port and its load-balancing settings) as one route, or one set of Ingresses that are translated
+ * together, defines it. If several define the same backend, the `backends` stage picks one definition.
  */
 export interface BackendDefinition {
   readonly backend: Backend
@@ -65,7 +65,7 @@ export interface ChosenIngress {
   readonly parsed: ParsedIngress
 }
 
-/** The shared tables. */
+/** The tables that all stages share. A table's comment says "as keys" if the keys are the data. */
 export class Outputs {
   // What nginx receives
 
@@ -76,11 +76,11 @@ export class Outputs {
   readonly data: { readonly [K in keyof DynamicData]: PipelineTable<string> }
   /** The bytes that each kind of data takes in its shared dictionary. */
   readonly bytes: Record<keyof DynamicData, number> = { backends: 0, servers: 0, certificates: 0, routes: 0 }
-  /** The settings classes in use, by name. Each is a named location that all paths with equal settings share. */
+  /** The *settings classes* in use, by name. Each is an nginx named location, shared by paths with equal settings. */
   readonly classes: PipelineTable<SettingsClass>
   /** The files that nginx reads from disk, such as CA bundles, by file name. */
   readonly files: PipelineTable<NamedFile>
-  /** The regexes in paths and matches, as keys. nginx must compile them before they are pushed. */
+  /** The regexes in paths and route matches, as keys. They are pushed only once nginx has shown that they compile. */
   readonly patterns: PipelineTable<PatternUse>
   /**
    * The host names of the routing table that a `server_name` must list, because a wildcard or regex server block would
@@ -124,7 +124,7 @@ export class Outputs {
 
   /** The Ingress that serves each host name. */
   readonly hosts: PipelineTable<IngressHost>
-  /** The claims of routes and listeners on the address that Gateways share with Ingresses, by object. */
+  /** The claims of Gateway API routes and listeners that are served on the same address as the Ingresses, by object. */
   readonly gatewayClaimants: PipelineTable<Claimant>
   /** The host names that each object may not use, by a reference such as `Ingress shop/web`. */
   readonly rejectedClaims: PipelineTable<readonly RejectedClaim[]>
@@ -192,7 +192,7 @@ export class Outputs {
     for (const problem of problems) this.diagnostics.put(printProblem(problem), problem)
   }
 
-  /** Adds host names of the Lua routing table to `tableNames`, but only those for which `needsListing` is true. */
+  /** Adds to `tableNames` those of `names` that a `server_name` must list, as `needsListing` decides. */
   putTableNames(names: readonly TableName[], needsListing: (name: TableName) => boolean): void {
     for (const one of names) if (needsListing(one)) this.tableNames.put(JSON.stringify(one), one)
   }
@@ -204,8 +204,9 @@ export class Outputs {
     for (const one of classes) this.classes.put(one.name, one)
   }
 
-  /** Adds the certificates and files of a model to their tables. */
+  /** Adds the certificates and files of a translation's result to their tables. */
   putResources(model: Model): void {
+    // Only the certificate data is needed here, so the backends are omitted.
     const { servers, certificates } = dynamicData({ ...model, backends: [] })
     for (const [host, id] of Object.entries(servers)) this.data.servers.put(host, id)
     for (const [id, pem] of Object.entries(certificates)) this.data.certificates.put(id, pem)

@@ -1,6 +1,8 @@
-// Records and caches the `SessionRules` lookups that decide whether an open session, such as a WebSocket, is still
-// allowed. After a configuration change, worker-answers.ts re-authorizes only the sessions whose lookups now give a
-// different result.
+// Limits how many open sessions, such as WebSockets, must be re-authorized after a configuration change.
+//
+// Whether a session is allowed depends only on calls to `SessionRules`, a read-only view of the configuration. Each of
+// its methods takes at most one string, the key, as in `serverNamed('shop.example')`. This file caches these lookups
+// and records who made them, so that a session is checked again only if one of its lookups gives a different result.
 
 import { deepEqual } from '@kubewire/kube-model'
 import type { SessionRules } from './session-rules.ts'
@@ -18,10 +20,12 @@ interface CachedLookup<Reader> {
  * of one nginx worker.
  */
 export class RuleReads<Reader> {
+  /** The cached lookups, by method name and key. */
   readonly #reads = new Map<string, CachedLookup<Reader>>()
   readonly #byReader = new Map<Reader, Set<CachedLookup<Reader>>>()
   #rules: SessionRules | undefined
 
+  /** The number of cached lookups. */
   get size(): number {
     return this.#reads.size
   }
@@ -35,6 +39,7 @@ export class RuleReads<Reader> {
     if (rules === this.#rules) return affected
     for (const cached of this.#reads.values()) {
       const value = rules[cached.method](cached.key)
+      // An equal value is replaced too, so that the cache does not retain objects of the old rules.
       if (deepEqual(value, cached.value)) cached.value = value
       else for (const reader of cached.readers) affected.add(reader)
     }
@@ -43,7 +48,7 @@ export class RuleReads<Reader> {
     return affected
   }
 
-  /** Returns the rules of the last `follow`, wrapped so that every lookup is recorded for this reader. */
+  /** Returns the current rules, wrapped so that every lookup is recorded for this reader. Call `follow` first. */
   rulesFor(reader: Reader): SessionRules {
     const readsOfReader = this.#byReader.get(reader) ?? new Set()
     this.#byReader.set(reader, readsOfReader)
@@ -62,6 +67,7 @@ export class RuleReads<Reader> {
     return new Proxy(this.#rules as SessionRules, { get: recordingLookup })
   }
 
+  /** Removes a reader, and the cached lookups that no other reader has made. */
   forget(reader: Reader): void {
     for (const { method, key, readers } of this.#byReader.get(reader) ?? []) {
       readers.delete(reader)

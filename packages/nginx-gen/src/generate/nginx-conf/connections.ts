@@ -1,5 +1,5 @@
 // Computes `worker_connections`, and the `limit_conn` directives that restrict TCP and UDP sessions to a share of those
-// connections. Used for both the HTTP nginx and the separate TCP/UDP nginx.
+// connections. The controller can run two nginx instances, one for HTTP and one for TCP and UDP. Both use this file.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { defaultConnections } from '../../read/config-map/workers.ts'
@@ -13,10 +13,11 @@ import { listenAddresses } from './listeners.ts'
 const fixedConnections = 6
 
 /**
- * Returns the value of `worker_connections`.
+ * Returns the value of `worker_connections`, or 0 if `max-worker-connections` is 0 and the open-file limit
+ * (`options.openFiles`) is unknown.
  *
  * COMPAT: `max-worker-connections: 0` means three quarters of `max-worker-open-files`. That setting defaults to the
- * open-file limit minus 1,024, but at least 1,024 (nginx.go generateTemplate).
+ * open-file limit minus 1,024, but at least 1,024 (ingress-nginx, `generateTemplate` in nginx.go).
  */
 export function connectionsOf({ settings, options }: Model): number {
   const configured = settings['max-worker-connections']
@@ -26,9 +27,9 @@ export function connectionsOf({ settings, options }: Model): number {
 }
 
 /**
- * Returns `worker_connections` for the TCP/UDP nginx. Each listening socket uses one connection, so the number of
- * sockets is added to the configured value. It is added twice, as headroom: when only a sixteenth of the connections is
- * free, nginx closes connections whose request it has not yet read, such as a health check's.
+ * Returns `worker_connections` for the TCP/UDP nginx: the configured value, plus the connections that nginx itself
+ * needs (one for each listening socket, and `fixedConnections`). Those are added twice, as headroom: when only a
+ * sixteenth of the connections is free, nginx closes those whose request it has not yet read, such as a health check's.
  */
 export function streamConnectionsOf(model: Model): number {
   const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
@@ -59,7 +60,6 @@ export function renderSessionZones(): readonly ConfigNode[] {
  * @param isStreamOnly - whether this is the TCP/UDP nginx, which serves no HTTP traffic
  */
 export function renderSessionLimits(isUdp: boolean, model: Model, isStreamOnly: boolean): readonly ConfigNode[] {
-  // The value is still 0 if `max-worker-connections` is 0 and the open-file limit is unknown.
   const connections = connectionsOf(model) || defaultConnections
   // A session uses two connections (client and backend), and `limit_conn` accepts at most 65,535.
   const sessions = Math.min(connections / 2, 65_535)

@@ -1,6 +1,8 @@
-// Renders the directives that call the njs script of ingress-ts. In the TCP/UDP nginx, the script picks the endpoint
-// for each session. In the HTTP nginx, it picks the endpoints of headless Services for SSL passthrough. It reads the
-// files that stream-tables.ts renders.
+// Renders the directives that call the controller's njs (nginx JavaScript) script, which picks the endpoint for a TCP
+// or UDP session. The script reads the endpoints from *table files* (stream-tables.ts), so they are not in nginx.conf.
+//
+// The controller runs two nginx instances. The TCP/UDP nginx uses the script for every session. The HTTP nginx uses it
+// for TLS passthrough to headless Services, which have no cluster IP to connect to.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, directive, literal } from '../../language/syntax/node.ts'
@@ -42,10 +44,14 @@ export function renderScript(
   return [
     directive('js_import', 'streams', 'from', literal(file)),
     directive('js_var', '$stream_tables', literal(tables)),
+    // The directory in which the script records sessions, so that those that a later change denies can be closed. The
+    // empty string disables this.
     directive('js_var', '$stream_sessions', literal(sessions ?? '')),
+    // The table file of a headless Service (see `renderHeadlessPass`). If it is empty, the script goes by the port.
     directive('js_var', '$stream_backend'),
     directive('js_set', '$stream_endpoint', 'streams.target'),
     directive('js_var', '$stream_dns_response'),
+    // An upstream without endpoints, which closes every connection that is passed to it.
     closingUpstream,
     block(
       'server',
@@ -62,7 +68,11 @@ export function renderScript(
   ]
 }
 
-/** Renders a `proxy_pass` to the endpoint that the script picks for the server's port. */
+/**
+ * Renders a `proxy_pass` to the endpoint that the script picks for the server's port.
+ *
+ * @param dnsPort - the UDP port of the script's DNS server; the default is the one in the TCP/UDP nginx
+ */
 export function renderScriptedPass(
   { streamPort, ipv6 }: ControllerOptions,
   dnsPort: number = streamPort,

@@ -1,13 +1,11 @@
-// Builds the routing table's entries for Gateway listeners and their routes, and collects the settings classes (shared
-// named locations) that the routes use. routing.ts renders the whole table at once, and the controller's pipeline uses
-// the helpers to update single entries. gateway-entry.ts defines the format.
+// Builds the entries for Gateway listeners and their routes in the routing table: the JSON values in nginx's shared
+// memory from which Lua routes requests (gateway-entry.ts defines the format). It also collects the *settings classes*
+// that the routes use. Each is a named location in nginx.conf, shared by all routes with equal settings.
 //
-// A *socket* identifies a port in the table's keys: `http` or `https` if the port is shared with Ingresses, or else its
-// local number. Two kinds of listener serve no rules, but still have entries:
+// `renderGatewayTable` renders all entries at once. The controller uses the other exports to update single entries.
 //
-// - An *idle* listener is invalid or a TLS listener. It keeps its hostname, so that no wider listener gets the
-//   requests.
-// - A *closed* listener is an invalid one on the address shared with Ingresses. The hosts of its routes answer 503.
+// A Gateway either has its own ports or shares nginx's HTTP and HTTPS ports with Ingresses. A *socket* identifies a
+// port in the table's keys: `http` or `https` for a shared port, or else the port's local number.
 
 import {
   anyHostname,
@@ -43,13 +41,18 @@ export interface GatewayTable {
   readonly classes: readonly SettingsClass[]
 }
 
-/** Renders the entries of all listeners and their attached routes. */
+/**
+ * Renders the entries of all listeners and their attached routes.
+ *
+ * @param split - divides the settings of a route's backend into a settings class and values for the routing table
+ */
 export function renderGatewayTable(
   gateway: GatewayModel,
   { headers, model: { settings } }: RenderModel,
   split: SplitTarget,
 ): GatewayTable {
   const entries = new Map<string, string>()
+  // The common settings classes are included even if unused, so that adding a typical route needs no reload.
   const classes = new Map(
     commonClasses(gateway, split, settings).map((settingsClass) => [settingsClass.name, settingsClass]),
   )
@@ -80,8 +83,7 @@ function printListener({ hostname, object }: ResolvedListener): string {
 
 /** Adds the entries of listeners that serve no HTTP rules, so that other listeners do not get their requests. */
 function addListenersWithoutRules(entries: Map<string, string>, gateway: GatewayModel): void {
-  // Passthrough hostnames get a listener entry on the HTTPS port too. `ownPorts` is absent if the Gateway shares the
-  // address of the Ingresses.
+  // TLS passthrough hostnames get a listener entry on the HTTPS port. `ownPorts` is absent if that port is shared.
   for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? [])
     for (const { hostname: name } of hosts)
       entries.set(
@@ -101,14 +103,16 @@ type ListenerSource = Pick<GatewayModel, 'resolution' | 'ports'>
 
 /**
  * Returns the listeners that occupy a hostname on an HTTP or HTTPS port but serve no HTTP requests there: invalid
- * listeners and TLS listeners.
+ * listeners (those with a `fault`) and TLS listeners. They keep their hostname, so that a less specific listener does
+ * not get its requests.
  */
 function idleListeners({
   resolution,
   ports,
 }: ListenerSource): readonly { listener: ResolvedListener; socket: string }[] {
-  // Maps the resolver's name for each port to the one in table keys.
+  // Maps each port's name in `resolution`, the validated Gateway API objects, to its name in table keys.
   const socketNames = new Map<string | undefined, string>(ports.map((port) => [port.socket ?? '', socketName(port)]))
+  // The listeners of ListenerSets that wait for their Gateway to be accepted can reserve a hostname too.
   return resolution.gateways.flatMap(withWaitingListeners).flatMap((listener) => {
     // `heldSocket` is the port on which the listener reserves its hostname, even while it is invalid.
     const socket = socketNames.get(listener.heldSocket)
@@ -118,7 +122,8 @@ function idleListeners({
 }
 
 /**
- * Returns the invalid listeners on the address shared with Ingresses, each with the socket that its clients connect to.
+ * Returns the invalid listeners on the ports shared with Ingresses, each with the socket that its clients connect to.
+ * They are called *closed*, because the hosts of their routes answer 503 (see `closedEntries`).
  */
 export function closedListeners({ resolution }: ListenerSource): readonly ResolvedListener[] {
   return resolution.gateways
@@ -144,8 +149,8 @@ export function closedEntries(
 }
 
 /**
- * Returns the keys of the entries in which the route acts as an ACME solver on a listener. These entries contain only
- * solver routes, so no other route can intercept a challenge.
+ * Returns the keys of the entries through which the route answers ACME HTTP-01 challenges on a listener. These entries
+ * contain only such routes, so no other route can intercept a challenge.
  *
  * @param listener - the listener's hostname
  */
@@ -159,10 +164,10 @@ export function challengeKeys(
   return Array.from(hosts, (host) => rulesKey(challengeSocket, listener, host))
 }
 
-/** The parts of a rendered route that are needed to build its entries. */
+/** The fields of a rendered route that are needed to build its entries. */
 export type RouteMatches = Pick<RenderedRoute, 'matches' | 'classes'>
 
-/** The input from which one table entry is serialized. */
+/** The input from which one table entry is serialized. `splitEntry` divides a large entry into several *parts*. */
 export interface EntrySource<R extends RouteMatches> {
   readonly key: string
   readonly routes: readonly R[]
@@ -186,6 +191,7 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
   for (const route of routes) for (const { name } of route.classes) used.add(name)
   const classes = [...used].sort()
   if (routes.length <= maxRoutesInEntry) return [{ key, routes, classes }]
+  // Part 0 is the main entry, which keeps the regex paths. Other paths are hashed to the parts 1 to `partCount`.
   const parts = Array.from({ length: partCount + 1 }, (): R[] => [])
   // Adds each route once to every part in which it has a match.
   for (const route of routes)
@@ -204,6 +210,7 @@ export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches
   const hostname = key.slice(key.lastIndexOf(' ') + 1)
   // Part 0 is the main entry, which tells Lua how many further parts to read.
   const furtherParts = part === 0 ? partCount : undefined
+  // If a GRPCRoute match wins a tie with HTTPRoute matches, a copy that matches only gRPC calls is put before them.
   return printRulesEntry(hostname, withGrpcCallsFirst(matches), classes, furtherParts)
 }
 

@@ -1,5 +1,5 @@
-// Splits a text with nginx variables and capture groups into parts. The parts are stored in the routing table, so the
-// Lua router only has to concatenate them for each request.
+// Parses and fills in templates: texts, such as a redirect target, that contain nginx variables and regex capture
+// groups. The controller parses them in advance, so that nginx's Lua code only joins the parts for each request.
 // Source: nginx ngx_http_script_compile (`$name`, `${name}`, `$1`).
 
 /** A constant text, a reference to a variable, or a reference to a capture group of the route's regex. */
@@ -14,6 +14,7 @@ export function parseTemplate(text: string): readonly TemplatePart[] {
     offset = match.index + match[0].length
     const [, digit, braced, bare] = match
     const name = braced ?? bare ?? ''
+    // `${1}` refers to a capture group, like `$1`.
     if (digit !== undefined || /^[1-9]$/.test(name)) parts.push({ group: Number(digit ?? name) })
     else parts.push({ variable: name })
   }

@@ -1,5 +1,5 @@
-// Quotes and escapes arguments for the printer, so that nginx reads back exactly their text, whatever it contains. This
-// is the only file that escapes nginx syntax, which ensures that user input cannot break out of its argument.
+// Quotes and escapes directive arguments for nginx.conf, so that user input cannot break out of its argument. nginx
+// reads back the same text, except for NUL characters. This is the only file that escapes nginx syntax.
 // Source: nginx 1.22 src/core/ngx_conf_file.c, ngx_conf_read_token (quotes, `\`, `{`, `;`, `#`).
 
 import type { ArgumentPosition } from './argument-position.ts'
@@ -10,14 +10,14 @@ import { type Argument, type Block, block, directive, type TextArgument, word } 
 const dollarVariable = 'literal_dollar'
 
 /**
- * The `geo` block that defines `$literal_dollar`, which the printer substitutes for `$` in `literal` arguments. An
- * `http` block with such arguments must contain it once.
+ * The `geo` block that defines `$literal_dollar`. (`geo` does not expand variables in its values.) The variable escapes
+ * `$` in `literal` arguments, whose text nginx must not interpret. An `http` block that uses it must contain this once.
  */
 export const literalDollar: Block = block('geo', [word(`$${dollarVariable}`)], [directive('default', word('$'))])
 
 /**
- * Returns an argument's text before quoting. A `$` in a `literal` becomes `${literal_dollar}` where nginx would expand
- * variables.
+ * Returns an argument's text before quoting. A `$` in a `literal` becomes `${literal_dollar}` if nginx expands
+ * variables at `position`: this argument of this directive. A `list` is one argument that is joined from several parts.
  */
 export function argumentText(argument: Argument, position: ArgumentPosition): string {
   if (argument.kind === 'list') {
@@ -44,8 +44,9 @@ export function quoteText(text: string): string {
 // A fast path that matches most arguments. It is a subset of `safeBare`.
 const plainWord = /^\$?[A-Za-z0-9_./=:~*-]+$/
 
-// Matches text that needs no quotes: no white space, quote, `;`, brace or backslash, and no leading `#`. `${name}` is
-// allowed, because nginx reads it as part of the token.
+// Matches text that needs no quotes: no white space, quote, `;`, brace, backslash or control character (`\p{C}`).
+// `${name}` is allowed, because nginx reads it as part of the token. The two groups are the same, except that the
+// first also excludes `#`, which would start a comment.
 const safeBare = /^(?:[^\s"'\\;{}#$\p{C}]|\$\{\w+\}|\$(?!\{))(?:[^\s"'\\;{}$\p{C}]|\$\{\w+\}|\$(?!\{))*$/u
 
 const escapes: { readonly [character: string]: string } = {

@@ -1,9 +1,14 @@
 -- Reads and writes the session affinity cookie, whose value is `<endpoint key>|<backend key>`. The balancer uses the
 -- first part, and the choice between canary or weighted backends uses the second.
+--
+-- `backend.affinity`, called `settings` below, has the cookie's name and attributes. `backend.keys` lists the backend
+-- keys that are accepted in a cookie; new cookies get the first. `settings.ingressBackends` is set only for the backend
+-- of a Gateway API route, so it distinguishes routes from Ingresses. $location_path is the path of the matched rule.
 
 local _M = {}
 
--- Returns the endpoint key and the backend key in the request's cookie.
+-- Returns the endpoint key and the backend key in the request's cookie. A value without "|" is only an endpoint key.
+-- Returns nil if the backend has no affinity or the request has no cookie.
 function _M.read(backend)
   local settings = backend.affinity
   if not settings then
@@ -34,18 +39,20 @@ end
 -- Reports whether to set the cookie. Ingresses can share a backend, so only hosts and paths that enable affinity get
 -- it.
 local function is_enabled(settings)
-  -- `ingressBackends` marks the backend of a Gateway API route, which only rules with affinity use.
+  -- A Gateway API route sets the cookie on every path, because only its rules with affinity use this backend.
   if settings.ingressBackends then
     return true
   end
+  -- Maps each host to its paths that enable affinity.
   local locations = settings.locations
   if not locations then
     return false
   end
-  -- Hosts in the routing table share one server block, so $serving_name has the host that the router matched.
+  -- Hosts that Lua routes share one server block. For them, $serving_name has the matched host, not $server_name.
   local server_name = ngx.var.serving_name or ngx.var.server_name
   -- "_" is the catch-all server.
   local host = server_name == "_" and "_" or ngx.var.host
+  -- Falls back to the wildcard host: "*.example.com" for "shop.example.com".
   local paths = locations[host] or locations[(host:gsub("^[^.]+%.", "*.", 1))]
   if not paths then
     return false
@@ -59,7 +66,8 @@ local function is_enabled(settings)
   return false
 end
 
--- Detects browsers that treat `SameSite=None` as `Strict` or reject the cookie (WebKit bug 198181, Chrome 51 to 66).
+-- Detects browsers that treat `SameSite=None` as `Strict` (iOS 12, and Safari on macOS 10.14: WebKit bug 198181) or
+-- reject the cookie (Chrome 51 to 66). The Chrome test is wider: it matches any version that starts with 4, 5 or 6.
 local function mishandles_same_site_none(agent)
   if not agent then
     return false
@@ -70,8 +78,9 @@ local function mishandles_same_site_none(agent)
   return is_safari and agent:find("Mac OS X 10_14")
 end
 
--- Returns the cookie's path. A route rule's path may be a regex or percent-decoded, so it is used only if a browser
--- would send the cookie back to this request's path (RFC 6265, 5.1.4).
+-- Returns the cookie's path: the configured one, or else that of the matched rule. The path of a Gateway API rule may
+-- be a regex or percent-decoded, so "/" replaces it unless a browser would send the cookie back to this request's path
+-- (RFC 6265, 5.1.4).
 local function cookie_path(settings)
   if settings.path and settings.path ~= "" then
     return settings.path
@@ -121,7 +130,8 @@ function _M.write(backend, endpoint_key)
       add("SameSite=" .. same_site)
     end
   end
-  -- The backend's own cookies are added to this header later, and a retry replaces it.
+  -- Assigning the header loses none of the backend's own cookies, which nginx adds later. On a retry, it replaces the
+  -- cookie of the previous attempt.
   ngx.header["Set-Cookie"] = table.concat(parts, "; ")
 end
 

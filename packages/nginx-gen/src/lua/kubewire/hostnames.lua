@@ -2,7 +2,8 @@
 
 local _M = {}
 
--- The maximum length of a DNS name. It bounds the work, because each label costs a lookup.
+-- The maximum length of a DNS name. `covering` builds wildcards only from about this many characters at the end of a
+-- host. Callers look up every name that it returns, so an overlong Host header would otherwise cause many lookups.
 local max_name_length = 253
 
 -- Returns the hostnames that cover a host, most specific first: "a.b.c" gives "a.b.c", "*.b.c", "*.c" and "*".

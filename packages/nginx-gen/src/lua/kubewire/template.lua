@@ -5,7 +5,8 @@ local concat = table.concat
 
 local _M = {}
 
--- Joins the parts. Each is a string, { variable = name } or { group = number }.
+-- Joins the parts. Each is a string, { variable = name } or { group = number }. `groups` has the captures of the
+-- route's regex, and may be nil. An unset variable or group gives the empty string.
 function _M.fill(parts, groups)
   local texts = {}
   for i = 1, #parts do

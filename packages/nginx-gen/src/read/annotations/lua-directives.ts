@@ -1,6 +1,9 @@
-// Builds the nginx directives that load and call Kubewire's Lua code, with one function for each hook. Used by the
-// annotation families and by generate/. No user text is ever written into Lua source: data reaches Lua only through
-// nginx variables and shared dictionaries, which rules out code injection.
+// Builds the nginx directives that load and call Kubewire's Lua code, with one function for each hook. No user text is
+// ever written into Lua source: data reaches Lua only through nginx variables and shared dictionaries, which rules out
+// code injection.
+//
+// The *routing table* is the shared dictionary in which Lua looks up a request's host and path. The *run directory* is
+// where the controller keeps the files that it shares with nginx.
 
 import { block, type ConfigNode, directive, list, literal, lua } from '../../language/syntax/node.ts'
 import type { Settings } from '../config-map/registry.ts'
@@ -10,7 +13,7 @@ import { sendsLateGoaway } from '../flags/nginx-version.ts'
 
 /** The settings that the Lua code needs when nginx starts. */
 export interface LuaOptions {
-  /** The directory that contains the files of `luaFiles`. */
+  /** The directory that contains Kubewire's Lua modules. */
   readonly luaDir: string
   /** The sizes of shared dictionaries by name, such as `20m`. Missing ones get their size from `defaultSharedDicts`. */
   readonly sharedDicts: { readonly [name: string]: string }
@@ -26,8 +29,8 @@ export const defaultSharedDicts: { readonly [name: string]: string } = {
   certificate_servers: '5m',
   configuration_data: '20m',
   ocsp_response_cache: '5m',
-  // Not in ingress-nginx: the routing table, which needs about half a kilobyte per host. The size must differ from the
-  // 32m of release 0.1, so that an nginx started by that release gets a new table while its old workers keep theirs.
+  // Not in ingress-nginx: the routing table, which needs about half a kilobyte per host. Do not use 32m, the size in
+  // Kubewire 0.1. A reload keeps a dictionary of unchanged size, so workers of both versions would share one table.
   route_table: '40m',
 }
 
@@ -45,13 +48,13 @@ export function luaHttpDirectives(
   // Since 1.27.1, an exiting nginx worker itself sends GOAWAY on an HTTP/2 connection whose handshake completes late,
   // so the Lua workaround for that is disabled.
   if (sendsLateGoaway(options)) masterCode.push('require("kubewire.late_http2").leave_to_nginx()')
-  // With `watchesSessions`, the workers close open sessions that the current rules deny, and enforce
-  // `limit-connections` in Lua.
+  // With `watchesSessions`, the workers close open sessions, such as WebSockets, that the current rules deny. They also
+  // enforce `limit-connections` in Lua.
   if (watchesSessions(options)) {
     // 20m is enough to count the connections of about 150,000 pairs of client and Ingress.
     sizes['connection_counts'] ??= '20m'
     masterCode.push(loadSessionWatch)
-    // The argument is the path from nginx's prefix to the controller's run directory, which here are the same.
+    // The argument is the run directory, relative to nginx's prefix (`nginx -p`). Here the two are the same directory.
     workerCode.push('session_watch.start("")')
   }
   const dicts = Object.entries(sizes).sort(([a], [b]) => (a < b ? -1 : 1))
@@ -64,8 +67,8 @@ export function luaHttpDirectives(
 }
 
 /**
- * Renders the Lua code that watches open sessions, for the `http` block of the TCP/UDP nginx. That nginx's prefix is a
- * subdirectory of the run directory, hence `../`.
+ * Renders the Lua code that watches open sessions, for the `http` block of the separate nginx instance that serves TCP
+ * and UDP. The prefix of that instance is a subdirectory of the run directory, hence `../`.
  */
 export function luaStreamWatch(luaDir: string): readonly ConfigNode[] {
   return [
@@ -97,7 +100,10 @@ export function luaUpstream(): readonly ConfigNode[] {
   ]
 }
 
-/** Renders the Lua balancer of an auth service's keepalive upstream. It must precede the keepalive directives. */
+/**
+ * Renders the Lua balancer that picks an endpoint of the authentication service for an auth subrequest (a "question" in
+ * the Lua code). It must precede the upstream's keepalive directives.
+ */
 export function luaAuthUpstream(): readonly ConfigNode[] {
   return [directive('server', '0.0.0.1'), lua('balancer_by_lua_block', 'kubewire.balance_question()')]
 }
@@ -124,9 +130,9 @@ export function luaCertificate(isStapled: boolean): ConfigNode {
 }
 
 /**
- * Renders the hook for every location that proxies for a rule. It redirects to HTTPS, returns 503 if there are no
- * endpoints, and chooses between the main backend and the canary. With `countsConnections`, it also enforces
- * `limit-connections`.
+ * Renders the hook for every location that proxies to a rule's backend. It redirects to HTTPS if required, returns 503
+ * if there are no endpoints, and chooses between the main backend and the canary. With `countsConnections`, it also
+ * enforces `limit-connections`.
  */
 export function luaRewrite(countsConnections = false): ConfigNode {
   const limitCall = countsConnections ? '\nkubewire.limit_connections()' : ''
@@ -137,8 +143,9 @@ export function luaRewrite(countsConnections = false): ConfigNode {
 export const hopsHeader: RegExp = /^x-ingress-hops$/i
 
 /**
- * Renders the hook that keeps an error page or a mirror from feeding a proxy loop. `count_hop` counts the request for
- * an error page as a hop, and `mirror` drops a mirror subrequest that is part of a loop.
+ * Renders the hook that keeps an error page or a mirror from feeding a proxy loop, in which nginx proxies to itself.
+ * `count_hop` counts the request for an error page in `hopsHeader`, and `mirror` drops a mirror subrequest that is part
+ * of a loop. Returns no directives for a configuration without Lua.
  */
 export function luaLoopProtection(handler: 'count_hop' | 'mirror', options: ControllerOptions): readonly ConfigNode[] {
   return hasLua(options) ? [lua('rewrite_by_lua_block', `kubewire.${handler}()`)] : []

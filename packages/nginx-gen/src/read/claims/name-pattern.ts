@@ -1,5 +1,6 @@
 // Represents the hosts of Ingress rules, aliases and Gateway API hostnames as one type, `NamePattern`, and tests
-// whether two patterns can match the same request. Used for host ownership and for ordering server blocks.
+// whether two patterns can match the same request. The controller needs this to decide which object owns a host
+// name, and to order server blocks.
 //
 // A pattern's `match` is one of:
 // - `exact`: `shop.example`
@@ -45,15 +46,19 @@ export function aliasPatterns(alias: string): readonly NamePattern[] {
   return [name.endsWith('.*') ? { name, match: 'prefix' } : ingressHostPattern(name)]
 }
 
-/** Reports whether a pattern matches a lower-case host. The catch-all pattern matches every host. */
+/**
+ * Reports whether a pattern matches a lower-case host. The catch-all pattern matches every host. A regex is executed
+ * ignoring case, and matches nothing if JavaScript cannot compile it.
+ */
 export function matchesHost(pattern: NamePattern, host: string): boolean {
   if (pattern.match === 'regex') return compilePattern(pattern.name.slice(1), true)?.test(host) ?? false
   return pattern.match === 'unclaimed' || mayOverlap(pattern, { name: host, match: 'exact' })
 }
 
 /**
- * Reports whether some host could match both patterns. A tenant's regex is never executed; only its literal suffix is
- * compared. The catch-all pattern overlaps only itself.
+ * Reports whether some host could match both patterns; it may report an overlap that does not exist. Unlike
+ * `matchesHost`, it never executes a regex, which is user input. It compares only its literal suffix: `.example`
+ * for `~^shop\d+\.example$`. The catch-all pattern overlaps only itself.
  */
 export function mayOverlap(a: NamePattern, b: NamePattern): boolean {
   if (a.match === 'unclaimed' || b.match === 'unclaimed') return a.match === b.match
@@ -73,6 +78,7 @@ export function createOverlapTest(patterns: readonly NamePattern[]): (name: Name
   return (tested) => {
     const overlaps = (pattern: NamePattern): boolean => mayOverlap(pattern, tested)
     if (tested.match !== 'exact') return patterns.some(overlaps)
+    // For `a.b.c`, this looks up `a.b.c` itself and wildcards such as `*.b.c` and `*.c`.
     const candidates = coveringHostnames(tested.name).flatMap((name) => byName.get(name) ?? [])
     return candidates.some(overlaps) || unindexed.some(overlaps)
   }
@@ -106,7 +112,7 @@ function mayContain(outer: NamePattern, inner: NamePattern): boolean {
   return !partUnderWildcard.includes('.')
 }
 
-/** Returns the suffix that all hosts matching a wildcard or regex have in common. */
+/** Returns a suffix that all hosts matching a wildcard or regex share, or `''` if none is known, as for `shop.*`. */
 const literalSuffix = oncePerObject(({ match, name }: NamePattern): string => {
   if (match === 'regex') return literalEnd(name.slice(1))
   return match === 'prefix' ? '' : name.slice(1)

@@ -1,6 +1,6 @@
-// The model's types for certificates, and for the files that nginx.conf refers to. Certificates are stored separately
-// from servers, so a renewal changes only this part. With Lua, it then reaches nginx through shared memory, without a
-// reload.
+// Types for TLS certificates, and for the files that nginx.conf refers to. They belong to the model: the data from
+// which nginx's configuration is generated. The model keeps certificates apart from servers, so a renewal changes no
+// server. If nginx runs with Lua, the new certificate reaches it through shared memory, without a reload.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import type { CertificateFacts } from '../../language/encoding/certificate.ts'
@@ -8,7 +8,7 @@ import type { CertificateFacts } from '../../language/encoding/certificate.ts'
 /** The certificate id that refers to the default certificate. */
 export const defaultCertificateId = 'default'
 
-/** A certificate with its key. Never print `certificate` or `key`. */
+/** A certificate with its key. Never put `certificate` or `key` in a log or report. */
 export interface Certificate {
   /** A hash of the content. */
   readonly id: string
@@ -16,12 +16,13 @@ export interface Certificate {
   /** The chain in PEM format, leaf first. */
   readonly certificate: string
   readonly key: string
+  /** Fields parsed from the certificate, such as its DNS names and validity period. */
   readonly facts: CertificateFacts
 }
 
 /** All certificates in use. */
 export interface TlsModel {
-  /** `undefined` if none is configured or it is unusable. The daemon then generates a self-signed one. */
+  /** `undefined` if none is configured or it is unusable. The controller then generates a self-signed one. */
   readonly defaultCertificate: Certificate | undefined
   /** The certificates, sorted by id. */
   readonly certificates: readonly Certificate[]
@@ -42,7 +43,7 @@ export interface ConfigFile {
   readonly isSecret: boolean
 }
 
-/** A file for the daemon to write. Its name is derived from its content. */
+/** A file for the controller to write to disk. It is like a `ConfigFile`, but its content may not be available yet. */
 export interface NamedFile {
   readonly name: string
   /** A promise if the content is still being generated. It is awaited only if the file does not exist yet. */

@@ -1,6 +1,6 @@
-// The three steps of translating objects into a `Model`. `translateBase` reads the cluster-wide settings,
-// `translateHosts` builds the servers and backends of a set of Ingresses, and `modelOf` joins the two. They are
-// separate so that the controller can retranslate only the hosts that changed.
+// Translates Kubernetes objects into a `Model`, the data from which nginx's configuration is generated. There are three
+// steps: `translateBase` reads the cluster-wide settings, `translateHosts` builds the servers and backends of a set of
+// Ingresses, and `modelOf` joins the two. They are separate so that the controller can retranslate only changed hosts.
 
 import { type ClusterSnapshot, compareText, type Problem } from '@kubewire/kube-model'
 import { snippets } from '../annotations/snippets.ts'
@@ -26,13 +26,17 @@ import { createIngressReader, type IngressReader } from './read-ingress.ts'
 import { buildServers } from './servers.ts'
 import { createCertificateStore, type HostCertificate, tlsModel } from './tls.ts'
 
-/** The part of a translation that depends only on the flags and the main ConfigMap. */
+/** The part of a translation that depends only on the flags, the main ConfigMap and the objects that they refer to. */
 export interface TranslationBase {
   readonly context: ReadContext
-  /** Parses the annotations of an Ingress into its `features`. `reader(undefined)` gives the built-in `/` location. */
+  /**
+   * Parses the annotations of an Ingress into settings, called `features`. `reader(undefined)` gives those of the
+   * built-in `/` location of the catch-all server, which gets the requests for unknown hosts.
+   */
   readonly reader: IngressReader
   /** A model without hosts and backends. */
   readonly model: Model
+  /** Problems with the keys and values of the main ConfigMap. */
   readonly settingProblems: readonly Problem[]
   /** Problems with the objects that flags and ConfigMap keys refer to. */
   readonly referenceProblems: readonly Problem[]
@@ -52,6 +56,7 @@ export function translateBase(
   const context = { snapshot, options, settings, unapplied: unappliedKeys(problems) }
   const reader = createIngressReader(context)
   const referenceProblems: Problem[] = []
+  // There are no servers or www redirects yet, so this has only the default certificate.
   const tls = tlsModel([], [], defaultCertificate(context, referenceProblems))
   const { global, files } = globalFeatures(context, referenceProblems)
   const model: Model = {
@@ -74,8 +79,9 @@ export function translateBase(
 }
 
 /**
- * In a running controller, `worker-shutdown-timeout` defaults to 0 (no timeout), because the controller limits old
- * workers by their memory use instead. Serial reloads still need the timeout, or the next reload could wait forever.
+ * In a running controller, `worker-shutdown-timeout` defaults to 0 (no timeout), because the controller limits the
+ * workers left over from reloads by their memory use instead. With `enable-serial-reloads`, a reload waits for those
+ * workers to exit, so the timeout is kept.
  */
 function withControllerDefaults(settings: Settings, data: { readonly [key: string]: string } | undefined): Settings {
   const keepsTimeout = data?.['worker-shutdown-timeout'] !== undefined || settings['enable-serial-reloads']
@@ -94,7 +100,7 @@ export interface TranslatedHosts {
 
 /**
  * Builds the servers and backends of accepted Ingresses, given oldest first. The result always includes the catch-all
- * server and `fallback`, the default backend.
+ * server and `fallback`, the default backend. `slicesOf` looks up the EndpointSlices of a Service.
  */
 export function translateHosts(
   accepted: readonly ParsedIngress[],
@@ -105,6 +111,7 @@ export function translateHosts(
   // Renames the backends of different Services that would get the same name.
   const ingresses = withDistinctBackends(accepted)
   const backends = collectBackends(ingresses, fallback, context, slicesOf, problems)
+  // A draft is a server that the next two calls may still modify.
   const drafts = buildServers(ingresses, backends, reader(undefined), problems)
   attachCanaries(ingresses, backends, drafts, problems)
   attachDefaultBackends(ingresses, drafts, backends, context, slicesOf)
@@ -148,7 +155,10 @@ export function modelOf(
   }
 }
 
-/** Returns the redirects of `from-to-www-redirect`, except those from a host that has a server of its own. */
+/**
+ * Returns the redirects of `from-to-www-redirect`: to `shop.example` from `www.shop.example`, or the reverse. Wildcard
+ * and catch-all servers get none, and a host that has a server of its own is not redirected.
+ */
 function wwwRedirects(
   drafts: ReadonlyMap<string, ServerDraft>,
   servers: readonly FinishedServer[],
