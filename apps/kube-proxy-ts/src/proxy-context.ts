@@ -1,4 +1,5 @@
-// The options of `serve`, and the process-wide state that it passes to the startup and sync code.
+// The options with which the daemon's `serve` function starts the proxy, the process-wide state that it passes to the
+// startup and sync code, and the API client options that follow from the configuration.
 
 import type { Clock, ConnectClusterOptions, Log, Shutdown } from '@kubewire/daemon-kit'
 import type { Cluster, Informer } from '@kubewire/informer'
@@ -19,6 +20,7 @@ export interface ProxyServeOptions {
   readonly loadText: (text: string) => Promise<LoadedConfiguration>
   /** The value of `--master`, the API server's URL, or an empty string. */
   readonly master: string
+  /** In nftables mode, whether each Service port has its own chains (`kube-proxy`) or only map elements (`flat`). */
   readonly nftablesLayout: NftLayout
   /** The process information for `/flagz` and `/statusz`. */
   readonly process: ProcessInfo
@@ -28,7 +30,7 @@ export interface ProxyServeOptions {
   readonly fail: (reason: string) => void
 }
 
-/** The services and state that both IP families and the HTTP servers share. */
+/** The dependencies and state that both IP families and the HTTP servers share. */
 export interface ProxyContext {
   readonly options: ProxyServeOptions
   readonly cluster: Cluster
@@ -37,6 +39,7 @@ export interface ProxyContext {
   readonly nodeIps: NodeIps
   readonly nodeInformer: Informer<Node>
   readonly metrics: ProxyMetrics
+  /** What `/healthz` reports. `hasSynced` is true once every IP family with Services has had its rules installed. */
   readonly state: { health: ProxyHealth; hasSynced: boolean }
 }
 

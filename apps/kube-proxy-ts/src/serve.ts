@@ -28,6 +28,7 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   // Watch Services, EndpointSlices and this Node. The initial lists load while the rest of the startup continues.
   const connectOptions = { ...clusterOptions(configuration, master), ...clientIdentity('kube-proxy-ts', version, log) }
   const [connection, server] = await Promise.all([connectCluster(connectOptions), apiServerHost(connectOptions)])
+  // Wrap the API client, so that metrics record its requests and the time since the API server was last heard from.
   const withLastContactMetric = createContactMetric(registry)
   const withRequestMetrics = createRestClientMetrics(registry)
   const cluster = withLastContactMetric(withRequestMetrics(connection, server))
@@ -37,14 +38,15 @@ export async function serve(options: ProxyServeOptions): Promise<void> {
   const nodeInformer = watchNode(cluster, nodeName, log)
   shutdown.defer('node', () => nodeInformer.close())
 
-  // Prepare the node. Its addresses determine the primary IP family.
+  // Wait for the Node, whose addresses determine the primary IP family. Then write the sysctls, and find the IP
+  // families that the kernel supports. `isTcpLiberal` is the value of the sysctl `nf_conntrack_tcp_be_liberal`.
   log.info('Waiting for the API server; installed rules stay until the first sync', { server, node: nodeName })
   const usesPodCidrs = configuration.detectLocalMode === 'NodeCIDR'
   const node = await awaitNode(nodeInformer, { nodeName, usesPodCidrs, clock, log, signal: shutdown.signal })
   const { nodeIps, families, isTcpLiberal } = await prepareNode(node, options)
 
-  // Report health and metrics. `exitOnNodeChange` comes first, so that if the Node is deleted during startup, the proxy
-  // exits before it reports healthy.
+  // Exit for a restart when the Node or the configuration file changes, and serve health and metrics. The servers start
+  // last, so that if the Node is deleted during startup, the proxy exits before it reports healthy.
   const familyNames = families.map(({ family }) => familyName(family))
   const metrics = createProxyMetrics(familyNames, configuration.mode, registry)
   const state = { health: initialHealth, hasSynced: false }

@@ -1,4 +1,4 @@
-// Reads the configuration file, and watches it for `followConfigFile`. As in kube-proxy, a write in place restarts the
+// Reads the `--config` file, and watches it for changes. As in kube-proxy, a write in place restarts the
 // proxy, but the kubelet's symlink swap of a ConfigMap volume does not. A ConfigMap edit reaches all nodes at once, so
 // restarting on it would let a bad edit break them all.
 // Source: kube-proxy 1.37 cmd/kube-proxy/app/options.go, eventHandler.
@@ -16,7 +16,7 @@ export interface ProxyConfigFile {
 
 export interface WatchConfigOptions {
   readonly file: ProxyConfigFile
-  /** Returns the reasons why a restart with this text might fail, or an empty list if it would succeed. */
+  /** Returns the reasons why a restart with this text might fail, or an empty list if none is found. */
   readonly obstaclesTo: (text: string) => Promise<readonly string[]>
   /** Called with whether the file differs from the running configuration. */
   readonly onPending: (isPending: boolean) => void
@@ -32,7 +32,7 @@ export async function readConfigFile(path: string): Promise<ProxyConfigFile> {
 
 /**
  * Watches the file until unsubscribed. Calls `restart` after a write in place, unless `obstaclesTo` finds an obstacle.
- * Other changes are only logged.
+ * Other changes are only logged and reported to `onPending`.
  */
 export function watchConfig(options: WatchConfigOptions): { unsubscribe(): void } {
   const { file, log } = options

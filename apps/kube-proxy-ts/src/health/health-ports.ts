@@ -1,5 +1,5 @@
 // Serves the `healthCheckNodePort` of LoadBalancer Services with `externalTrafficPolicy: Local`, with one HTTP server
-// per Service and node address. The proxier updates the servers after every successful sync.
+// per Service and node address. The servers are updated after every successful sync of the proxy rules.
 
 import { type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import { type HealthCheck, healthCheckAnswer } from '@kubewire/iptables-gen'
@@ -32,6 +32,7 @@ export interface HealthPorts {
    * gets 0.
    */
   setCounts(counts: ReadonlyMap<string, number>): void
+  /** The ports that are open on at least one address, in ascending order. */
   readonly ports: readonly number[]
   /** Whether the last `setServices` opened every port on every address. */
   readonly isComplete: boolean
@@ -115,6 +116,7 @@ async function syncListeners(
     await serveEndpoints({
       address,
       port,
+      // Keeps `::` from also binding the IPv4 port, which has its own server. IPv4 addresses are unaffected.
       isIpv6Only: true,
       routes: { '/': respond },
       maxBodyBytes: 64 * 1024,

@@ -1,5 +1,5 @@
-// The routes of the proxy's two HTTP servers: health (port 10256 by default) and metrics (port 10249). `startServers`
-// opens them.
+// The routes of the proxy's two HTTP servers: health (port 10256 by default) and metrics (port 10249), and the loop
+// that retries binding their addresses.
 
 import { type Clock, type Endpoints, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { ProxyConfiguration } from '@kubewire/iptables-gen/config'
@@ -28,7 +28,8 @@ export interface ServersOptions {
 export function serveHealth(options: ServersOptions): Promise<Endpoints> {
   const { configuration, metrics, clock, log, health } = options
   // `/healthz` also fails while the node is not eligible for load balancer traffic, such as during its deletion.
-  // `/livez` ignores that, and passes `undefined`.
+  // `/livez` ignores that, and passes `undefined`. `clock` is monotonic, so the last argument of `healthResponse` is
+  // the offset that converts its times to wall-clock times for the response body.
   const currentResponse = (isEligible: boolean | undefined): HealthResponse =>
     healthResponse(health(), clock.nowMs(), configuration.syncPeriodMs, isEligible, options.wallMs() - clock.nowMs())
   const reply = ({ status, headers, body }: HealthResponse) => {
@@ -64,6 +65,7 @@ export function serveMetrics(options: ServersOptions): Promise<Endpoints> {
   const { contentType } = metrics.registry
   const scrape = async () => ({ contentType, headers: startTimeHeader, body: await metrics.registry.text() })
   const headers = { 'X-Content-Type-Options': 'nosniff' }
+  // This server's own `/healthz` has one check, `ping`, which always passes. `/metrics/slis` reports how often it ran.
   let pings = 0
   return serveEndpoints({
     ...splitHostPort(configuration.metricsBindAddress),
@@ -121,7 +123,7 @@ function sliText(pings: number, startSeconds: number): string {
 
 /**
  * Calls `listen` every five seconds until it succeeds. With `isFatal`, throws the first error instead. Returns
- * `undefined` if the signal aborts first.
+ * `undefined` if the signal aborts first. `name` is `healthz` or `metrics`, and appears in the log.
  */
 export async function listenUntilBound(
   name: string,

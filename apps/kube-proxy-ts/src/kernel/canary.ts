@@ -1,11 +1,10 @@
-// Detects that another program, such as a firewall reload, has flushed iptables. `watchKernel` runs it for each IP
-// family.
+// Detects that another program, such as a firewall reload, has flushed iptables. Each IP family has its own monitor.
 //
 // An empty canary chain is created in the mangle, nat and filter tables, and the one in mangle is checked every period.
 // A flush proceeds table by table, so once that chain is gone, the monitor waits up to 5 s for the other two to
 // disappear before it resyncs.
-// Source: kube-proxy 1.36 pkg/util/iptables/monitor. If the check exits with status 4 (a lock or resource error), the
-// chain is not considered gone, as upstream intends.
+// Source: kube-proxy 1.36 pkg/util/iptables/monitor. If iptables exits with status 4 (a lock or resource error),
+// `hasChain` throws, and the chain is not considered gone, as kube-proxy intends.
 
 import type { Clock } from '@kubewire/daemon-kit'
 import { chainNames } from '@kubewire/iptables-gen'
@@ -33,8 +32,8 @@ export async function watchCanary(options: CanaryOptions): Promise<void> {
       await clock.sleep(periodMs, signal)
       continue
     }
-    // Sleep before the first check. If iptables always exits with 1, the chain seems to exist when created and to be
-    // gone when checked, which would cause a busy loop.
+    // Sleep before the first check, to avoid a busy loop if a broken iptables always exits with status 1. That status
+    // means "already exists" when a chain is created, but "does not exist" when it is checked.
     do await clock.sleep(periodMs, signal)
     while (!signal.aborted && !(await isGone(options, 'mangle')))
     if (signal.aborted) return

@@ -1,5 +1,5 @@
-// Removes a proxy's rules from one iptables table, for cleanup.ts. If iptables-save cannot list the table, such as when
-// it contains native nft rules, the well-known chains and jumps are removed by name.
+// Removes kube-proxy's chains, and the jumps to them, from one iptables table. If iptables-save cannot list the table,
+// such as when it contains native nft rules, the chains and jumps that have fixed names are removed by name.
 
 import { planCleanup } from '@kubewire/iptables-gen'
 import { type CleanupScope, knownChains, knownJumps } from '@kubewire/iptables-gen/internal'
@@ -45,6 +45,7 @@ export async function cleanUpTable(cleanup: TableCleanup, onListed?: OnListed): 
     const reading = await readTable(iptables, table)
     if (reading.kind === 'absent') return []
     if (reading.kind === 'unreadable') return await cleanUpUnreadable(cleanup, reading.reason, onListed)
+    // The plan is input for iptables-restore, and is empty if there is nothing to remove.
     const plan = planCleanup(reading.saved, scope)
     if (plan === '') return []
     onListed?.(reading.saved)

@@ -49,6 +49,7 @@ export interface DumpedEntry {
  */
 export function encodeDump(family: IpFamily): Buffer {
   const protocol = nested(CTA_TUPLE.PROTO, attribute(CTA_PROTO.NUM, Buffer.of(IPPROTO_UDP)))
+  // The flags, a 32-bit integer, select the fields of the tuple that the kernel compares: here only the protocol.
   const flags = attribute(CTA_FILTER_ORIG_FLAGS, Buffer.of(CTA_FILTER_FLAG_PROTO_NUM, 0, 0, 0))
   const filter = Buffer.concat([nested(CTA.TUPLE_ORIG, protocol), nested(CTA.FILTER, flags)])
   return encodeRequests(CT.GET, NLM_F.DUMP, family, [filter.toString('latin1')])
@@ -107,7 +108,7 @@ function decodeEntry(data: Buffer, start: number, end: number, family: IpFamily)
   return {
     flow: {
       protocol: 'udp',
-      // The client's address and port are not decoded, because they do not affect whether the entry is stale.
+      // The client's address and port are not decoded, because entries are selected for deletion without them.
       source: '',
       sourcePort: 0,
       destination: address(original, CTA_IP[family].DST),
@@ -139,18 +140,18 @@ function valueOffset(attributeOffset: number): number {
 }
 
 // Caches formatted IPv6 addresses. Formatting is slow, and most entries share a few addresses.
-const printed = new Map<string, string>()
-const maxPrinted = 4096
+const ipv6TextByHex = new Map<string, string>()
+const maxCachedAddresses = 4096
 
 function printAddress(data: Buffer, offset: number, family: IpFamily): string {
   if (family === 4) return `${data[offset]}.${data[offset + 1]}.${data[offset + 2]}.${data[offset + 3]}`
   const hex = data.toString('hex', offset, offset + 16)
-  let text = printed.get(hex)
+  let text = ipv6TextByHex.get(hex)
   if (text === undefined) {
     // Put a colon after every four digits, and let `parseIp` compress the zeros.
     text = parseIp(hex.replace(/.{4}(?!$)/g, '$&:'))?.text ?? hex
-    if (printed.size >= maxPrinted) printed.clear()
-    printed.set(hex, text)
+    if (ipv6TextByHex.size >= maxCachedAddresses) ipv6TextByHex.clear()
+    ipv6TextByHex.set(hex, text)
   }
   return text
 }

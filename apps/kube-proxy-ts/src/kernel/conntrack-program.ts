@@ -1,4 +1,4 @@
-// Implements `Conntrack` by running the `conntrack` program. `chooseConntrack` falls back to it when netlink is
+// Lists and deletes UDP conntrack entries by running the `conntrack` program, as the fallback for when netlink is
 // unavailable. Every `conntrack -D` scans the whole table, so this file minimizes the number of calls.
 //
 // A UDP flow is stale if its conntrack entry no longer matches the rules, such as when its endpoint was removed. Flows
@@ -17,8 +17,8 @@ interface ListedGroup extends FlowGroup {
 
 const timeoutMs = 60_000
 const dumpAttempts = 5
-// The maximum number of `conntrack -D` calls per destination in one `remove`. Further groups wait for a later `remove`,
-// so that other Services are not delayed.
+// The maximum number of `conntrack -D` calls per destination in one `remove`, so that other Services are not delayed.
+// `remove` returns the groups that it deleted, and its caller lists and removes again if any are left.
 const maxCallsPerDestination = 4
 /** Captures what the flows of a group share: the original destination and port, and the reply source and port. */
 const groupFields = / dst=(\S+) sport=\d+ dport=(\d+) .*?src=(\S+) dst=\S+ sport=(\d+)/

@@ -1,11 +1,11 @@
-// Periodically runs the backend's audit, which compares the kernel's rules with those that the proxy installed. This
-// detects individual rules that another process changed, whereas the canary chains detect only a flush of a whole
-// table. With iptables, each audit checks only a few chains, in rotation. Started by `watchKernel`.
+// Detects that another process has changed individual proxy rules in the kernel. It periodically runs an audit, which
+// compares the kernel's rules with those that the proxy installed. In iptables mode, each audit checks only a few
+// chains, in rotation, so a change may take several periods to be found.
 
 import type { Clock } from '@kubewire/daemon-kit'
 
 export interface ForeignChangesOptions {
-  /** Checks the next chains, and resolves to a description of the difference, or `undefined` if there is none. */
+  /** Runs one comparison, and resolves to a description of the difference, or `undefined` if there is none. */
   readonly audit: () => Promise<string | undefined>
   readonly periodMs: number
   readonly clock: Clock

@@ -6,8 +6,9 @@ import { networkInterfaces } from 'node:os'
 import { type Ip, type IpFamily, parseIp } from '@kubewire/kube-model'
 
 /**
- * Returns the candidate addresses for `nodePortAddresses`, or none if that setting is empty. Addresses on interfaces
- * without carrier are included only for the family of `nodeIp`, and only if they may be needed.
+ * Returns the node's addresses, which the caller filters by `nodePortAddresses`, or none if that setting is empty.
+ * Addresses on interfaces without carrier are included only for the family of `nodeIp`, and not if the setting is
+ * `primary` and `nodeIp` is on an interface with carrier.
  */
 export function interfaceAddresses(nodePortAddresses: readonly string[], nodeIp: Ip): readonly Ip[] {
   if (nodePortAddresses.length === 0) return []
@@ -42,13 +43,17 @@ function kernelAddresses(family: IpFamily): readonly string[] {
   return family === 4 ? localIpv4Routes() : ipv6Addresses()
 }
 
-/** Returns the addresses that the routing table marks with `/32 host LOCAL`. */
+/**
+ * Returns the node's IPv4 addresses from the routing table. In fib_trie, a line such as `|-- 10.0.0.5` is followed by
+ * one line for each of its routes. The address is the node's own if one of them is `/32 host LOCAL`.
+ */
 function localIpv4Routes(): readonly string[] {
   return (
     readFileSync('/proc/net/fib_trie', 'latin1').match(/(?<=\|-- )[\d.]+(?=\n(?: +\/.*\n)* +\/32 host LOCAL)/g) ?? []
   )
 }
 
+/** Returns the node's IPv6 addresses. Each line of if_inet6 starts with one, as 32 hex digits without colons. */
 function ipv6Addresses(): readonly string[] {
   const addresses = readFileSync('/proc/net/if_inet6', 'latin1').match(/^[\da-f]{32}/gm) ?? []
   return addresses.map((digits) => digits.replaceAll(/.{4}(?!$)/g, '$&:'))

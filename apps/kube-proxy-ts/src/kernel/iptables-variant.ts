@@ -1,4 +1,4 @@
-// Detects whether the node uses iptables-legacy or iptables-nft, for `usableFamilies`. The kernel evaluates the rules
+// Detects whether the node uses iptables-legacy or iptables-nft. The kernel evaluates the rules
 // of both, so the proxy must use the same variant as the node's other programs. The kubelet marks that variant with a
 // chain in the mangle table (KEP-3178).
 
@@ -11,7 +11,7 @@ const hintChains = ['KUBE-IPTABLES-HINT', 'KUBE-KUBELET-CANARY']
 
 /**
  * Returns the variant that has the kubelet's hint chain, or `undefined` if neither does. If both do, nft wins, as in
- * kube-proxy's image.
+ * kube-proxy's image. May reject on a temporary failure, such as a held xtables lock.
  */
 export async function hintedVariant(families: readonly IpFamily[]): Promise<IptablesVariant | undefined> {
   for (const variant of ['nft', 'legacy'] as const) {
@@ -23,6 +23,7 @@ export async function hintedVariant(families: readonly IpFamily[]): Promise<Ipta
 
 async function hasHint(family: IpFamily, variant: IptablesVariant): Promise<boolean> {
   const iptables = createIptables(family, variant)
+  // Check this first, because querying a missing iptables-legacy table would create it.
   if (await isMissingLegacyTable(family, variant, 'mangle')) return false
   try {
     // Query single chains, because iptables-nft-save loads the rules of all tables and fails on native nft rules.
@@ -31,6 +32,7 @@ async function hasHint(family: IpFamily, variant: IptablesVariant): Promise<bool
   } catch (error) {
     // The xtables lock may be held, so fall back to iptables-save, which does not need it.
     const mangle = await readTable(iptables, 'mangle')
+    // If that fails too, rethrow a temporary error. Any other error counts as "no hint".
     if (mangle.kind === 'unreadable') throwIfInconclusive(error)
     return mangle.kind === 'read' && hintChains.some((chain) => mangle.saved.includes(`\n:${chain} `))
   }

@@ -1,5 +1,6 @@
-// Removes the virtual servers, ipsets and dummy interface of kube-proxy's IPVS mode, for `--cleanup` and after the
-// first sync. The iptables rules of IPVS mode must be removed first, because they reference the ipsets.
+// Removes the virtual servers, ipsets and dummy interface of kube-proxy's IPVS mode. This runs for `--cleanup`, and
+// on a node that switches from IPVS mode, once the new rules are installed. The caller must first remove the iptables
+// rules of IPVS mode, because they reference the ipsets.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'
@@ -19,6 +20,7 @@ export function hasIpvsInterface(): boolean {
  * virtual servers then belong to another program.
  */
 export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<readonly Leftover[]> {
+  // Virtual servers in these CIDRs are kept.
   const excluded = (values.get('ipvs.excludeCIDRs') ?? []) as readonly string[]
   try {
     if (!hasIpvsInterface()) return []
@@ -36,7 +38,7 @@ export async function cleanUpIpvs({ values }: ProxyConfiguration): Promise<reado
 }
 
 async function run(program: string, args: readonly string[], input?: string): Promise<string> {
-  // An empty input means that there is nothing to remove.
+  // The `plan…Cleanup` functions return an empty input if there is nothing to remove. Listings pass no input.
   if (input === '') return ''
   const { exitCode, signal, stdout, stderr } = await runCommand(program, args, {
     input: input ?? '',

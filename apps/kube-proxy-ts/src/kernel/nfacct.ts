@@ -1,5 +1,6 @@
 // Creates and reads the kernel's named packet counters with the `nfacct` program. In iptables mode they back two of
-// kube-proxy's metrics. If the program or the kernel support is missing, the rules are generated without counters.
+// kube-proxy's metrics: packets dropped in conntrack state INVALID, and packets accepted on localhost NodePorts. If the
+// program or the kernel support is missing, the rules are generated without counters.
 
 import { runCommand } from '@kubewire/daemon-kit'
 import { chainNames, invalidCounter, localhostCounter } from '@kubewire/iptables-gen'
@@ -56,10 +57,11 @@ export async function lacksNfacctMatch(iptables: Pick<Iptables, 'restore'>): Pro
   }
   try {
     const withMatch = await isAccepted(`-A ${chainNames.canary} -m nfacct --nfacct-name ${invalidCounter}\n`)
-    // This also flushes the test rule from the chain.
+    // Declaring a chain to iptables-restore flushes it, so this also removes the test rule.
     const withoutMatch = await isAccepted('')
     return withoutMatch && !withMatch
   } catch {
+    // `throwIfInconclusive` rethrew a temporary error, such as a held xtables lock, which says nothing about the match.
     return false
   }
 }

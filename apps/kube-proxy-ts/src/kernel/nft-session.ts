@@ -15,7 +15,8 @@ export type NftSession = (text: string) => Promise<boolean>
  */
 const probeLine = 'describe tcp dport'
 const doneLine = 'payload expression, datatype inet_service (internet network service) (basetype integer), 16 bits'
-// A transaction must fit in one pipe write, so that nft never reads half of it if this process dies.
+// A transaction and the probe must fit in one atomic pipe write (PIPE_BUF, 4096 bytes), so that nft never reads half a
+// transaction if this process dies.
 const maxLength = 4000
 
 /** Reports whether a transaction is short enough for the session, and changes only sets and maps. */
@@ -24,8 +25,8 @@ export function fitsSession(text: string): boolean {
 }
 
 /**
- * Starts nft. The session returns false until nft has answered a probe as expected, which a build without interactive
- * mode never does.
+ * Starts nft. The session resolves to false until nft has answered an initial `probeLine`, which a build without
+ * interactive mode never does. Pass it only transactions that `fitsSession` accepts, one at a time.
  */
 export function startNftSession(program: string): NftSession {
   // Merge stderr into stdout, so that errors arrive before `doneLine`. Without a home directory, nft writes no history

@@ -1,6 +1,8 @@
-// Keeps a child process running and feeds it one input at a time through a pipe. Used for `iptables-restore` and `nft
-// --interactive`, so that an endpoint change does not have to start a process. Forking a daemon of a few hundred
-// megabytes takes as long as all other work for such a change.
+// Keeps a child process running and feeds it one input at a time through a pipe. It is used for `iptables-restore` and
+// `nft --interactive`, because forking this daemon takes as long as all other work for an endpoint change.
+//
+// To detect when an input has been processed, a `probeLine` is written after it, which the program answers by printing
+// `doneLine`. The process is started on demand, and replaced if it exits.
 
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 import { CommandError, type CommandResult } from '@kubewire/daemon-kit'
@@ -115,6 +117,7 @@ interface RunningProcess {
   settle: ((end: InputOutcome) => void) | undefined
 }
 
+// The number of characters kept per stream: the end of stdout, where `doneLine` appears, and the start of stderr.
 const maxOutput = 65_536
 
 /** Collects the output of a process, and settles the pending input when `doneLine` appears or the process exits. */

@@ -1,5 +1,5 @@
-// Reads a single iptables table for syncs, cleanup and variant detection. Tables are read separately, so that another
-// program's native nft rules in one table do not make the others unreadable.
+// Reads a single iptables table, and tells a missing one from an unreadable one. Tables are read separately, so that
+// another program's native nft rules in one table do not make the others unreadable.
 
 import { readFile } from 'node:fs/promises'
 import { isShortage } from '@kubewire/daemon-kit/internal'
@@ -23,6 +23,7 @@ export async function readTable(iptables: Pick<Iptables, 'save'>, table: string)
     if (!unprintedTables(saved).includes(table)) return { kind: 'read', saved }
     return { kind: 'unreadable', reason: 'it contains native nft rules, which iptables-save cannot print' }
   } catch (error) {
+    // The table counts as absent if iptables is not installed, or if the kernel lacks the variant, IP family or table.
     const isAbsent = error instanceof IptablesError && ['IPT_MISSING', 'IPT_UNSUPPORTED'].includes(error.code)
     if (isAbsent) return { kind: 'absent' }
     return { kind: 'unreadable', reason: error instanceof Error ? error.message : String(error) }
@@ -31,7 +32,7 @@ export async function readTable(iptables: Pick<Iptables, 'save'>, table: string)
 
 /**
  * Reports whether an iptables-legacy table is missing, by reading /proc. Any iptables-legacy command would create the
- * table, and iptables-nft prints a warning once a legacy table exists.
+ * table, and iptables-nft prints a warning once a legacy table exists. Always false for iptables-nft.
  */
 export async function isMissingLegacyTable(
   family: IpFamily,

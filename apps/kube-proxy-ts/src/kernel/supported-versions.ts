@@ -1,5 +1,5 @@
 // The minimum versions of iptables, nft and the kernel, and the optional features that depend on their versions.
-// `usableFamilies` checks them at startup.
+// The proxy checks them at startup.
 
 import type { NftLayout } from '@kubewire/iptables-gen'
 import type { IptablesVersion } from './iptables.ts'
@@ -11,7 +11,7 @@ const minIptablesVersion = '1.6.2'
 // might cache tables between COMMITs.
 const minReusableRestoreVersion = '1.8.9'
 
-/** Returns whether an iptables-restore process can be reused. Throws if iptables is too old. */
+/** Returns whether an iptables-restore process can be reused, which needs iptables-nft. Throws below 1.6.2. */
 export function iptablesSupport({ version, backend }: IptablesVersion): { readonly reusesRestoreProcess: boolean } {
   if (isOlder(version, minIptablesVersion))
     throw new Error(`${version} is too old, ${minIptablesVersion} or newer is needed`)
@@ -20,7 +20,7 @@ export function iptablesSupport({ version, backend }: IptablesVersion): { readon
 
 /**
  * Returns whether the kernel can delete a chain in the transaction that removes its last reference. Throws if nft is
- * too old, or if the kernel is and `skipsKernelCheck` is false.
+ * too old. Also throws if the kernel is too old, unless `skipsKernelCheck` is set.
  */
 export function nftablesSupport(host: {
   readonly version: string
@@ -29,6 +29,7 @@ export function nftablesSupport(host: {
   readonly skipsKernelCheck: boolean
 }): { readonly deletesChainsAtOnce: boolean } {
   const { version, kernel, layout, skipsKernelCheck } = host
+  // The `flat` layout stores Services as map elements instead of in chains of their own, and needs a newer nft.
   const needed = layout === 'flat' ? '1.0.6' : '1.0.1'
   if (isOlder(version, needed)) throw new Error(`nft version must be ${needed} or later, found ${version}`)
   if (isOlder(kernel, '5.13') && !skipsKernelCheck)
@@ -36,6 +37,7 @@ export function nftablesSupport(host: {
   return { deletesChainsAtOnce: !isOlder(kernel, '6.2') }
 }
 
+/** Compares the first three numbers of two versions, so a suffix as in `5.15.0-91-generic` is ignored. */
 function isOlder(version: string, other: string): boolean {
   const versionParts = version.split(/[.-]/).map(Number)
   const otherParts = other.split(/[.-]/).map(Number)

@@ -1,5 +1,5 @@
-// Defines the proxy's Prometheus metrics, with the same names, labels and buckets as kube-proxy's. `serve` creates them
-// once.
+// Defines the proxy's Prometheus metrics: those of kube-proxy, with the same names, labels and buckets, and a few of
+// its own, whose names start with `kubewire_`.
 // Source: kube-proxy 1.37 pkg/proxy/metrics/metrics.go.
 
 import { createMetrics, type Metrics } from '@kubewire/daemon-kit'
@@ -53,7 +53,7 @@ export interface ProxyMetrics {
 
 /**
  * Registers the metrics of a proxy mode, and omits those of the other mode. Per-family counters are initialized to 0
- * for each of `families`.
+ * for each of `families`, which are the values of the `ip_family` label: `IPv4` or `IPv6`.
  */
 export function createProxyMetrics(
   families: readonly string[],
@@ -68,8 +68,8 @@ export function createProxyMetrics(
     metrics.nftSyncFailures.inc({ ip_family }, 0)
     metrics.nftCleanupFailures.inc({ ip_family }, 0)
     metrics.conntrackDeleted.inc({ ip_family }, 0)
-    // `found_by` says what detected another process's change: a canary chain that vanished in a flush, or the periodic
-    // audit of the rules.
+    // `found_by` says how another process's change was detected: `canary` if an empty marker chain vanished in a flush,
+    // or `audit` if the periodic comparison of the kernel's rules with the installed ones found it.
     for (const found_by of ['canary', 'audit']) metrics.foreignChanges.inc({ ip_family, found_by }, 0)
   }
   // Unregister the metrics of the other proxy mode, and the packet counters until `collectCounters` enables them.
@@ -99,7 +99,8 @@ function registerBuildInfo(registry: Metrics): void {
   registry.gauge({ name: 'kubernetes_build_info', help, labelNames: Object.keys(labels) }).set(labels, 1)
 }
 
-// These metrics need nfacct, so they are unregistered by default. `collectCounters` registers them again.
+// These metrics need nfacct, the kernel's named packet counters, which a node may lack. They are therefore unregistered
+// until `collectCounters` is called.
 const packetCounters = [
   'kubeproxy_iptables_ct_state_invalid_dropped_packets_total',
   'kubeproxy_iptables_localhost_nodeports_accepted_packets_total',
@@ -114,6 +115,7 @@ export function collectCounters(metrics: ProxyMetrics, nfacct: Nfacct): void {
       async collect() {
         const packets = await nfacct.packets(name)
         if (packets === undefined) return
+        // A counter cannot be set, so reset it and add the kernel's total.
         counter.reset()
         counter.inc(packets)
       },

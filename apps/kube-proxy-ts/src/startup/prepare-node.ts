@@ -9,14 +9,19 @@ import { type UsableFamily, usableFamilies, writeSysctls } from '../kernel/platf
 import { readSysctl, routeLocalnet, writeSysctl } from '../kernel/sysctls.ts'
 import type { ProxyServeOptions } from '../proxy-context.ts'
 
-/** The properties of the node that the rules depend on. `isTcpLiberal` is the sysctl `nf_conntrack_tcp_be_liberal`. */
+/** The properties of the node that the rules depend on. */
 export interface PreparedNode {
   readonly nodeIps: NodeIps
+  /** The IP families for which this node can install rules. */
   readonly families: readonly UsableFamily[]
+  /** Whether `nf_conntrack_tcp_be_liberal` is set. If so, packets in conntrack state INVALID need no DROP rule. */
   readonly isTcpLiberal: boolean
 }
 
-/** Prepares the node and logs configuration warnings. Rejects if the proxy cannot run on it. */
+/**
+ * Prepares the node and logs configuration warnings. Rejects if the proxy cannot run on it. `node` is `undefined` if
+ * the Node object does not exist.
+ */
 export async function prepareNode(node: Node | undefined, options: ProxyServeOptions): Promise<PreparedNode> {
   const { configuration, log } = options
   const nodeIps = detectNodeIps(nodeAddresses(node), configuration.bindAddress)
@@ -29,12 +34,15 @@ export async function prepareNode(node: Node | undefined, options: ProxyServeOpt
     families: families.map((usable) => usable.family),
     primaryFamily: nodeIps.primaryFamily,
   }
+  // Check that the configured CIDRs and addresses match the node's IP families.
   const { warnings, fatal } = checkStart(startInput)
   for (const warning of warnings) log.warn(warning)
+  // If kube-proxy ran here in IPVS mode, which this proxy lacks, warn about each setting whose effect changes.
   if (hasIpvsInterface())
     for (const { field, change, action } of ipvsChanges(configuration))
       log.warn(`Leaving IPVS mode: ${change} ${action}`, { field })
   if (fatal.length > 0) throw new Error(fatal.join('; '))
+  // NodePorts on 127.0.0.1 work only with `route_localnet`.
   if (needsRouteLocalnet(configuration, nodeIps, startInput.families)) await writeSysctl(routeLocalnet, 1)
   const isTcpLiberal = ((await readSysctl('net/netfilter/nf_conntrack_tcp_be_liberal')) ?? 0) !== 0
   return { nodeIps, families, isTcpLiberal }

@@ -23,13 +23,14 @@ export function exitOnNodeChange({ options, nodeInformer, nodeName }: ProxyConte
       options.fail(`Node ${nodeName} ${nodeRestartMessages[reason]}; the proxy has to be restarted`)
   }
   nodeInformer.changes$.subscribe(check)
-  // Catch changes that happened between `awaitNode` and this subscription.
+  // The Node may have changed between the reading of `baseline` and this subscription.
   check()
 }
 
 /**
  * Exits the process when its configuration file is rewritten in place. The process keeps running if it might not start
- * again with the new file, for example because the file is invalid (see `restartObstacles`).
+ * again with the new file, for example because the file is invalid. It also keeps running after an update of a
+ * ConfigMap volume, which reaches all nodes at once. A metric shows whether the file differs from the one in use.
  */
 export function followConfigFile({ options, metrics, nodeInformer, nodeName }: ProxyContext): void {
   if (options.configFile === undefined) return

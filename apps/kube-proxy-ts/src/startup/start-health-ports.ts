@@ -1,4 +1,5 @@
-// Wires up the health check node ports of one IP family, for `startFamily`.
+// Sets up the `healthCheckNodePort` servers of one IP family. Load balancers probe them to learn whether this node has
+// endpoints of a Service with `externalTrafficPolicy: Local`. A failure to listen is logged and recorded as an Event.
 
 import type { ProxyOptions } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
@@ -8,7 +9,10 @@ import { familyName } from '../kernel/platform.ts'
 import type { ProxyContext } from '../proxy-context.ts'
 import { recordEvent } from '../report/events.ts'
 
-/** Creates the ports' servers, which listen on the addresses that serve NodePorts, and closes them at shutdown. */
+/**
+ * Returns an empty set of servers, whose ports the caller opens with `setServices`. They listen on the addresses that
+ * serve NodePorts at that time, and are closed at shutdown.
+ */
 export function startHealthPorts(
   { options, cluster, clock, nodeName, state }: ProxyContext,
   family: IpFamily,

@@ -1,6 +1,6 @@
 // Performs the syncs of one IP family. It tracks which Services have changed, generates their rules, applies them
 // through the backend, and then updates the metrics, the health check node ports and the conntrack cleanup.
-// `startFamily` creates one proxier per family, so a dual-stack node has two independent ones.
+// A dual-stack node has two independent proxiers.
 //
 // A partial sync regenerates only the rules of the changed Services. A full sync regenerates all rules, and compares
 // them with the kernel's. A UDP flow is "stale" if its conntrack entry no longer matches the rules, such as when its
@@ -40,7 +40,7 @@ export interface FamilyProxierOptions {
   readonly backend: RuleBackend
   readonly isNftables?: boolean
   readonly conntrack: Conntrack
-  /** Tracks which UDP flows are stale. Pass one in to also tell it about the rules of a previous run. */
+  /** Tracks which UDP flows are stale. The caller may pass one that knows the rules of a previous process. */
   readonly flows?: UdpFlowTracker
   readonly healthPorts: Pick<HealthPorts, 'setServices' | 'setCounts'>
   readonly metrics: ProxyMetrics
@@ -78,6 +78,7 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   const services = createServiceChanges(family)
   const slices = createSliceChanges(family)
   // The `last-change-trigger-time` annotations of changed EndpointSlices, for the network programming latency metric.
+  // `clock` is monotonic, so its difference from `wallMs` is how far the system time has been adjusted.
   const triggerTimes = createTriggerTimes(clock.nowMs(), () => wallMs(clock) - clock.nowMs())
   // The keys of the Services that have a cluster IP of this family.
   const familyServices = new Set<string>()
@@ -85,16 +86,17 @@ export function createFamilyProxier(options: FamilyProxierOptions): FamilyProxie
   // False before the first sync, after a failed one and after `forceFull`.
   let allowsPartialSync = false
   let lastFullSyncMs = 0
-  // Resolves when the current or last `apply` has ended. The conntrack cleanup waits for it.
+  // Resolves when the current or last `backend.apply` has ended. The conntrack cleanup waits for it, so that it judges
+  // flows by the rules that are in the kernel.
   let applySettled: Promise<unknown> = Promise.resolve()
-  // The ruleset of the last successful `apply`, and the options that it was generated with.
+  // The ruleset of the last successful `backend.apply`, and the options that it was generated with.
   let installed: BuiltRuleset | undefined
   let installedOptions: ProxyOptions | undefined
-  // Returns a function that identifies stale UDP flows. It uses the installed rules, and the node addresses on which
-  // they serve NodePorts.
+  // Returns a function that identifies stale UDP flows. The tracker needs a predicate that says whether an address
+  // serves NodePorts. Before any rules are installed, no address does.
   const staleFinder = () =>
     flows.staleFinder(installedOptions ? servesNodePorts(installedOptions, localAddressTest(family)) : () => false)
-  // The cleaner calls `staleFinder` without arguments, so it gets the one above in place of the tracker's.
+  // The cleaner does not know that predicate, so it gets the tracker with `staleFinder` replaced by the one above.
   const cleaner = createFlowCleaner(options, { ...flows, staleFinder }, () => applySettled)
   // Records newly installed rules, and triggers the conntrack cleanup if they may have made UDP flows stale.
   const trackStaleFlows = (built: BuiltRuleset, generatorOptions: ProxyOptions, isFull: boolean): void => {

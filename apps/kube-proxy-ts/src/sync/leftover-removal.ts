@@ -10,7 +10,7 @@ import type { ProxyContext } from '../proxy-context.ts'
 export interface LeftoverRemoval {
   /** Starts the removal, and resolves when the first attempt has ended. Later calls return the same promise. */
   start(): Promise<void>
-  /** Resolves when no old rule can match a packet any more. */
+  /** Resolves when no old rule can match a packet any more. Retries continue while chains without jumps remain. */
   readonly done: Promise<void>
 }
 
@@ -19,8 +19,8 @@ const unreferencedMessage =
   'Removed the jumps of another proxy mode, but not its unused KUBE- chains; they stay until the table can be read or the node reboots'
 
 /**
- * Wraps `remove` with retries, and logs an error only if it differs from the previous one. While the old rules may
- * still be active, every failed attempt is counted in the metric.
+ * Retries `remove`, which resolves to what it could not remove. A failure is logged only if it differs from the
+ * previous one. The metric counts each logged failure, and also repeated ones while old rules may still match packets.
  */
 export function createLeftoverRemoval(
   remove: () => Promise<readonly Leftover[]>,
@@ -49,8 +49,8 @@ export function createLeftoverRemoval(
 }
 
 /**
- * Wraps a backend so that its first successful `apply` also waits for the first removal attempt. The proxy therefore
- * does not report a sync before it has tried to remove the old rules.
+ * Wraps the iptables or nftables backend, so that its first successful `apply` of the new rules starts the removal and
+ * waits for the first attempt. The proxy therefore does not report a sync before it has tried to remove the old rules.
  */
 export function removingAfterApply(backend: RuleBackend, removal: LeftoverRemoval): RuleBackend {
   return {

@@ -1,5 +1,6 @@
-// Collects the `last-change-trigger-time` annotations of changed EndpointSlices, from which the proxier computes
-// `kubeproxy_network_programming_duration_seconds`.
+// Collects the `last-change-trigger-time` annotations of changed EndpointSlices, which say when the Pod or Service
+// change behind them happened. `kubeproxy_network_programming_duration_seconds` measures the time from then until the
+// rules are synced.
 // Source: kube-proxy 1.36 pkg/proxy/endpointschangetracker.go.
 
 import { type EndpointSlice, serviceNameLabel } from '@kubewire/kube-model'
@@ -15,8 +16,9 @@ export interface TriggerTimes {
 }
 
 /**
- * Creates a collector that ignores changes triggered before the proxy started at `startMs`. `clockAdjustmentMs`
- * returns how far the system clock has been adjusted since then.
+ * Creates a collector that ignores changes triggered before the proxy started at `startMs`, because the initial list
+ * has old annotations that would inflate the metric. `clockAdjustmentMs` returns how far the system clock has been
+ * adjusted since then, which is added to `startMs` to keep it comparable with the annotations.
  */
 export function createTriggerTimes(startMs: number, clockAdjustmentMs: () => number = () => 0): TriggerTimes {
   const times = new Map<string, number[]>()
