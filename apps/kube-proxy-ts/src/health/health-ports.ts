@@ -116,7 +116,7 @@ async function syncListeners(
     await serveEndpoints({
       address,
       port,
-      // Keeps `::` from also binding the IPv4 port, which has its own server. IPv4 addresses are unaffected.
+      // Despite its name, this restricts either wildcard, `0.0.0.0` or `::`, to its own IP family.
       isIpv6Only: true,
       routes: { '/': respond },
       maxBodyBytes: 64 * 1024,
