@@ -1,5 +1,6 @@
-// The public translation functions, for programs that pass their own objects. They wrap `translateCluster`, and also
-// warn about objects that are ignored because the input is incomplete.
+// The public functions that translate Kubernetes objects into a model of the nginx configuration. They wrap
+// `translateCluster`, and also report objects that it would ignore silently, such as an Ingress whose IngressClass is
+// missing from the input, or an object without a `kind`.
 
 import { type ClusterSnapshot, deepEqual } from '@kubewire/kube-model'
 import { skippedObjects } from '@kubewire/kube-model/internal'
@@ -10,8 +11,8 @@ import { unselectedProblems } from './unselected-problems.ts'
 
 /**
  * Translates Ingresses into the model that `renderConfig` takes. The snapshot must also contain their IngressClass,
- * Services, EndpointSlices and Secrets. An invalid Ingress or annotation is reported as a problem, and never affects
- * another Ingress.
+ * Services, EndpointSlices and Secrets. An invalid Ingress or annotation is reported as a problem, and the other
+ * Ingresses are still translated.
  *
  * Use this to inspect or simulate the configuration. To get files that nginx can serve in one call, use
  * `generateNginx`.

@@ -1,5 +1,6 @@
-// Simulates one request to an ingress controller, and is the entry point for the offline tools and test matchers. The
-// request goes to the Gateway that matches it, or else to the Ingresses.
+// Simulates how the ingress controller would handle one request, without running nginx. The controller serves both
+// Ingresses and Gateway API routes, so this module finds which of them gets the request. The result has a trace of the
+// steps that nginx would take, and a decision that classifies the outcome, for example as proxied to a backend.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { Model } from '../read/model/model.ts'
@@ -10,8 +11,7 @@ import type { SimulatedRequest } from './request.ts'
 import type { Trace } from './trace.ts'
 
 /**
- * One of the paths that a request can take, with its probability and trace. A route with weighted backends has several.
- * `decision` classifies the outcome, for example as proxied to a backend.
+ * One possible outcome of a request, with its probability and trace. A route with weighted backends has several.
  */
 export interface RequestBranch extends GatewayBranch {
   readonly decision: Decision
@@ -30,8 +30,8 @@ export interface ControllerResult {
 /**
  * Simulates a request, and classifies the outcome of each branch.
  *
- * @param gateway - the Gateway whose address the client connects to, as `namespace/name`; by default it is chosen by
- * the host
+ * @param gateway - the Gateway whose address the client connects to, as `namespace/name`; by default, an Ingress gets
+ * the requests for its hosts, and otherwise the Gateway with the most specific hostname is chosen
  * @param traceIngresses - replaces the simulation of Ingresses, for a caller that has its own nginx configuration
  */
 export function simulateController(
@@ -52,8 +52,8 @@ export function simulateController(
 }
 
 /**
- * Like `simulateController`, but ignores Gateways, for a client that is known to connect to the address of the
- * Ingresses.
+ * Like `simulateController`, but ignores Gateways. A Gateway can have its own IP address, so use this for a client that
+ * is known to connect to the controller's address, which is the one in the status of its Ingresses.
  *
  * @param problems - the translation's problems, which explain why a location denies requests
  */
@@ -72,5 +72,6 @@ function ingressBranch(
   problems?: readonly Problem[],
 ): RequestBranch {
   const decision = decideRequest(model, request, trace, problems)
+  // `features` are the parsed annotations of the location that handles the request.
   return { probability: 1, trace, decision, features: decision.location?.features }
 }

@@ -1,5 +1,5 @@
-// Detects Ingresses and routes of other controllers that may serve a host. `ingressOf` simulates only one controller,
-// so it reports the result for such a host as uncertain.
+// Detects Ingresses and Gateway API routes of other controllers that may serve a host. The test helper `ingressOf`
+// simulates requests to only one controller, so it reports its result for such a host as uncertain.
 import { type ClusterSnapshot, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames, type GatewaySnapshot, parentKey } from '@kubewire/kube-model/gateway'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -19,7 +19,9 @@ export function findOtherControllerRule(
   host: string,
   isServed: boolean,
 ): string | undefined {
+  // For `a.b.c` these are `a.b.c`, `*.b.c`, `*.c` and `*`, where `*` represents a rule without a host.
   const matchingHosts = coveringHostnames(host).filter((name) => name !== '*' || !isServed)
+  // A route belongs to this controller if its parent is one of the controller's Gateways or their ListenerSets.
   const ownParents = (gateway?.resolution.gateways ?? []).flatMap((parent) => [parent, ...parent.listenerSets])
   const ownObjects = new Set([...ownIngresses, ...ownParents.map(({ ref }) => ref)].map(printRef))
   for (const ingress of snapshot.ingresses) {
@@ -32,7 +34,9 @@ export function findOtherControllerRule(
   const { httpRoutes = [], grpcRoutes = [], tlsRoutes = [] } = snapshot
   for (const route of [...httpRoutes, ...grpcRoutes, ...tlsRoutes]) {
     for (const parentRef of route.spec?.parentRefs ?? []) {
+      // The key is `Kind namespace/name`, or empty for a parent outside the Gateway API group, such as a Service.
       const key = parentKey(refOf(route), parentRef)
+      // A Gateway that is not in the snapshot is assumed to accept every host.
       const { listeners = [{ hostname: '*' }], gatewayClassName = '(not known)' } =
         snapshot.gateways?.get(parentRef.name, parentRef.namespace ?? route.metadata?.namespace)?.spec ?? {}
       const hosts = route.spec?.hostnames?.length

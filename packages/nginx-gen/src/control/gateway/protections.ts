@@ -1,5 +1,5 @@
-// Summarizes the authentication, source ranges and rate limits of a rule, in a form that can be compared between an
-// Ingress and a Gateway API route. The `/gateway` entry point exports it.
+// Summarizes the authentication, source ranges and limits that protect a rule (one host and path), in a form that can
+// be compared between an Ingress and a Gateway API route.
 
 import type { RuleTarget } from '@kubewire/kube-model/gateway'
 import { builtInFamilies } from '../../read/annotations/registry.ts'
@@ -37,11 +37,13 @@ export function protectionsOf(
   // A family is a group of related annotations, such as those for basic authentication. Each supplies some of the
   // fields.
   const parts = builtInFamilies.map((family) => family.protections(featureOf(features, family), rule))
+  // Several families have limits. They are merged here, because `Object.assign` would keep only the last family's.
   const limits = Object.fromEntries(parts.flatMap((part) => Object.entries(part.limits ?? {})))
-  return Object.assign({}, unprotected, ...parts, { limits }, filterProtections(target))
+  return Object.assign({}, unprotected, ...parts, { limits }, externalAuthProtections(target))
 }
 
-function filterProtections(target: RuleTarget | undefined): Partial<Protections> {
+/** Describes a route's ExternalAuth filter in the same fields as the `auth-url` annotation of an Ingress. */
+function externalAuthProtections(target: RuleTarget | undefined): Partial<Protections> {
   if (target?.filters.externalAuth === undefined) return {}
   const { backend, pathPrefix, responseHeaders } = target.filters.externalAuth
   const { name, namespace } = backend.service.metadata ?? {}

@@ -1,6 +1,7 @@
 // The pipeline stages that decide, for each Ingress, which version is translated and which of its host names it may
-// use. A stage runs once per key (a *cell*), and reruns when a table entry that it read changes. `peek` reads without
-// creating that dependency. See ../graph/graph.ts.
+// use. The pipeline is incremental: a stage runs once per key, such as an Ingress's `namespace/name`, and writes its
+// results to tables. Such a run (a *cell*) is repeated when a table entry that it read changes, or when its key is
+// added to the stage's `dirty` set. `peek` returns a key's values without creating that dependency.
 //
 // If the current version is invalid or quarantined (rejected by nginx), the last good version is used. Failing that, an
 // Ingress with access rules is replaced by a *denial*, whose paths answer 503 instead of falling through to another
@@ -53,7 +54,7 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { annotationsPrefix, hostOwnership } = settings().context.options
     const served = chosen?.version === 'last-good' ? chosen.parsed.ingress : wanted
     const claimant = ingressClaimant(wanted, annotationsPrefix, served)
-    // Without `--host-ownership`, an Ingress competes for host names only through exact `server-alias` names.
+    // `--host-ownership` reserves host names for their owners. Without it, only exact `server-alias` names can be lost.
     if (hostOwnership || claimant.claims.some(competesWithAliases)) claimants.put(key, claimant)
     if (chosen === undefined) return
     versions.put(key, chosen)
@@ -64,7 +65,8 @@ export function addVersionStages(parts: StageParts): VersionStages {
     const { snapshot, options } = settings().context
     if (!options.hostOwnership && claimants.values().length === 0) return
     // `rejected` has the names that each object loses, and `owners` the winners, which a ConfigMap records.
-    // `foreignHosts` has, by namespace, the names whose requests its routes without hostnames must not receive.
+    // `foreignHosts` lists, for each namespace, the host names that belong to others. A Gateway API route without
+    // hostnames must not receive requests for them.
     const { rejected, owners, foreignHosts } = options.hostOwnership
       ? decideOwnership(allClaimants(), recordedOwners(snapshot, options))
       : decideAliases(allClaimants())
@@ -120,8 +122,8 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
     return {}
   }
   outputs.putProblems([...problems, ...(current?.problems ?? [])])
-  // `isRefused` marks a version that is invalid. While a valid one waits for its TLS Secret, only the last good version
-  // may be served.
+  // `isRefused` marks an invalid version. While the TLS Secret of a valid one is still being fetched, only the last
+  // good version may be served.
   const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
   // With `isLastGood`, a version is exempt from the ConfigMap's annotation risk level and word blocklist.
   const parseFallback = (ingress: Ingress | undefined): ParsedIngress | undefined =>
@@ -161,7 +163,8 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
 
 /**
  * Reports whether the inputs of a quarantined Ingress are unchanged: the objects that its rejected versions refer to,
- * and the other Ingresses on its hosts. Reading them also makes the calling cell rerun when they change.
+ * and the other Ingresses on its hosts. A change to a referenced object is detected by parsing the version again and
+ * comparing its annotation values (`features`). These reads also make the calling cell rerun when an input changes.
  */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
   const isLastGood = true

@@ -34,7 +34,7 @@ export function statusAddresses(sources: AddressSources): readonly LoadBalancerI
 }
 
 function addressesOf(sources: AddressSources): readonly LoadBalancerIngress[] {
-  if (sources.published !== '') return sources.published.split(',').map((one) => entryOf(one.trim()))
+  if (sources.published !== '') return sources.published.split(',').map((one) => ipOrHostname(one.trim()))
   if (sources.service !== undefined) return serviceAddresses(sources.service)
   return sources.pods.flatMap((pod) => {
     const node = sources.nodes.find((one) => one.metadata?.name === pod.spec?.nodeName)
@@ -42,10 +42,11 @@ function addressesOf(sources: AddressSources): readonly LoadBalancerIngress[] {
   })
 }
 
-function entryOf(text: string): LoadBalancerIngress {
+function ipOrHostname(text: string): LoadBalancerIngress {
   return parseIp(text) === undefined ? { hostname: text } : { ip: text }
 }
 
+/** Returns the addresses at which clients reach the Service of `--publish-service`, which depend on its type. */
 function serviceAddresses({ spec, status }: Service): readonly LoadBalancerIngress[] {
   const external = (spec?.externalIPs ?? []).map((ip) => ({ ip }))
   switch (spec?.type) {

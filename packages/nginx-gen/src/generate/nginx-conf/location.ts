@@ -1,9 +1,10 @@
-// Renders one `location` block, for server.ts and for dynamic routing. A location has two parts: `set` directives that
-// identify its route, and its settings, which are the directives produced by its annotations. The settings part names
-// no host, path or backend, so locations with equal settings get identical text and can share it.
+// Renders one `location` block. A location has two parts: `set` directives that identify its route (Ingress, path and
+// Service), and its settings, which are the directives produced by its annotations. With Lua, the settings usually name
+// no host, path or backend, so many locations can share them.
 //
-// A "family" is a group of related annotations, and a location's `features` are the parsed values of each family.
-// `render` is the model together with the paths and caches that rendering needs.
+// A "family" is a group of related annotations, and a location's `features` are the parsed values of each family. An
+// extension (a user's plug-in) can add `extraFamilies`. `render` is the model together with the paths and caches that
+// rendering needs.
 
 import {
   type Argument,
@@ -94,8 +95,8 @@ export function locationSettings(location: Location, server: Server, render: Ren
 /**
  * Renders the settings of a location that answers every request with 503.
  *
- * COMPAT: its log settings and host-wide redirects still apply, as for any other location (nginx.tmpl, Logs,
- * Rewrite.AppRoot).
+ * COMPAT: as in ingress-nginx, its log settings and host-wide redirects such as `app-root` still apply (nginx.tmpl,
+ * Logs, Rewrite.AppRoot).
  */
 function deniedSettings(location: Location, server: Server, render: RenderModel): RenderedSettings {
   const outputs = renderFamilies(
@@ -124,7 +125,8 @@ function renderSettingsPart(location: Location, server: Server, render: RenderMo
   // backend TLS settings a separate connection pool.
   const { body, http } = withTlsPool(withSnippetContext(renderSettings(outputs, context, render)), context, render)
   const variables = renderVariablesIfRead(body, server, render.model)
-  // The values that Lua applies from the routing table, and that are therefore not among the directives.
+  // Some annotation values are not rendered as directives. They go into the routing table that Lua reads for each
+  // request, so that they can change without a reload.
   const data = builtInFamilies.flatMap(
     (family) => family.routeData?.(featureOf(location.features, family), context) ?? [],
   )
@@ -150,14 +152,15 @@ function settingsKeyOf({ route, features }: Location, server: Server, { model }:
   if (route.ingress === undefined) flags |= keyFlags.isBuiltIn
   if (route.backend === defaultBackendName) flags |= keyFlags.usesDefaultBackend
   if (route.backend.startsWith(substitutePrefix)) flags |= keyFlags.usesCustomDefaultBackend
-  const hasTarget = featureOf(features, rewrite).target !== undefined
+  const hasRewriteTarget = featureOf(features, rewrite).target !== undefined
   // Without Lua, directives name the backend, and an extension's families may read anything. The key must then include
   // the host, path and backend.
   const dependsOnRoute = !hasLua(options) || options.extraFamilies.length > 0
+  // These host-wide settings also affect the directives of each location.
   const dependsOnServer = (server.clientAuth ?? server.proxyTls ?? server.snippet) !== undefined
-  const needsText = hasTarget || dependsOnServer || dependsOnRoute
-  if (!needsText) return flags
-  const rewriteKey = hasTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
+  const needsStringKey = hasRewriteTarget || dependsOnServer || dependsOnRoute
+  if (!needsStringKey) return flags
+  const rewriteKey = hasRewriteTarget ? `${route.match} ${route.path} ${route.rulePath}` : ''
   const serverKey = dependsOnServer ? JSON.stringify([server.clientAuth, server.proxyTls, server.snippet]) : ''
   const routeKey = dependsOnRoute ? `${server.host} ${route.match} ${route.path} ${route.backend}` : ''
   return `${flags}|${rewriteKey}|${serverKey}|${routeKey}`
@@ -223,7 +226,7 @@ function renderContext(
 }
 
 function locationArguments({ route }: Location): Argument[] {
-  // `withGeneratedGroupNames` replaces the names of the regex's groups with generated ones.
+  // Named groups are renamed, because nginx makes each a global variable that could shadow one that other hosts use.
   if (route.match === 'regex') return [literal('~*'), list('', regex('^'), regex(withGeneratedGroupNames(route.path)))]
   return route.match === 'exact' ? [exactSign, literal(route.path)] : [literal(route.path)]
 }
@@ -245,6 +248,7 @@ function withRouteOf(
   settings: readonly ConfigNode[],
   { model, backends, lastLocation }: RenderModel,
 ): readonly ConfigNode[] {
+  // `withRoute` also puts one `set` per variable before the settings, reusing those of the previous location if equal.
   if (hasLua(model.options)) return withRoute(route, settings, routeVariables, lastLocation)
   const sets = routeVariables.map(({ name, of }) => {
     // Without Lua, this variable selects the upstream, so it must contain the choice between a backend and its canary.
@@ -257,8 +261,8 @@ function withRouteOf(
 /**
  * Renders the Strict-Transport-Security header.
  *
- * COMPAT: the header is set in locations and not in servers, so a response that a server generates itself does not have
- * it (template, header filter).
+ * COMPAT: as in ingress-nginx, the header is set in locations and not in servers. A response that nginx sends before
+ * it has chosen a location therefore lacks it (template, header filter).
  */
 function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
   const header = interpolated('Strict-Transport-Security: $hsts')
@@ -267,7 +271,7 @@ function renderHsts(server: Server, { model }: RenderModel): ConfigNode[] {
 
 /**
  * Renders the directives of the settings part, ordered by "slot" (a section of the location, such as `auth` or
- * `proxy`). Directives that could be inherited from `http` are still included.
+ * `proxy`). The caller removes those that the location inherits from `http` anyway.
  */
 function renderSettings(outputs: readonly Placed[], context: RenderContext, render: RenderModel): ConfigNode[] {
   const bySlot = new Map<Slot, ConfigNode[]>(slots.map((slot) => [slot, []]))
@@ -279,8 +283,8 @@ function renderSettings(outputs: readonly Placed[], context: RenderContext, rend
   bySlot.get('proxy')?.push(...renderHeaders(withHeaders(render.headers, headers), context.setHeader))
   const snippet = render.model.settings['location-snippet']
   if (snippet !== '') bySlot.get('snippet')?.push(snippetNode(snippet))
-  // Without Lua, these directives must precede the rewrite, because none runs after `rewrite … break`. Lua always runs
-  // last, wherever it is placed.
+  // Without Lua, the HTTPS redirect and the 503 go in the `return` slot, before the rewrite, because nginx skips
+  // an `if` or `return` that follows `rewrite … break`. A Lua handler runs after all of those, wherever it is placed.
   const logicSlot = hasLua(context.options) ? 'rewrite' : 'return'
   bySlot.get(logicSlot)?.push(...renderRequestLogic(context, render))
   return slots.flatMap((slot) => bySlot.get(slot) ?? [])

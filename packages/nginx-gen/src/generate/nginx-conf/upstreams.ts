@@ -19,7 +19,7 @@ export function renderUpstreams(model: Model): readonly ConfigNode[] {
   return model.backends.map((backend) => renderBackend(backend, renderKeepalive(model)))
 }
 
-/** Renders an `upstream` block that lists the endpoints of a backend. */
+/** Renders an `upstream` block that lists the endpoints of a backend. Endpoints that are DNS names are omitted. */
 export function renderBackend(backend: Backend, keepalive: readonly ConfigNode[]): ConfigNode {
   const servers = staticEndpoints(backend).map(({ address, port }) =>
     directive('server', literal(joinHostPort(address, port))),

@@ -1,10 +1,11 @@
-// Determines which host names from the routing table must also be "listed", that is, appear in a `server_name`
-// directive. Used by base-config.ts and by the controller's pipeline.
+// Determines which host names must be "listed", that is, appear in a `server_name` directive, although they have no
+// server block of their own. Such hosts are served by a Lua router, which looks them up in a routing table.
 //
-// nginx selects a server block before the Lua router runs. A block with a wildcard or regex name, or an Ingress's
-// default server, could therefore take requests for a host in the table. Such names are listed in an additional server
-// that runs the router.
+// nginx selects a server block before the router runs. A block for `*.example.org`, or an Ingress's default server,
+// would therefore take the requests for `a.example.org` in the table. To prevent that, the name is listed in an
+// additional server block that runs the router.
 //
+// A `Server` is the model of one Ingress host. Parameters called `blocks` contain those that have a server block.
 // A name's `match` says how it matches: `exact`, `one-label` (the wildcard of an Ingress host), `unclaimed` (the
 // catch-all), or as another wildcard or a regex.
 
@@ -22,7 +23,7 @@ import type { Model, TableName } from '../../read/model/model.ts'
 import type { Server } from '../../read/model/server.ts'
 import { closedListeners } from './gateway-table.ts'
 
-/** Returns the hosts and aliases of the servers, and the source names of the www redirects. */
+/** Returns the hosts and aliases of the servers, and the hosts that `from-to-www-redirect` redirects. */
 export function namesOfHosts(servers: readonly Server[], redirects: Model['wwwRedirects']): readonly NamePattern[] {
   return [
     ...servers.flatMap(({ host, aliases }) => [ingressHostPattern(host), ...aliases.flatMap(aliasPatterns)]),
@@ -38,8 +39,8 @@ export function namesOfRoute(hostnames: readonly string[], listener: string): re
 }
 
 /**
- * Returns the listeners on the address shared with Ingresses. Invalid listeners are included, because their routes
- * still reserve their hosts.
+ * Returns the listeners of the Gateways that use the same IP address as the Ingresses. Invalid ("closed") listeners are
+ * included, because the hosts of their routes stay in the routing table and answer 503.
  */
 export function sharedListeners(gateway: GatewayModel | undefined): readonly ResolvedListener[] {
   if (gateway === undefined) return []
@@ -50,7 +51,7 @@ export function sharedListeners(gateway: GatewayModel | undefined): readonly Res
 
 /**
  * Returns the names in the routing table that are not hosts of this model's servers:
- * - `tableNames`, which has the names of the rest of the cluster if the model covers only a part of it;
+ * - `tableNames`, which is set if the model's `servers` omit hosts that are served from the table;
  * - the names of the Gateway API routes on the address shared with Ingresses.
  */
 export function namesWithoutServer({ gateway, tableNames = [] }: Model): readonly TableName[] {
@@ -68,13 +69,13 @@ export function blockPatterns(blocks: readonly Server[]): readonly NamePattern[]
 
 /** Returns a function that reports whether a server block with one of these patterns could take requests for a name. */
 export function createNeedsListing(patterns: readonly NamePattern[]): (name: NamePattern) => boolean {
-  // A default server could take any name, and the catch-all itself is never listed.
+  // A block for the catch-all is nginx's default server, and could take any name. The catch-all itself is never listed.
   const overlaps = patterns.some(({ match }) => match === 'unclaimed') ? () => true : createOverlapTest(patterns)
   return (name) => name.match !== 'unclaimed' && overlaps(name)
 }
 
 /**
- * Returns the `names` that must be listed, sorted and without duplicates. The hostname of a Gateway API route is
+ * Returns the `names` that must be listed, sorted and without duplicates. An exact hostname of a Gateway API route is
  * omitted if an Ingress's server block has that host, because the Ingress takes precedence.
  */
 export function listedNames(

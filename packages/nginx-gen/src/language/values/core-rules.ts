@@ -3,7 +3,7 @@
 // read, and by `kubewire audit`.
 // Source: crs-setup.conf.example and rules/ of 3.3.7 and 4.22.0.
 
-/** The CRS version in the ingress-ts image. */
+/** The CRS version in the container image of ingress-ts, this project's ingress controller. */
 export const imageCoreRulesVersion = '3.3'
 
 /** The message with which `kubewire audit` describes the difference from ingress-nginx. */
@@ -33,7 +33,7 @@ export const missingCoreRules = 'the OWASP core rule set is not installed (modse
 
 /**
  * Returns a message if the rules use variables that only the other major CRS version reads, and that therefore have no
- * effect. Otherwise returns `undefined`.
+ * effect. `version` is the installed CRS version. Returns `undefined` if it is unknown or no such variable is used.
  */
 export function whyVariablesIgnored(rules: string, version: string | undefined): string | undefined {
   if (version === undefined) return undefined
@@ -44,13 +44,13 @@ export function whyVariablesIgnored(rules: string, version: string | undefined):
   return `only core rule set ${otherVersion} reads ${[...names].join(', ')}, and version ${version} is installed`
 }
 
-/** The effect (`Problem.fallback`) that is reported with the message of `whyVariablesIgnored`. */
+/** Accompanies the message of `whyVariablesIgnored`, and tells the user what happens as a result. */
 export const ignoredVariablesFallback = 'those settings have no effect; the other rules apply'
 
 /**
  * Returns a message if the installed version no longer gets security fixes. According to the CRS project's SECURITY.md,
- * 4.25 is the oldest supported line. The offline tools assume `imageCoreRulesVersion`, which has no patch number, so
- * they never warn.
+ * 4.25 is the oldest supported line. A version without a patch number gives no message. Tools that cannot inspect the
+ * installed rules therefore never warn, because they assume `imageCoreRulesVersion`.
  */
 export function whyOutdated(version: string | undefined): string | undefined {
   const [, major, minor] = /^(\d+)\.(\d+)\.\d/.exec(version ?? '') ?? []
@@ -59,5 +59,5 @@ export function whyOutdated(version: string | undefined): string | undefined {
   return `core rule set ${version} is past its end of life; mount 4.25 or later with the chart value controller.coreRuleSet`
 }
 
-/** The effect that is reported with the message of `whyOutdated`. */
+/** Accompanies the message of `whyOutdated`, and tells the user what happens as a result. */
 export const outdatedFallback = 'its rules apply, but get no security fixes'

@@ -1,6 +1,7 @@
 -- Implements the `limit-connections` annotation. nginx's limit_conn shares one count among all workers, so the
 -- connections of a crashed worker are never released. Here each worker has its own counts, and a client's total is
--- their sum over the running workers. The shared dictionary has these keys:
+-- their sum over all workers. So that the workers can be enumerated, each registers in a numbered slot. The shared
+-- dictionary has these keys:
 --
 -- - `slots`: the highest slot number ever used
 -- - `slot N`: the process ID of a worker that has counts
@@ -48,8 +49,8 @@ local function total_of(key)
   return sum
 end
 
--- Only one worker writes each count, so reading and then writing is safe. `incr` would evict other counts from a full
--- dictionary.
+-- Adds `change` to a count of this worker. `incr` is avoided, because it would evict other counts from a full
+-- dictionary. Reading and then writing is safe, because no other worker writes this count.
 local function add(worker_key, change)
   local count = (counts:get(worker_key) or 0) + change
   if count <= 0 then
@@ -71,14 +72,15 @@ function _M.count(id, pid, key, limit)
   return true
 end
 
--- End of the rewrite phase: rejects the request if it is over the limit. As in nginx, internal redirects do not count
--- again.
+-- Runs at the end of the rewrite phase, and counts the request or rejects it if it is over the limit. A request keeps
+-- its ID across internal redirects, so it is counted only once, as with limit_conn.
 function _M.apply()
   local text = ngx.var.kubewire_limit
   if not text or text == "" then
     return
   end
-  -- `is_unlimited` is "1" for a client in `limit-allowlist`. `key` identifies the Ingress and the client's address.
+  -- A location with a limit sets the variable to "LIMIT STATUS IS_UNLIMITED KEY". `status` is the code for a rejection,
+  -- `is_unlimited` is "1" for a client in `limit-allowlist`, and `key` identifies the Ingress and the client's address.
   local limit, status, is_unlimited, key = text:match("^(%d+) (%d+) (%d) (.+)$")
   local id = requests.id()
   if is_unlimited == "0" and not key_by_request[id] and not _M.count(id, ngx.worker.pid(), key, tonumber(limit)) then
@@ -87,7 +89,7 @@ function _M.apply()
   end
 end
 
--- log phase: releases the request's count.
+-- Runs in the log phase, and releases the request's count.
 function _M.release(id)
   local worker_key = key_by_request[id]
   if worker_key then
@@ -110,7 +112,8 @@ local function forget(pid)
   end
 end
 
--- Removes the counts and slots of workers that have exited.
+-- Removes the counts and slots of workers that have exited. A timer calls this every second. It does nothing if
+-- nginx.conf does not declare the dictionary.
 function _M.forget_ended()
   for number = 1, counts and counts:get("slots") or 0 do
     local pid = counts:get("slot " .. number)

@@ -9,8 +9,9 @@ local _M = {}
 -- The default size of one of the large_client_header_buffers, and of all four.
 local line_bytes, head_bytes = 8192, 4 * 8192
 
--- Applies nginx's default header rules to a request for an Ingress. HTTP/2 skips the size check, because its limits
--- apply before decompression.
+-- Applies nginx's default header rules to a request for an Ingress. With `drops_underscores`, it removes headers whose
+-- names contain an underscore. With `limits_size`, it rejects a request line or headers that are too long. HTTP/2
+-- requests skip that check, because nginx limits their compressed size, which is not known here.
 function _M.restore_defaults(drops_underscores, limits_size)
   if ngx.is_subrequest then
     return
@@ -29,6 +30,8 @@ function _M.restore_defaults(drops_underscores, limits_size)
       end
     end
   end
+  -- Below, 2 bytes are the CRLF of the request line, and 1024 is the default client_header_buffer_size, which nginx
+  -- fills before it uses the large buffers.
   if not limits_size or ngx.req.http_version() == 2 then
     return
   elseif #ngx.var.request + 2 > line_bytes then
@@ -50,7 +53,8 @@ function _M.drop_aliases(reserved)
     if nginx_spelling then
       must_drop = name ~= nginx_spelling
     elseif dashed ~= name then
-      -- Without a list of reserved names, every name with an underscore is dropped.
+      -- Any other name with an underscore is dropped if there is no list of reserved names, if the request also has the
+      -- dashed spelling, or if it imitates an X-Forwarded-* header. `rawget` bypasses the table's name normalization.
       must_drop = not reserved or rawget(headers, dashed) or find(dashed, "^x%-forwarded%-")
     end
     if must_drop then

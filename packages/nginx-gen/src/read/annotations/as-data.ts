@@ -1,6 +1,6 @@
-// Helpers for annotations whose values can be stored in the Lua routing table instead of nginx.conf. With dynamic
-// routing, all paths with equal directives share one named location, called a settings class. A value that is kept out
-// of the settings class can change without a reload. Used by proxy.ts, rate-limit.ts, source-ranges.ts and others.
+// Helpers for annotations whose values can be kept out of nginx.conf, so that changing them needs no reload. This
+// requires dynamic routing, in which Lua looks up each request's host and path in a routing table. A route's entry in
+// that table can carry such values ("route data"), and routes that differ only in them share one nginx location.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { type Argument, type ConfigNode, interpolated, list, literal } from '../../language/syntax/node.ts'
@@ -26,13 +26,15 @@ export function isInSnippets({ location, server, settings }: RenderContext, name
     server.snippet,
     featureOf(location.features, snippets).location,
   ]
+  // A `server` or `location` block in a snippet is a separate scope, so its directives are not searched.
   const inherited = texts.flatMap(snippetDirectives).filter(({ name }) => name !== 'server' && name !== 'location')
   return nestedDirectives(inherited).some(({ name }) => names.test(name))
 }
 
 /**
  * Returns an argument whose literal prefix is stored in the routing table. The rest, from the first `$` on, stays in
- * nginx.conf, so that nginx evaluates its variables at the usual time.
+ * nginx.conf, so that nginx evaluates its variables at the usual time. For `https://example.org$request_uri`, the table
+ * has `https://example.org`, and Lua supplies it in the nginx variable `name`.
  */
 export function perRoutePrefix(name: `route_${string}`, text: string): Argument {
   const [start = ''] = text.split('$')
@@ -41,8 +43,7 @@ export function perRoutePrefix(name: `route_${string}`, text: string): Argument 
 
 /**
  * Hashes directives without their per-route values, so that routes that differ only in those values get the same hash.
- * Such a value is stored in the routing table. `perRoute` marks it with a `carrier`, the variable through which Lua
- * supplies it.
+ * An argument is a per-route value if it has a `carrier`, the mark that `perRoute` adds.
  */
 export function hashWithoutRouteValues(nodes: readonly ConfigNode[]): string {
   const blanked = nodes.map((node) =>

@@ -2,8 +2,8 @@
 // Ingress has its own counters, in one of two ways:
 //
 // - With a server block per host, it gets its own nginx zones.
-// - With dynamic routing (`hasRouteData`), Ingresses with equal limits share a location and its zones. Each prefixes
-//   its keys with its own id, which Lua supplies from the routing table (`perRoute`).
+// - With dynamic routing (`hasRouteData`), Lua looks up each request in a routing table, and Ingresses with equal
+//   limits share a location and its zones. Each prefixes its keys with its own id, which `perRoute` puts in the table.
 //
 // `at` places directives in a section of the location, and `inHttp` in the `http` block.
 // Source: ingress-nginx 1.15 annotations/ratelimit, template buildRateLimit*.
@@ -40,9 +40,12 @@ export interface RateLimit {
   readonly rateAfter: number
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
-// `access` says whether a change can affect who is admitted, and whether `kubewire diff` can simulate that.
-// read/model/annotation.ts describes the other fields.
+// In the definitions below:
+// - `invalid` is the effect of a malformed value: `ignore` it, or `refuse` the whole Ingress.
+// - `protective` marks an annotation that restricts access, so that a malformed value must not be ignored.
+// - `access` says whether a change can affect who is admitted, and whether the command `kubewire diff` can simulate it.
+// - `fallback` describes the default, and `tier` ranks the annotation from 1 (common) to 3 (rare).
+// - `risk` is compared with the ConfigMap's `annotations-risk-level`.
 const common = { group: 'limits', scope: 'location', risk: 'Low' } as const
 
 const limitConnections = defineAnnotation({
@@ -126,7 +129,10 @@ const limitRateAfter = defineAnnotation({
   tier: 3,
 })
 
-/** The annotation family for rate and connection limits. */
+/**
+ * The family (group of related annotations) for rate and connection limits. `resolve` computes the `RateLimit`,
+ * `render` turns it into directives, and `protections` summarizes it for the analysis tools.
+ */
 export const rateLimit: BuiltInFamily<RateLimit> = {
   name: 'rate-limit',
   annotations: [limitConnections, limitRps, limitRpm, limitBurstMultiplier, limitAllowlist, limitRate, limitRateAfter],
@@ -166,12 +172,13 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
 }
 
 /**
- * Reports whether Lua enforces the `limit-connections` of a location instead of nginx. Lua counts by client address,
- * and cannot be used if:
+ * Reports whether Lua enforces the `limit-connections` of a location instead of nginx. Lua is preferred, because
+ * nginx never releases the counts of a crashed worker. It counts by client address, and cannot be used if:
  *
+ * - the controller's setup rules it out (`mayCountConnections` is false), for example because nginx runs without Lua;
  * - `limit-conn-zone-variable` sets another key;
  * - the address comes from both the PROXY protocol and a header, because nginx determines it after Lua has run;
- * - a snippet has a directive that could interfere.
+ * - a snippet has its own `limit_conn` or Lua handler, or may change the client address or the request headers.
  */
 export function luaCountsConnections(context: RenderContext): boolean {
   const { location, settings, mayCountConnections = false } = context

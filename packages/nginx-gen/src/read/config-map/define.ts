@@ -1,5 +1,8 @@
-// The types with which the other files of this directory define the keys of the main ConfigMap ("settings"): a parser,
-// a default, and optionally the directives that the key renders.
+// Types and helpers for defining the keys of the controller's main ConfigMap ("settings"). A key has a parser, a
+// default, and optionally the nginx directives that it renders.
+//
+// Keys are also classified for the command `kubewire diff`, which simulates requests against two configurations to
+// find changes in access: which clients are admitted, with which credentials, and to which backend.
 
 import type { ConfigNode } from '../../language/syntax/node.ts'
 import type { ValueParser } from '../../language/values/values.ts'
@@ -22,9 +25,9 @@ export interface Setting<T> {
   /**
    * Whether the key restricts access. An invalid value is then not simply replaced by the default:
    *
-   * - A running controller keeps the last good value.
-   * - Without a last good value, the result of the `invalid` method is used.
-   * - If there is no such method, or it returns an empty list, the protected Ingresses return 503.
+   * - A running controller keeps the key's last valid value.
+   * - If it has none, the result of the `invalid` method is used.
+   * - If there is no such method, or it returns an empty list, the Ingresses that the key would protect return 503.
    */
   readonly protective?: boolean
   /**

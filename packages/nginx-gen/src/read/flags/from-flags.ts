@@ -1,5 +1,5 @@
-// Converts controller flags to `ControllerOptions`. The daemon, the scenario runner and the command line all use this
-// mapping.
+// Converts the ingress controller's command-line flags to `ControllerOptions` and `GatewayOptions`. The controller and
+// the tools that simulate it share this mapping.
 
 import { flag, integer } from '../../language/values/values.ts'
 import { type ControllerOptions, defaultControllerOptions } from './controller-options.ts'
@@ -50,8 +50,8 @@ export const controllerOptionFlags: readonly (keyof IngressFlags)[] = [
 ]
 
 /**
- * Converts parsed flags to options. Absent flags are omitted. So is a flag with an empty value, unless its option has a
- * default.
+ * Converts parsed flags to options, omitting absent flags. An empty value overrides the option's default. If the option
+ * has no default, an empty value means "not set" and is omitted too.
  *
  * @example
  * translateIngresses(snapshot, toControllerOptions({ 'default-ssl-certificate': 'edge/wildcard' }))
@@ -64,6 +64,7 @@ export function toControllerOptions(flags: Partial<IngressFlags>): Partial<Contr
   })
   return {
     ...Object.fromEntries(entries),
+    // Verbosity 5 and above sets nginx's `error_log` to the level `debug`.
     ...(flags.v === undefined ? {} : { debugLog: flags.v >= 5 }),
     ...(flags.dynamic === undefined ? {} : { balancing: flags.dynamic ? 'dynamic' : 'static' }),
   }
@@ -79,6 +80,7 @@ export function toGatewayOptions(flags: IngressFlags, namespace: string): Gatewa
     controllerName: flags['gateway-controller-name'],
     shared: flags['shared-gateways'],
     serviceType: flags['gateway-service-type'] || undefined,
+    // This ConfigMap records which nginx port serves which Gateway.
     portsConfigMap: `${namespace}/${flags['election-id']}-gateway-ports`,
   }
 }
@@ -95,6 +97,7 @@ export function controllerOptionsOfArgs(args: readonly string[]): Partial<Contro
     if (name === undefined) continue
     const { kind } = ingressFlags[name]
     const text = inlineValue ?? args[index + 1] ?? ''
+    // A boolean flag never takes the next argument as its value: `--name` alone means true.
     if (kind === 'bool') flags[name] = flag.parse(inlineValue ?? 'true')
     else if (kind === 'list') flags[name] = text.split(',')
     else flags[name] = kind === 'int' ? integer.parse(text) : text

@@ -1,6 +1,6 @@
-// Attaches the backends of canary Ingresses to the main backends that have the same host and path. Called by
-// model-parts.ts. A canary attaches to the backend rather than the location, so it affects every location that uses
-// that backend.
+// Attaches the backends of canary Ingresses (annotation `canary: "true"`) to the main backends, which are those of the
+// ordinary Ingresses with the same host and path. A canary attaches to the backend rather than the location, so it
+// affects every location that uses that backend.
 // Source: ingress-nginx 1.15 controller.go mergeAlternativeBackends.
 
 import { type Problem, refOf } from '@kubewire/kube-model'
@@ -12,11 +12,12 @@ import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
 
 /**
- * Attaches every canary Ingress, oldest first, and removes the canary backends that attach to nothing. A backend is
- * `isCanaryOnly` if a canary Ingress created it, and its `alternatives` are the canary backends attached to it.
+ * Attaches every canary Ingress in `ingresses`, which must be sorted oldest first, and removes the canary backends
+ * that attach to nothing. A backend is `isCanaryOnly` if a canary Ingress created it. The `alternatives` of a main
+ * backend are the canary backends attached to it.
  *
- * COMPAT: if the host of a canary's path exists but has no such path, the canary's backend is removed. Its other paths
- * then have no effect either, even if they match (mergeAlternativeBackends).
+ * COMPAT: if a canary has `/a` and `/b` with one backend, and the main Ingress on that host has only `/a`, the canary's
+ * backend is removed. The canary then has no effect on `/a` either (mergeAlternativeBackends).
  */
 export function attachCanaries(
   ingresses: readonly ParsedIngress[],
@@ -30,6 +31,7 @@ export function attachCanaries(
     if (!parsed.isCanary) continue
     for (const { name, field, mainLocations } of canaryPaths(parsed, servers)) {
       const canaryBackend = backends.get(name)
+      // An earlier path has removed the backend, as described under COMPAT above.
       if (canaryBackend === undefined) {
         problems.push(unattachedProblem(parsed, field, 'another path of this canary has no main Ingress'))
         continue
@@ -38,6 +40,7 @@ export function attachCanaries(
       for (const location of mainLocations ?? []) {
         const main = backends.get(location.backend)
         if (main === undefined || main === canaryBackend) continue
+        // Neither another canary nor the controller's global default backend can have a canary.
         if (main.isCanaryOnly || main.name === defaultBackendName) continue
         addAlternative(main, canaryBackend, parsed)
         isAttached = true

@@ -1,5 +1,8 @@
-// Builds a server for each host, with its locations, from the rules of non-canary Ingresses. Called by model-parts.ts.
-// If several Ingresses have the same host, path and path type, the oldest wins.
+// Builds a server for each host, with its locations, from the rules of non-canary Ingresses. The Ingresses must be
+// given oldest first: if several have the same host, path and path type, the oldest wins.
+//
+// `features` has an Ingress's parsed annotations by family (group of related annotations), and `featureOf` reads one
+// family. `denied` is the reason why a location must answer 503, such as a missing auth Secret.
 // Source: ingress-nginx 1.15 controller.go createServers and getBackendServers.
 
 import type { Problem } from '@kubewire/kube-model'
@@ -61,6 +64,7 @@ function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: Readonly
   if (catchAll === undefined) return
   for (const parsed of nonCanaries) {
     if (parsed.hosts.length > 0) continue
+    // `isDefaultBackend` marks the automatic `/` location. It is false once an Ingress has taken that location.
     const root = catchAll.locations[0]
     const ownDefaultBackend = backendName(parsed, parsed.ingress.spec?.defaultBackend)
     if (root?.isDefaultBackend && ownDefaultBackend !== undefined)
@@ -70,7 +74,7 @@ function assignCatchAll(nonCanaries: readonly ParsedIngress[], servers: Readonly
 
 /** Returns the catch-all server's `/` location, served by the default backend of `parsed`. */
 function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backend: string): LocationDraft {
-  // `features` has the parsed annotations by family. These two families keep the values of the built-in location.
+  // These two families keep the values of the built-in location, for the reason under COMPAT below.
   const { redirect, rewrite } = root.features
   const { defaultBackend } = parsed.ingress.spec ?? {}
   return {
@@ -94,8 +98,8 @@ function catchAllRootLocation(parsed: ParsedIngress, root: LocationDraft, backen
 }
 
 /**
- * Returns the `/` location that a server has unless a rule defines one. It uses `backend`, the Ingress's default
- * backend, or else the global default backend.
+ * Returns the `/` location that a server has unless a rule defines one. `backend` names the Ingress's
+ * `spec.defaultBackend`. If it is absent or not in `backends`, the controller's global default backend is used.
  */
 function rootLocation(
   parsed: ParsedIngress,
@@ -156,7 +160,7 @@ function addRules(
     const server = servers.get(host) as ServerDraft
     const backend = backends.get(location.backend)
     if (backend === undefined) continue
-    // An older canary Ingress created this backend, so it is reachable only as a canary.
+    // An older canary Ingress uses the same Service and port, which reserves the backend for canary traffic.
     if (backend.isCanaryOnly) {
       problems.push(canaryConflictProblem(parsed, location.field, backend.name))
       continue
@@ -180,7 +184,10 @@ function canaryConflictProblem(parsed: ParsedIngress, path: string, backend: str
   }
 }
 
-/** Returns a server's index from path type and path to the position in `locations`. Position 0 is the root. */
+/**
+ * Returns a map from keys such as `Exact /api` to positions in the server's `locations`. Each server has one map, which
+ * starts with the default `/` location and is updated by `addPath`.
+ */
 const positionsOf = oncePerObject((_: ServerDraft) => new Map([['Prefix /', 0]]))
 
 /**
@@ -224,7 +231,7 @@ function addAffinityPath(
     if (Object.hasOwn(locations, host)) locations[host]?.push(path)
     else locations[host] = [path]
   }
-  // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers). `finishBackend` later
-  // replaces this `mode` with the backend's `affinityMode`.
+  // COMPAT: the last Ingress decides the cookie's attributes (controller.go getBackendServers). This `mode` is a
+  // placeholder, which is replaced with the backend's `affinityMode` when the draft is finished.
   backend.affinity = { ...affinitySettings.cookie, mode: 'balanced', locations }
 }
