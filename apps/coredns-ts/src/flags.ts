@@ -1,5 +1,4 @@
-// Defines and parses the command-line flags for main.ts: those of CoreDNS, plus `-udp-backend`, `-workers` and
-// `-extension`.
+// Defines and parses the command-line flags of coredns-ts, which accepts the flags of CoreDNS and adds its own.
 
 import { type FlagTable, type ParsedFlags, parseFlags } from '@kubewire/daemon-kit'
 
@@ -30,7 +29,9 @@ export const flagTable: FlagTable = table
 
 /** The values of the command-line flags. */
 export interface CorednsFlags {
+  /** The path of the Corefile, or an empty string if `-conf` was not given. */
   readonly conf: string
+  /** The port of server blocks that name none. `-p` takes precedence over `-dns.port`. */
   readonly defaultPort: number
   readonly pidFile: string
   readonly listsPlugins: boolean

@@ -16,7 +16,8 @@ const defaultAccess: ClusterAccess = { qps: 0, burst: 0, maxInflight: 0 }
  * kubeconfig of its own uses the connection of the `kubernetes` plugin, preferably the one in its server block. Rejects
  * with an error that names the plugin that failed to connect.
  *
- * @param clusters - this configuration's reference to the API server connections and watches, which are shared
+ * @param plans - the server blocks of the Corefile
+ * @param clusters - opens API server connections and watches, or reuses those that an earlier Corefile load opened
  */
 export async function connectPlugins(
   plans: readonly ServerPlan[],
@@ -25,6 +26,7 @@ export async function connectPlugins(
   // Each plugin that reads the cluster, with its server block and its API server settings.
   const clusterPlugins = plans.flatMap((plan) =>
     plan.plugins.flatMap((plugin) => {
+      // The plugin's own block comes first, so that its `kubernetes` plugin is preferred to those of other blocks.
       const access = accessOf(plugin, [plan, ...plans])
       return access === undefined ? [] : [{ name: plugin.definition.name, block: plan.facts, access }]
     }),
@@ -35,7 +37,9 @@ export async function connectPlugins(
     })
   }
   return {
+    // Gives a `kubernetes` plugin the index of Services and endpoints from which it answers queries.
     sharedIndex: clusters.sharedIndex,
+    // Sends the objects of `resource` to `sink`, for any other plugin. `reader` identifies that plugin and its block.
     watchObjects(resource, sink, reader) {
       const clusterPlugin = clusterPlugins.find(({ name, block }) => name === reader.name && block === reader.block)
       return clusters.watchObjects(clusterPlugin?.access ?? defaultAccess, resource, sink)
@@ -46,6 +50,7 @@ export async function connectPlugins(
 /** Returns a plugin's API server settings, or `undefined` if it does not read the cluster. */
 function accessOf({ definition, config }: PlannedPlugin, plans: readonly ServerPlan[]): ClusterAccess | undefined {
   if (definition.name === 'kubernetes') return (config as KubernetesConfig).watch.access
+  // Any other plugin that reads the cluster says so through `connection`, which may name a kubeconfig.
   const connection = definition.connection?.(config)
   if (connection === undefined) return undefined
   const inherited = connection.kubeconfig === undefined ? kubernetesAccess(plans) : undefined

@@ -27,7 +27,7 @@ const resources: { readonly [kind in WatchedKind]: Resource<never> } = {
   ImportedSlice: EndpointSlices as Resource<never>,
 }
 
-/** The log, metrics and exception handler that the watches report to. */
+/** Where the watches report to. `boundary` counts and logs unexpected exceptions. */
 export interface WatchReporters {
   readonly log: Pick<Log, 'info' | 'warn'>
   readonly metrics: MetricsPort
@@ -77,7 +77,7 @@ function watchKind(
   })
   // The objects that are in the index, by `namespace/name`.
   const indexedObjects = new Map<string, { readonly namespace: string; readonly name: string }>()
-  // The keys received since the latest list began. When the list ends, every other object has been deleted.
+  // The keys received since the latest list began. An indexed object that the complete list lacks has been deleted.
   let listedKeys = new Set<string>()
   const apply = (object: KubeObject): void => {
     const { namespace = '', name = '' } = object.metadata ?? {}
@@ -99,6 +99,7 @@ function watchKind(
   const remove = (key: string): void => {
     const identity = indexedObjects.get(key)
     indexedObjects.delete(key)
+    // A change without an `object` deletes the object from the index.
     if (identity !== undefined) index.apply({ kind, ...identity }, Date.now())
   }
   const { source, onError } = reportWatchFailures(selected, {
@@ -106,6 +107,7 @@ function watchKind(
       log.warn(`plugin/kubernetes: failed to watch ${kind}, retrying: ${message}${fix ? `; ${fix}` : ''}`),
     recovered: () => log.info(`plugin/kubernetes: watching ${kind} again`),
   })
+  // `compressedList` selects a paged list, because older API servers do not compress a streamed one.
   return watchResource(source, { ...compressedList, onError }).subscribe((event) => {
     switch (event.type) {
       // A list is reported as `init`, one `initApply` per object, and `initDone`. The other events come from the watch.

@@ -1,6 +1,7 @@
-// Evaluates the ES module of `-extension`, which defines custom plugins, for `loadExtension`. Node never frees a module
-// that `import()` has loaded, so every changed version would leak. A module whose only module syntax is
-// `export default` is therefore compiled as a function body, which is garbage-collected once its plugins are unused.
+// Evaluates the ES module that the `-extension` flag names, which defines custom plugins and is reloaded with the
+// Corefile. Node never frees a module that `import()` has loaded, so every changed version would leak. A module whose
+// only module syntax is `export default` is therefore compiled as a function body, which is garbage-collected once its
+// plugins are unused. Any other module falls back to `import()`.
 
 import { realpathSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -19,6 +20,7 @@ export interface EvaluatedModule {
 }
 
 type Timers = Record<'setTimeout' | 'setInterval' | 'clearTimeout' | 'clearInterval', unknown>
+/** A module that was compiled as a function. Calling it runs the module, which stores its export in `exported`. */
 type Body = (exported: { default?: unknown }) => Promise<void>
 
 /**
@@ -31,7 +33,7 @@ export function evaluateModule(file: string, text: string, hash: string, deadlin
     const body = compileBody(file, text, timers)
     if (body === undefined) return importDefault(file, hash)
     const exported: { default?: unknown } = {}
-    // The timeout interrupts a synchronous infinite loop, which the timer below cannot.
+    // `runInNewContext` is used for its timeout, which interrupts a synchronous infinite loop. The timer below cannot.
     await runInNewContext('body(exported)', { body, exported }, { timeout: deadlineMs })
     return exported.default
   }
@@ -60,6 +62,7 @@ function compileBody(file: string, text: string, timers: Timers): Body | undefin
     const bindTimers = compileFunction(source, Object.keys(timers), { filename: resolve(file) })
     return bindTimers(...Object.values(timers)) as Body
   } catch {
+    // Static imports and named exports are syntax errors in a function body, so they end up here too.
     return undefined
   }
 }

@@ -1,6 +1,6 @@
-// Determines the listening sockets that the `health`, `ready` and `prometheus` plugins need, for
-// http-servers.ts. CoreDNS opens a socket with SO_REUSEPORT for each spelling of an address. coredns-ts opens one per
-// address, and a wildcard socket also serves the specific addresses on its port.
+// Determines the listening sockets that the `health`, `ready` and `prometheus` plugins need. CoreDNS would open two
+// sockets with SO_REUSEPORT for `localhost:8080` and `127.0.0.1:8080`. coredns-ts opens one per resolved address, and a
+// wildcard socket such as `:8080` also serves the specific addresses on its port.
 
 import { lookup } from 'node:dns/promises'
 import type { DnsServer, PrometheusConfig } from '@kubewire/dns-core'
@@ -16,7 +16,7 @@ export interface HttpSocketSpec {
   readonly port: number
   /** The web configuration file of `prometheus { tls FILE }`. */
   readonly tlsConfig: string | undefined
-  /** The plugins on this socket, each with the address that the Corefile gives it. */
+  /** The plugins on this socket, each with its own resolved address. That may be specific on a wildcard socket. */
   readonly routes: { readonly plugin: HttpPlugin; readonly address: string }[]
 }
 
@@ -74,7 +74,8 @@ async function resolveAddress(text: string): Promise<{ readonly address: string;
   const host = text.slice(0, colon).replace(/^\[(.*)\]$/, '$1')
   const port = Number(text.slice(colon + 1))
   if (host === '') return { address: '', port }
-  // As in Go, a hostname resolves to its first IPv4 address, and `0.0.0.0` and `::` both listen on both families.
+  // As in CoreDNS, a hostname resolves to its first IPv4 address if it has one, and `0.0.0.0` and `::` each listen on
+  // both IP families.
   const found = await lookup(host, { all: true })
   const preferred = found.find(({ family }) => family === 4) ?? found[0]
   const address = canonicalAddress(preferred?.address ?? host)

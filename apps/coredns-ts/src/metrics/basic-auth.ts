@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto'
 
-/** `busy` means that the password was not checked, because another password for this user was checked too recently. */
+/** `busy` means that the password was not checked, because another check for this user is running or too recent. */
 export type AuthResult = 'accepted' | 'rejected' | 'busy'
 
 type Compare = (password: string, hash: string) => Promise<boolean>
@@ -37,13 +37,14 @@ export function createBasicAuth(
 
 /** Returns the rate-limited password check of one user. It caches the accepted password and the latest attempt. */
 function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (password: string) => Promise<AuthResult> {
-  let accepted: string | undefined
+  let acceptedDigest: string | undefined
   let latest: { readonly digest: string; readonly isRight: Promise<boolean> } | undefined
   let notBeforeMs = 0
   return async (password) => {
     // Compare digests rather than passwords, so that the comparison's timing reveals nothing about the password.
     const digest = createHash('sha256').update(hash).update(password).digest('hex')
-    if (digest === accepted) return 'accepted'
+    if (digest === acceptedDigest) return 'accepted'
+    // A repeat of the latest attempt shares its result, even if that is still pending. Other passwords need bcrypt.
     if (digest !== latest?.digest) {
       const startMs = nowMs()
       if (startMs < notBeforeMs) return 'busy'
@@ -55,7 +56,7 @@ function passwordCheck(hash: string, nowMs: () => number, compare: Compare): (pa
       latest = { digest, isRight }
     }
     if (!(await latest.isRight)) return 'rejected'
-    accepted = digest
+    acceptedDigest = digest
     return 'accepted'
   }
 }

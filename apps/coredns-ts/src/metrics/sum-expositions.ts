@@ -34,6 +34,7 @@ export function sumExpositions(texts: readonly string[]): string {
   return `${lines.join('\n')}\n`
 }
 
+/** Merges a sample line, such as `requests_total{zone="."} 7`, into the metric called `name`. */
 function addSample(metric: MergedMetric | undefined, line: string, name: string): void {
   if (metric === undefined) return
   const { commentLines, series } = metric

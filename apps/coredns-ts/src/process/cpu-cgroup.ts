@@ -27,6 +27,7 @@ export function throttledPeriods(readText: ReadText): number | undefined {
 /** Reads a file of this process's CPU cgroup: that of the v1 `cpu` controller if there is one, and otherwise v2. */
 function readCpuFile(readText: ReadText, name: string): string {
   const membership = readText('/proc/self/cgroup')
+  // A v1 line looks like `4:cpu,cpuacct:/PATH`, and the v2 line like `0::/PATH`.
   const v1Path = /^\d+:(?:[^:\n]*,)?cpu(?:,[^:\n]*)?:(.*)$/m.exec(membership)?.[1]
   const root = v1Path === undefined ? '/sys/fs/cgroup' : '/sys/fs/cgroup/cpu'
   const path = v1Path ?? /^0::(.*)$/m.exec(membership)?.[1] ?? ''

@@ -3,7 +3,7 @@
 
 import type { DaemonLog } from './daemon-log.ts'
 
-/** The running server, or group of workers, that signals act on. */
+/** What the signals act on: the server in this process or, with `-workers N`, all worker processes. */
 export interface Running {
   /** The lines to print at startup, which list the served zones and the version. */
   readonly startText: string
@@ -41,6 +41,7 @@ export function handleSignals(
   process.on('SIGQUIT', () => process.exit(0))
   process.on('SIGUSR1', () => {
     log.info('SIGUSR1: Reloading')
+    // If the server is still starting, remember to reload once it has started.
     isReloadDue = running === undefined
     void running?.reload()
   })

@@ -1,5 +1,6 @@
-// The fast path of the UDP and TCP listeners. A repeated query is answered by copying a pre-encoded response,
-// without decoding the query or running the plugins. It is still counted in the metrics.
+// The fast path of the UDP and TCP listeners. Each listener caches the wire bytes of its responses to repeated queries
+// ("pre-encoded responses"). Such a query is answered by copying those bytes, without decoding the query or running the
+// plugins. It is still counted in the metrics.
 
 import { performance } from 'node:perf_hooks'
 import { type Arrival, decodeQuery, type PeerAddress } from '@kubewire/dns-core'
@@ -11,10 +12,12 @@ let previousEndMs = 0
 
 /**
  * Copies the pre-encoded response to a query into `out`. Returns its length, or 0 if there is none or it does not fit,
- * in which case the caller uses `answerBytes`.
+ * in which case the caller runs the plugins through `answerBytes`.
  *
- * @param reusesEndTime - true if the previous query of the same batch was just answered here. Its end time then serves
- * as this query's start time, which saves a clock read.
+ * @param bytes - a buffer whose first `requestBytes` bytes are the query
+ * @param reusesEndTime - true if the previous query from the same socket read was just answered here. Its end time
+ * then serves as this query's start time, which saves a clock read.
+ * @param sender - provides the client's address, for responses that are valid only for some clients (`autopath`)
  */
 export function answerPreEncoded(
   queryHandler: QueryHandler,
@@ -31,13 +34,16 @@ export function answerPreEncoded(
   previousEndMs = performance.now()
   // Queries without a pre-encoded response are timed and counted by `answerBytes`.
   if (replyBytes === 0) return 0
-  // `preEncoded.answer` has just set these two fields to the query's metric labels and its DO bit.
+  // `preEncoded.answer` has just set these two fields to the query's metric labels and its DNSSEC OK (DO) bit.
   const { answered: labels, isDnssecOk } = preEncoded
   count.countInGroup(labels, isDnssecOk, queryTransport, requestBytes, replyBytes, previousEndMs - startMs)
   return replyBytes
 }
 
-/** Passes the query that `answerPreEncoded` has just answered to the `log` plugin. Only needed if `logger` is set. */
+/**
+ * Passes the query that `answerPreEncoded` has just answered to the `log` plugin. That call sets `preEncoded.logger` if
+ * the plugin applies to the response. Otherwise there is nothing to log, and callers can skip this function.
+ */
 export function logPreEncoded({ preEncoded }: QueryHandler, bytes: Uint8Array, arrival: Arrival): void {
   const decoded = decodeQuery(bytes, arrival)
   if (decoded.kind === 'query') preEncoded.logger?.(decoded.query)

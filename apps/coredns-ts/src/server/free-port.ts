@@ -23,20 +23,24 @@ export async function freePort(): Promise<number> {
  * Resolves when the latest `onUnusedPorts` call has finished. Each call waits for the previous one, so that no server
  * of this process can bind a port between another server's check and its bind.
  */
-let lastTurn: Promise<unknown> = Promise.resolve()
+let previousCall: Promise<unknown> = Promise.resolve()
 
 /** Checks that all of the server's ports are unused, and then calls `listen`. Rejects with EADDRINUSE otherwise. */
 export function onUnusedPorts({ listeners }: DnsServer, listen: () => Promise<void>): Promise<void> {
-  const turn = lastTurn.then(async () => {
+  const thisCall = previousCall.then(async () => {
+    // A listener without `bind` addresses listens on the wildcard, for which `tryPort` takes `undefined`.
     for (const { port, bind, scheme } of listeners)
       for (const address of bind.length === 0 ? [undefined] : bind) await tryPort(port, address, scheme)
     await listen()
   })
-  lastTurn = turn.catch(() => {})
-  return turn
+  previousCall = thisCall.catch(() => {})
+  return thisCall
 }
 
-/** Binds a port exclusively, releases it and returns its number. UDP is only checked for plain DNS. */
+/**
+ * Binds a port without SO_REUSEPORT, releases it and returns its number. If `wanted` is 0, the kernel picks a TCP port.
+ * The same UDP port is checked only for the scheme `dns`, because `tls` and `https` use TCP alone.
+ */
 async function tryPort(wanted: number, address: string | undefined, scheme: string): Promise<number> {
   const [tcp, udp] = [createServer(), createSocket(address?.includes(':') ? 'udp6' : 'udp4')]
   try {

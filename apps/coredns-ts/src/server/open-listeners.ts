@@ -1,7 +1,9 @@
-// Opens and closes the DNS listening sockets for `createFrontend`. A socket that a reloaded Corefile still needs stays
-// open, and is only switched to the new plugin chains. An "endpoint" is one protocol, address and port.
-// A "listener" is the group of server blocks with the same scheme, port and `bind` addresses. One wildcard endpoint can
-// serve several listeners, and `handlerAt` selects among them by local address.
+// Opens and closes the DNS listening sockets. A socket that a reloaded Corefile still needs stays open, and is only
+// switched to the new plugin chains.
+//
+// A "listener" is the group of server blocks with the same scheme, port and `bind` addresses. An "endpoint" is one
+// protocol, address and port to listen on, such as UDP on 10.0.0.1:53. One wildcard endpoint can serve several
+// listeners, and its `handlerAt` selects among them by the local address that the client contacted.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -45,6 +47,7 @@ interface ListenerServices {
   readonly count: CountRequest
   readonly metrics: MetricStore
   readonly log: Log
+  /** Catches and logs unexpected exceptions, so that the server keeps running. */
   readonly boundary: ErrorBoundary
   readonly limits: MemoryLimits
   readonly inFlight: InFlight
@@ -67,8 +70,8 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
     endpoint.network === 'udp'
       ? listenUdp(sharedServices.socketOptions, endpoint)
       : listenStreams(endpoint, sharedServices)
-  // With SO_REUSEPORT, a specific address and the wildcard can share a port. So the overlapping old sockets are closed
-  // only if the bind fails.
+  // Opens an endpoint whose port may still be held by old sockets, as when a reload changes `:53` to `10.0.0.1:53`.
+  // SO_REUSEPORT normally lets both be open at once, so the old sockets are closed here only if the bind fails.
   const listenReplacing = async (
     endpoint: ListenEndpoint,
     overlappingKeys: readonly string[],
@@ -108,7 +111,8 @@ export function createOpenListeners(sharedServices: ListenerServices): OpenListe
   }
   return {
     async switchTo({ listeners }) {
-      // Each listener has a `HotAnswers`, a cache of the encoded bytes of its replies. They share `hotBytes` equally.
+      // Each listener has a `HotAnswers`, a cache of encoded responses that answers repeated queries without running
+      // the plugins. The memory budget `hotBytes` is divided equally among these caches.
       const storeOptions = {
         maxBytes: sharedServices.limits.hotBytes / listeners.length,
         // Store a response only once its name and type have been queried again.
@@ -181,6 +185,7 @@ function createListenerHandler(
     tls,
     timeouts: configOf<TimeoutsConfig>(listener, 'timeouts') ?? {},
     buffers: limits.streamBuffers,
+    // Counts a connection that is closed because the memory budget `buffers` is used up.
     onShed: () => metrics.add('kubewire_dns_shed_total', ['connection']),
   }
   // Identifies which clients may connect: the scheme and the TLS client authentication. A reload that changes it closes
@@ -189,7 +194,7 @@ function createListenerHandler(
   const connectionLimit = tls === undefined ? limits.clientConnections : limits.tlsConnections
   if (listener.scheme !== 'https')
     return { queryHandler, admissionFingerprint, bounds: boundsOf(connectionLimit), accept: acceptTcp(options) }
-  // For both settings, 0 selects a fallback: `connectionLimit`, and the default of `acceptHttps`.
+  // A `maxConnections` of 0 selects `connectionLimit`. A `maxStreams` of 0 selects the default HTTP/2 stream limit.
   const { maxConnections = defaultHttpsConnections, maxStreams = 0 } = configOf<HttpsConfig>(listener, 'https') ?? {}
   const countStatus = (status: number): void =>
     metrics.add('coredns_dns_https_responses_total', [nameOf(listener), String(status)])
@@ -241,6 +246,7 @@ function nameOf({ scheme, port }: Listener): string {
   return `${scheme}://:${port}`
 }
 
+/** Returns the settings of the plugin `name` from the first of the listener's server blocks that has it. */
 function configOf<C>(listener: Listener, name: string): C | undefined {
   for (const { plan } of listener.blocks) {
     const found = plan.plugins.find(({ definition }) => definition.name === name)

@@ -4,6 +4,10 @@
 import type { Log } from '@kubewire/daemon-kit'
 import type { Instance } from './instance.ts'
 
+/**
+ * A configuration whose plugins have started. It has "synced" once they have received their initial lists from the API
+ * server. `waitForClusters` waits for that, but gives up after the `startup_timeout` of the `kubernetes` plugin.
+ */
 type Loaded = Pick<Instance, 'waitForClusters' | 'hasSynced' | 'close'>
 
 /** The operations that a reload consists of. `I` is a loaded configuration. */
@@ -27,7 +31,7 @@ const syncCheckMs = 200
 
 /**
  * Returns a function that reloads, and resolves to whether the new configuration is being served. Concurrent calls run
- * one after another. `cause` is the start of the error that is logged if the reload fails.
+ * one after another. `cause` is the prefix of the error message that is logged if the reload fails.
  */
 export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: string) => Promise<boolean> {
   const { log } = steps
@@ -77,7 +81,7 @@ export function createReload<I extends Loaded>(steps: ReloadSteps<I>): (cause: s
       steps.onFailure()
       const reason = error instanceof Error ? error.message : String(error)
       log.error(`Restart failed: ${reason}`)
-      // The wording is that of CoreDNS.
+      // The message matches that of CoreDNS, although no file descriptors are passed on here.
       log.error(`${cause}: starting with listener file descriptors: ${reason}`)
       return false
     }

@@ -1,5 +1,5 @@
-// An accepted TCP connection on a raw file descriptor, created by `listenDescriptor`. It replaces `net.Socket`, which
-// costs more to open and close than a query costs to answer.
+// An accepted TCP connection that reads and writes its file descriptor through libc, and waits with epoll. It replaces
+// `net.Socket`, which costs more to open and close than a DNS query costs to answer.
 
 import { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -16,7 +16,7 @@ type Listener = (chunk: Buffer) => void
 const noChunk = Buffer.alloc(0)
 
 /**
- * Implements the part of `net.Socket` that the listeners use, with these differences:
+ * Implements the part of `net.Socket` that the DNS server uses, with these differences:
  *
  * - Reading starts at the first `resume`.
  * - The socket always allows half-open connections.
@@ -34,6 +34,7 @@ export class DescriptorSocket implements StreamSocket {
   writableLength = 0
   readableEnded = false
   private readonly libc: Libc
+  /** The epoll instance that reports when `fd` is ready. Its `close(fd)` closes the descriptor. */
   private readonly polls: PollSet
   private readonly fd: number
   private readonly unsent: Buffer[] = []
@@ -114,7 +115,7 @@ export class DescriptorSocket implements StreamSocket {
     this.listeners.close?.(noChunk)
   }
 
-  /** Hands the descriptor to a `net.Socket`, which Node's TLS and HTTP servers need. */
+  /** Hands the descriptor to a `net.Socket`, which Node's TLS and HTTP servers need. Call it before the first read. */
   toNodeSocket(): Socket {
     this.nodeSocket = new Socket({ fd: this.fd, readable: true, writable: true })
     return this.nodeSocket.on('error', () => this.destroy()).on('close', () => this.destroy())
@@ -147,6 +148,7 @@ export class DescriptorSocket implements StreamSocket {
       this.idleTimer?.refresh()
       this.listeners.data?.(copyOf(input.subarray(0, length)))
     } else if (length === 0) {
+      // The client has sent FIN. Close the socket if this side has finished writing too.
       this.readableEnded = true
       this.listeners.end?.(noChunk)
       if (!this.writable && this.unsent.length === 0) this.destroy()

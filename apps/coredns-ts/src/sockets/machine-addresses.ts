@@ -1,5 +1,5 @@
 // Lists the IP addresses of this network namespace, including those of interfaces that are down, which Node omits. Used
-// for `bind INTERFACE`, and by `listenUdp` to open one socket per address.
+// for the Corefile directive `bind INTERFACE`, and to open one UDP socket per address.
 
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
@@ -13,12 +13,14 @@ import { decodeSocketAddress } from './socket-address.ts'
  * gets a `%NAME` scope, and is omitted if the interface is down.
  */
 export function interfaceAddresses(name: string): readonly string[] | undefined {
+  // The argument of `bind` may also be an IP address, which is not an interface name.
   if (isIP(name) !== 0) return undefined
   const upAddresses = networkInterfaces()[name]?.map(({ address, scopeid }) =>
     scopeid ? `${address}%${name}` : address,
   )
   if (upAddresses !== undefined) return upAddresses
-  // Node does not list an interface that is down, such as the dummy interface of a node-local cache.
+  // Node does not list an interface that is down, such as the dummy interface of NodeLocal DNSCache.
+  // Each line of `/proc/net/if_inet6` starts with an address in 32 hex digits, and ends with the interface name.
   const ipv6 = kernelTable('if_inet6')
     .split('\n')
     .filter((line) => line.endsWith(` ${name}`) && !line.startsWith('fe80'))
@@ -38,6 +40,7 @@ function ipv4AddressesOf(name: string): string[] {
   } catch {
     return []
   }
+  // The ioctl needs a socket to be called on. This IPv4 socket is never bound.
   const fd = openSocket(libc, 4, linux.SOCK_DGRAM)
   // This is a `struct ifconf`: the buffer's length, and a pointer to the buffer. The first ioctl has no buffer, so the
   // kernel reports the size that it needs.

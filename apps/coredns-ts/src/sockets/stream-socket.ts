@@ -1,5 +1,5 @@
-// The subset of `node:net` that the TCP, TLS and HTTPS listeners use. Node's sockets implement it, and so do the raw
-// file descriptors of the batched backend, which calls libc through FFI.
+// The subset of `node:net` that the DNS server uses for TCP, TLS and HTTPS. It has two implementations: Node's sockets,
+// and cheaper ones that call libc on raw file descriptors, which `-udp-backend batched` also uses for TCP.
 
 import type { Socket } from 'node:net'
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -21,6 +21,7 @@ export interface StreamSocket
   destroy(): unknown
   /**
    * Wraps a raw descriptor in a `net.Socket`, and must be called before the first read. Closing either one closes both.
+   * The method is absent if the connection already is a `net.Socket`.
    */
   toNodeSocket?(): Socket
 }

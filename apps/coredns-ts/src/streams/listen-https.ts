@@ -72,13 +72,16 @@ function serverOf(
   if (tls === undefined) return createServer(onRequest)
   const options = { ...serverTlsOptions(tls, idleMs), allowHTTP1: true, settings: { maxConcurrentStreams: maxStreams } }
   const server = createSecureServer(options, onRequest)
+  // Write the TLS session secrets to the `keylog` file, if the `tls` plugin names one.
   logKeys(tls, server)
+  // The handshake enforces only `client_auth require_and_verify`. Check the other modes before HTTP is served.
   server.prependListener('secureConnection', (socket: TLSSocket) => {
     if (!admitsClient(tls, socket)) socket.destroy()
   })
   return server
 }
 
+/** Identifies a connection by its client, because a request's socket may be a wrapper of the accepted socket. */
 function peerKey({ remoteAddress, remotePort }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
   return `${plainAddress(remoteAddress ?? '')} ${remotePort}`
 }
@@ -138,8 +141,8 @@ async function readBytes(request: Request, url: URL, options: StreamOptions): Pr
   try {
     for await (const chunk of request as AsyncIterable<Buffer>) {
       if (length + chunk.length > maxMessageBytes) return undefined
-      // Reserve the bytes in the memory budget `buffers`. If it is used up, report that through `onShed`, and throw so
-      // that the connection is closed.
+      // `buffers` limits the memory that all connections together may buffer. If it is used up, count the dropped
+      // connection in the metrics (`onShed`), and throw so that `acceptHttps` closes it.
       if (!options.buffers.take(chunk.length)) {
         options.onShed()
         throw new Error('no memory for the request body')

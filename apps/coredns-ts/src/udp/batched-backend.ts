@@ -20,11 +20,13 @@ export function createBatchedBackend(libc: Libc): UdpBackend {
   const polls = new PollSet(libc)
   return {
     name: 'batched',
+    // The kernel reports each datagram's destination address, so a wildcard socket can reply from that address.
     knowsLocalAddress: true,
     dial: createBatchedDialer(libc, polls),
     listenStreams: (where, events) => listenDescriptor(libc, polls, where, events),
     async open(options, receiver) {
       const socket: OpenSocket = { fd: bindDatagrams(libc, options, options.isWildcard), batch, isOpen: true }
+      // These functions describe whichever datagram of the batch is being processed, so they must be called at once.
       const addresses: DatagramAddresses = {
         client: () => batch.sender(),
         localAddress: () => batch.localAddress() ?? options.address,
@@ -54,8 +56,8 @@ interface OpenSocket {
 function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: DatagramAddresses): void {
   const { fd, batch } = socket
   const count = batch.receive(fd)
-  // Whether the previous datagram of this batch got a pre-encoded response (the fast path). If so, its end time serves
-  // as the next one's start time, which saves a clock read.
+  // `answerPreEncoded` is the fast path: it copies a cached response to `batch.out`, and returns its length, or 0 if it
+  // has none. After a hit, it reuses that query's end time as the next one's start time in the latency metric.
   let wasPreEncoded = false
   for (let slot = 0; slot < count; slot++) {
     try {
@@ -64,6 +66,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: 
       wasPreEncoded = written > 0
       if (wasPreEncoded) batch.queue(written)
       else {
+        // Run the plugins, which may reply now or after this batch has been sent.
         const target = new DatagramTarget(socket)
         receiver.answer(batch.message.subarray(0, length), addresses, target)
         target.leaveBatch()
@@ -79,7 +82,7 @@ function answerBatch(socket: OpenSocket, receiver: DatagramReceiver, addresses: 
 class DatagramTarget implements ReplyTarget {
   private readonly socket: OpenSocket
   private isSent = false
-  /** The saved addresses of the datagram. It is `undefined` while the datagram's batch is still being processed. */
+  /** The client and local addresses for a late reply. Set by `leaveBatch` if no reply was sent synchronously. */
   private path: ReturnPath | undefined
 
   constructor(socket: OpenSocket) {

@@ -1,5 +1,5 @@
-// The preallocated memory with which the batched backend receives and sends up to 64 datagrams per system call. For
-// each direction it holds the `mmsghdr` and `iovec` structs, socket addresses, control messages and payloads. All
+// Preallocated memory for receiving and sending up to 64 UDP datagrams per `recvmmsg` or `sendmmsg` call. For each
+// direction it holds the `mmsghdr` and `iovec` structs, socket addresses, control messages and payloads. All listening
 // sockets of a process share one batch, because it holds no pending data after `flush`.
 
 import type { PeerAddress } from '@kubewire/dns-core'
@@ -9,14 +9,16 @@ import { decodeIpAddress, decodeSocketAddress, socketAddressBytes } from '../soc
 /** The maximum number of datagrams per system call. */
 const batchSlots = 64
 
-// Struct sizes and field offsets, in 32-bit words. `struct mmsghdr` begins with a `struct msghdr` (recvmmsg(2),
-// 64-bit).
+// The C structs are accessed through `Int32Array`s, so their layouts on 64-bit Linux are given in 32-bit words: `words`
+// is the size of a struct, and the other properties are field offsets. Multiplying by 4 converts them to bytes.
+// `header` is `struct mmsghdr` (recvmmsg(2)): a `struct msghdr`, whose `name` is the socket address, and then `length`.
 const header = { words: 16, name: 0, nameLength: 2, iovec: 4, iovecCount: 6, control: 8, controlLength: 10, length: 14 }
 const iovec = { words: 4, length: 2 }
 // A "path" holds both addresses of a datagram: the client's socket address, followed by a control message with the
 // local address in `in_pktinfo` or `in6_pktinfo` (ip(7), ipv6(7)).
 // `control` is the offset of the control message, and `data` is that of the packet info, after the `cmsghdr`.
 const path = { words: 18, control: 8, data: 12 }
+/** The space for the control message: a 16-byte `cmsghdr` and a 20-byte `in6_pktinfo`, padded to a multiple of 8. */
 const controlBytes = 40
 
 /** Each slot fits the largest UDP datagram. Pages that are never touched use no physical memory. */
@@ -91,6 +93,7 @@ export class DatagramBatch {
       : decodeIpAddress(pathBytes, 4 * (at + path.data), 6)
   }
 
+  /** Copies the addresses of the selected datagram, so that `queue` can reply to it after the next `receive`. */
   returnPath(): ReturnPath {
     const words = new Array<number>(path.words + 1)
     for (let i = 0; i < path.words; i++) words[i] = this.incoming.paths[this.selected * path.words + i] as number

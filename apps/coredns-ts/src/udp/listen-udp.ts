@@ -1,9 +1,9 @@
 // Opens the UDP sockets of one address and port for open-listeners.ts, and passes their datagrams to the query
 // handlers.
 //
-// A reply must be sent from the address that the query was sent to. The `dgram` backend cannot set the source address
-// of a datagram, so it gets one socket for each address of the machine in addition to the wildcard socket. The
-// addresses are rescanned periodically. A backend with `knowsLocalAddress` needs only the wildcard sockets.
+// A reply must be sent from the address that the query was sent to. The backend that calls libc can do that on a
+// wildcard socket (`knowsLocalAddress`). The one that uses `node:dgram` cannot, so it gets one socket for each address
+// of the machine in addition to the wildcard sockets. Those addresses are rescanned periodically.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -20,8 +20,8 @@ import type { DatagramAddresses, DatagramReceiver, DatagramSocket, UdpBackend } 
 export interface ListenSocketOptions {
   readonly backend: UdpBackend
   /**
-   * Whether to check that no other program uses the port (`checkFree`). With `-workers`, only the first worker checks,
-   * because the others share its ports.
+   * Whether to check that no other program uses the port, before binding it with SO_REUSEADDR. Of several server
+   * processes (`-workers N`), only the first checks, because the others share its ports.
    */
   readonly checksPortIsUnused: boolean
 }
@@ -50,7 +50,7 @@ export async function listenUdp(
   // The addresses that must be bound. A failure to bind any other address is ignored.
   const requiredAddresses = (): string[] => {
     if (isWildcard && backend.knowsLocalAddress) return wildcards
-    // `handlers` is keyed by the `bind` addresses of the Corefile on this port.
+    // `handlers` is keyed by the `bind` addresses that this endpoint serves, with an empty string for the wildcard.
     return [...endpoint.handlers.keys()].flatMap((address) => (address === '' ? wildcards : address))
   }
   const open = async (address: string): Promise<void> => {
@@ -75,6 +75,7 @@ export async function listenUdp(
       for (const address of wanted) await open(address).catch(() => {})
       await closeExcept(wanted)
     } catch (cause) {
+      // `boundary` logs unexpected exceptions. All handlers share it, so the default one, at '', will do.
       endpoint.handlerAt('').queryHandler.boundary.report('listing network addresses', cause)
     }
   }
@@ -155,6 +156,7 @@ function receiverOf(currentEndpoint: () => ListenEndpoint, family: 4 | 6, wildca
       const bindAddress = bindAddressOf(addresses)
       const { queryHandler } = currentEndpoint().handlerAt(bindAddress)
       const written = answerPreEncoded(queryHandler, message, length, queryTransport, out, reusesEndTime, addresses)
+      // The fast path skips the plugins, so it sets `logger` if the `log` plugin still has to log this query.
       if (written > 0 && queryHandler.preEncoded.logger !== undefined)
         logPreEncoded(queryHandler, message.subarray(0, length), arrivalOf(addresses, bindAddress))
       return written

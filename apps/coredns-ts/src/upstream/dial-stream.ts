@@ -5,8 +5,8 @@ import type { ExchangeOptions, Upstream, UpstreamEvents, UpstreamSocket } from '
 import type { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
 /**
- * Connects to an upstream, and adds and removes the two-byte length prefix of DNS messages. A closed connection is
- * reported as the error `EOF`.
+ * Connects to an upstream, and adds and removes the two-byte length prefix of DNS messages. Whenever the connection
+ * closes, even through `close()` or after another error, `onError` is called with `EOF`.
  */
 export function dialStream(
   tls: UpstreamTlsCache,
@@ -16,7 +16,7 @@ export function dialStream(
 ): UpstreamSocket {
   const socket =
     upstream.transport === 'tls'
-      ? // CoreDNS offers no ALPN protocol, and a proxy that ends TLS may reject `dot`.
+      ? // The ALPN list is empty, as in CoreDNS. A proxy that terminates TLS may reject `dot`, the ID of DNS over TLS.
         tls.connect(upstream, options, [])
       : connectTcp({ host: upstream.address, port: upstream.port, localAddress: options.sourceAddress })
   let local: ReturnType<UpstreamSocket['localAddress']>

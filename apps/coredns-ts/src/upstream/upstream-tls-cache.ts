@@ -34,12 +34,14 @@ export class UpstreamTlsCache {
       host: address,
       port,
       secureContext: this.contextOf(tls),
+      // Unlike Node's default check, `checkName` accepts neither the Common Name nor partial wildcards.
       checkServerIdentity: (host, { raw }) => checkName(host, raw),
       ...(serverName === undefined ? {} : { servername: serverName }),
       ...(sourceAddress === undefined ? {} : { localAddress: sourceAddress }),
     }
   }
 
+  /** Connects, and offers the upstream's latest session for resumption. `protocols` is the ALPN list, or empty. */
   connect(upstream: Upstream, options: ExchangeOptions, protocols: string[]): TLSSocket {
     const session = this.sessions.get(upstream)
     const socket = connect({
@@ -49,11 +51,11 @@ export class UpstreamTlsCache {
     })
     // Node reports a session only after the certificate was verified.
     socket.on('session', (next: Buffer) => this.sessions.set(upstream, next))
-    // After a reset at the end of the handshake, a pending write may never finish, and Node would then never close the
-    // socket.
+    // Close as soon as the upstream does. Node would first wait for pending writes, which may never finish if the
+    // upstream reset the connection at the end of the handshake.
     socket.once('end', () => socket.destroy())
     socket.on('error', () => {
-      // The handshake did not succeed, so do not offer the cached session again.
+      // If the error came before the handshake succeeded, do not offer the cached session again.
       if (!socket.authorized) this.sessions.delete(upstream)
     })
     return socket
@@ -69,7 +71,7 @@ function createContext({ cert, key, ca }: TlsFiles): SecureContext {
       ? {}
       : { cert: readPemFile(cert, errorPrefix), key: readPemFile(key, errorPrefix) }
   try {
-    // As in Go, every listed certificate is a trust anchor, even an intermediate CA.
+    // As in CoreDNS, every listed certificate is a trust anchor, even an intermediate CA.
     return createSecureContext({ ...pair, ca: roots, allowPartialTrustChain: true })
   } catch (cause) {
     throw new Error(`${errorPrefix}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })

@@ -83,6 +83,7 @@ class WorkerGroup implements Workers {
         }
       })
     })
+    // A worker that a signal has killed has no exit code, and counts as having exited with 1.
     const ended = once(worker, 'exit').then(([code]) => Number(code ?? 1))
     const startupExitCode = await Promise.race([serving, ended])
     const hasStarted = startupExitCode === undefined
@@ -118,11 +119,11 @@ class WorkerGroup implements Workers {
 
   private receive(worker: Worker, message: Exclude<FromWorker, { kind: 'serving' }>): void {
     switch (message.kind) {
-      // The worker's reply to a `tell` or `reload` message.
+      // The worker's reply to a request: its metrics or readiness for `tell`, or whether it succeeded for `reload`.
       case 'told':
         this.pendingRequests.get(message.id)?.(message.value)
         return
-      // The Corefile has changed.
+      // The worker asks for a reload of all workers, for example because the Corefile has changed.
       case 'changed':
         void this.reload()
         return
@@ -132,7 +133,7 @@ class WorkerGroup implements Workers {
     }
   }
 
-  /** Asks the workers for a report with a `tell` message, and returns the reports that arrive in time. */
+  /** Requests each worker's metrics or readiness with a `tell` message, and returns the replies that arrive in time. */
   private async gather(reportKind: WorkerReportKind): Promise<readonly unknown[]> {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
