@@ -2,7 +2,8 @@
 // server from the Corefile, opens the ports, and rebuilds the server whenever the Corefile changes.
 //
 // An `Instance` is one loaded Corefile with its running plugins. The frontend owns the listening sockets, and serves
-// one instance at a time. With `-workers`, each worker process runs `serve`, and `options.group` connects them.
+// one instance at a time. The `-workers` flag starts several worker processes. Each of them runs `serve`, and talks to
+// the others through `options.group`, which is undefined in a single process.
 
 import { existsSync } from 'node:fs'
 import type { DnsServer, ErrorBoundary } from '@kubewire/dns-core'
@@ -41,8 +42,8 @@ const reloadFailedPrefix = 'plugin/reload: Corefile changed but reload failed'
  */
 export async function serve(options: DnsServeOptions): Promise<Serving> {
   const { defaultPort, group, log } = options
-  // Pin the path to `./Corefile` if that file exists now. With an empty path, a reload would fall back to the default
-  // configuration if the file disappeared.
+  // An empty `conf` means `./Corefile` if it exists, and otherwise the built-in default configuration. If the file
+  // exists now, name it explicitly, so that a reload cannot fall back to the default when the file disappears.
   const conf = options.conf === '' && existsSync('Corefile') ? 'Corefile' : options.conf
 
   // The services outlive reloads. They include the metrics and the Kubernetes watches.
@@ -51,6 +52,7 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
   const countFailure = (): void => services.metrics.add('coredns_reload_failed_total', [])
   const onUnreadable = (reason: string): void => {
     countFailure()
+    // CoreDNS calls a reload a restart.
     log.error(`Restart failed: ${reason}`)
   }
   const corefileWatch = createCorefileWatch({ ...options, conf, onUnreadable }, () => corefileChanges$.next())
@@ -72,18 +74,20 @@ export async function serve(options: DnsServeOptions): Promise<Serving> {
       // Record `next` as the running configuration, and poll the Corefile as its `reload` plugin specifies.
       corefileWatch.setRunning(next)
     },
+    // Do not poll the Corefile while a reload is in progress.
     onStart: corefileWatch.stop,
     onFailure() {
       countFailure()
       corefileWatch.resume()
     },
-    // Called when a configuration that failed for lack of a sync with the API server has now synced. With `-workers`,
-    // all workers reload.
+    // A reload fails if the new plugins do not receive their initial lists from the API server in time. `retry` is
+    // called once the lists have arrived, and triggers another reload (in all workers, if there are several).
     retry: () => (group === undefined ? corefileChanges$.next() : group.reportChange()),
   })
   corefileChanges$.subscribe(() => void reload(reloadFailedPrefix))
 
-  // Report metrics and readiness to the other workers, even while the initial lists are still loading.
+  // Handle this worker's share of the requests to all workers: for metrics, for readiness, and to reload. This comes
+  // before `frontend.open`, which waits for the API server, so that `/metrics` and `/ready` work in the meantime.
   group?.answerWith({
     report: (reportKind) => (reportKind === 'metrics' ? services.metricsText() : frontend.running().server.notReady()),
     reload: () => reload(reloadFailedPrefix),

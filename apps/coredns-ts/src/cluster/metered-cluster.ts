@@ -1,6 +1,6 @@
-// Adds rate limits and the `coredns_kubernetes_rest_client_*` metrics to an API client. `connectToApiServer` wraps every
-// connection with it. The limits are `apiserver_qps`, `apiserver_burst` and `apiserver_max_inflight` of the
-// `kubernetes` plugin.
+// Adds rate limits and the `coredns_kubernetes_rest_client_*` metrics to a Kubernetes API client (`Cluster`). The
+// limits are the options `apiserver_qps`, `apiserver_burst` and `apiserver_max_inflight` of the `kubernetes` plugin.
+// A limit of 0 selects the default rate or burst, and means no limit on the requests in flight.
 // COMPAT: CoreDNS accepts these three options, but they have no effect there.
 
 import type { ClusterAccess, MetricsPort } from '@kubewire/dns-core'
@@ -18,7 +18,8 @@ export interface MeterOptions {
 const clientDefaults = { perSecond: 5, burst: 10 }
 
 /**
- * Returns a client whose list and watch requests are rate-limited and counted. `request` is passed through unchanged.
+ * Returns a client whose list and watch requests are rate-limited and counted. Other API calls, which go through
+ * `cluster.request`, are neither limited nor counted.
  */
 export function meterCluster(cluster: Cluster, options: MeterOptions): Cluster {
   const send = createSender(options)
@@ -45,7 +46,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
   const waiting: (() => void)[] = []
   let inFlight = 0
   const acquireSlot = async (): Promise<void> => {
-    // `when` takes a token and returns how long to wait for it. All requests share the bucket, so the key is unused.
+    // `when` reserves a token and returns how long to wait for it. Its argument, a work queue key, is unused here.
     const delayMs = bucket.when('')
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
     if (limits.maxInflight === 0 || inFlight < limits.maxInflight) inFlight++

@@ -1,6 +1,6 @@
-// Watches one resource on behalf of plugins other than `kubernetes` that read cluster objects. The watch caches its
-// objects, so that the plugins of a reloaded Corefile receive them without a new list. `shareClusters` keeps one watch
-// per resource and connection.
+// Watches one Kubernetes resource for the DNS plugins that read cluster objects. (The `kubernetes` plugin has its own
+// watches.) The watch outlives a Corefile reload and caches its objects, so that the reloaded plugins receive them
+// without a new list request.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -9,10 +9,15 @@ import { type Cluster, type ResourceSource, WatchError, watchResource } from '@k
 import { type KubeObject, keyOf } from '@kubewire/kube-model'
 
 type WatchArguments = Parameters<NonNullable<Ports['watchObjects']>>
+/** The resource that a plugin wants to watch: its kind, API versions, namespace and label selector. */
 export type PluginResource = WatchArguments[0]
+/**
+ * A plugin's event handlers. `apply` receives an object, or `undefined` if it was deleted. `markSynced` reports a
+ * complete list, and `markFailed` reports a failed request, which is retried.
+ */
 export type PluginObjectSink = WatchArguments[1]
 
-/** A running watch, with the sinks (the plugins' event handlers) that are subscribed to it. */
+/** A running watch, with the sinks that are subscribed to it. */
 export interface ObjectWatch {
   readonly sinks: ReadonlySet<PluginObjectSink>
   /** Sends the sink the current objects, and then every change. Returns a function that unsubscribes it. */
@@ -44,6 +49,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     hasSynced = true
     for (const sink of sinks) sink.markSynced()
   }
+  // Wraps the source to log its failures and recoveries. `fix` is an optional hint for the operator.
   const reporting = reportWatchFailures(sourceOf(cluster, resource), {
     failed: ({ message }, fix) =>
       log.warn(`failed to watch ${resource.kind} for a plugin, retrying: ${message}${fix ? `; ${fix}` : ''}`),
@@ -94,6 +100,7 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
 function sourceOf(cluster: Cluster, resource: PluginResource): ResourceSource<KubeObject> {
   const { kind, group, plural, namespace, labelSelector, trim } = resource
   const scope = { ...(namespace && { namespace }), ...(labelSelector && { labelSelector }) }
+  // A plugin may supply `trim`, which reduces each object before it is cached, to save memory.
   const sources = resource.versions.map((version) =>
     cluster.source<KubeObject>(
       { kind, group, version, plural, isNamespaced: namespace !== '', ...(trim && { transform: trim.apply }) },

@@ -1,5 +1,6 @@
-// Loads the ES module of `-extension`, which defines additional plugins. `startInstance` loads it at startup and on
-// each reload.
+// Loads custom DNS plugins from the ES module that the `-extension` command-line flag names. The file is read at
+// startup and on each Corefile reload. During a reload, the old and the new configuration each hold a reference to
+// their version of the module.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -12,11 +13,14 @@ export interface LoadedExtension {
   readonly plugins: readonly PluginDefinition<unknown>[]
   /** The SHA-256 of the file's contents, or an empty string without a file. */
   readonly hash: string
-  /** Releases this reference. The module is freed when no configuration uses this version any more. */
+  /** Releases this reference, and must be called only once. Releasing the last one closes this version's module. */
   close(): void
 }
 
-/** The loaded modules by content hash. A reload with an unchanged file reuses the module, and so keeps its state. */
+/**
+ * The loaded modules by content hash. A reload with an unchanged file reuses the module, and so keeps its state.
+ * `users` counts the references.
+ */
 const versions = new Map<string, EvaluatedModule & { users: number }>()
 
 /**
@@ -27,7 +31,10 @@ export function extensionHash(file: string): string {
   return file === '' ? '' : hashOf(readFileSync(file, 'utf8'))
 }
 
-/** Loads the plugins of `file`, or none if `file` is empty. Rejects with a message that names the file. */
+/**
+ * Loads the plugins of `file`, or none if `file` is an empty string. Rejects with a message that names the file if the
+ * module is invalid, or takes longer than `deadlineMs` to load.
+ */
 export async function loadExtension(file: string, deadlineMs = 10_000): Promise<LoadedExtension> {
   let close = (): void => {}
   if (file === '') return { plugins: [], hash: '', close }
@@ -42,6 +49,7 @@ export async function loadExtension(file: string, deadlineMs = 10_000): Promise<
       versions.delete(hash)
       version.close()
     }
+    // `version.value` resolves to the module's default export.
     return { plugins: createPlugins(await version.value), hash, close }
   } catch (cause) {
     close()

@@ -12,8 +12,8 @@ export interface HttpState {
   isShuttingDown: boolean
   metricsText(): Promise<string>
   /**
-   * With `-workers`, returns the names of the plugins that are not ready in one or more workers. Absent in a single
-   * process.
+   * Returns the names of the plugins that are not ready in one or more worker processes. Present only if the
+   * `-workers` flag runs the server as several processes.
    */
   notReadyInWorkers?(): Promise<readonly string[]>
 }
@@ -33,7 +33,7 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
   const ready = async (): Promise<EndpointReply> => {
     if (state.isShuttingDown) return { status: 503, body: 'Shutting down' }
     const notReadyHere = notReady(state.server, wasReady)
-    // Query the other workers only if this worker's plugins are all ready.
+    // One plugin that is not ready here already decides the status, so the other workers need not be queried then.
     const notReadyNames = new Set(notReadyHere.length > 0 ? notReadyHere : await state.notReadyInWorkers?.())
     if (notReadyNames.size > 0) return { status: 503, body: [...notReadyNames].join(',') }
     return state.isListening ? { body: 'OK' } : { status: 503, body: 'Starting' }
@@ -47,8 +47,9 @@ export function httpRoutes(state: HttpState): readonly HttpRoute[] {
 }
 
 /**
- * Returns the names of the plugins that are not ready. With `monitor until-ready`, the default, a plugin that was ready
- * once is not checked again.
+ * Returns the names of the plugins that are not ready, and adds the ready ones to `wasReady`. The `monitor` option of
+ * the Corefile's first `ready` directive applies to all server blocks. With `until-ready`, the default, a plugin that
+ * was ready once is not checked again.
  */
 function notReady({ blocks }: DnsServer, wasReady: WeakSet<object>): readonly string[] {
   const config = blocks

@@ -10,6 +10,7 @@ import type { MetricsPort } from '@kubewire/dns-core'
 import { monotonicMs } from '../process/clock.ts'
 
 const everyMs = 1000
+/** A longer delay counts as a health request that timed out. */
 const timeoutSeconds = 3
 
 /** Starts measuring once a second. Returns a function that stops it. */

@@ -1,12 +1,12 @@
 // Records the `coredns_dns_*` request and response metrics of the `prometheus` plugin (CoreDNS plugin/metrics/vars
 // Report). The listeners call this for every query, so each time series is looked up once and then cached.
 //
-// A query either runs through the plugin chain (`finished`), or is answered with a pre-encoded response, the cached
-// bytes of an earlier reply (`countInGroup`). dns-core's types for that fast path begin with `Hot`.
+// The cache has one entry, called a group (`HotGroup`), for each combination of server block, plugin, response code and
+// query type. A group holds these label values and the time series that have them.
 //
-// A "group" (`HotGroup`) is one combination of server block, plugin, response code and query type, and caches the time
-// series with those labels. Its `facts` describe the server block: the `server`, `zone` and `view` labels, and
-// `isMeasured`, which is true if the block has the `prometheus` plugin.
+// A query is recorded in one of two ways. If it ran through the plugin chain, `finished` looks up its group. If it was
+// answered with a pre-encoded response (the cached bytes of an earlier reply), its group is already known, and the
+// listener calls `countInGroup` directly. The imported `Hot*` types are named after this fast path.
 
 import {
   type HotArrival,
@@ -23,7 +23,7 @@ import { addObservation, type MetricStore, type TimeSeries } from './metric-stor
 /** A query that went through the plugin chain, and its result. */
 export interface FinishedRequest {
   readonly query: Query
-  /** The `server`, `zone` and `view` labels of the server block, and whether the block has the `prometheus` plugin. */
+  /** The server block's `server`, `zone` and `view` labels. `isMeasured` is true if it has the `prometheus` plugin. */
   readonly facts: ServerFacts
   readonly rcode: number
   /** The plugin that wrote the response, or an empty string if none did. */
@@ -95,7 +95,7 @@ export function createRequestCounter(store: MetricStore): CountRequest {
     durationMs,
   ) => {
     if (!group.facts.isMeasured) return
-    // `counters` is an untyped slot that dns-core reserves for this file, which keeps the series by transport in it.
+    // `group.counters` is an untyped field reserved for this file. It holds the series by `QueryTransport.index`.
     group.counters ??= []
     const seriesByTransport = group.counters as GroupSeries[]
     const series = seriesByTransport[queryTransport.index] ?? createGroupSeries(group, queryTransport, seriesOf)

@@ -1,6 +1,7 @@
-// Applies the web configuration file of `prometheus { tls FILE }` (TLS, basic authentication, headers and rate limit)
-// to a metrics socket. http-servers.ts rereads it every second. While a setting cannot be applied, all scrapes are
-// denied. An unusable new certificate is the exception: the previous one stays in use.
+// Protects the `/metrics` endpoint with the Prometheus web configuration file that the Corefile names in
+// `prometheus { tls FILE }`. The file configures TLS, basic authentication, response headers and a rate limit, and is
+// reread every second. While a setting cannot be applied, all scrapes are denied, because that setting might restrict
+// access. An unusable new certificate is the exception: the previous one stays in use.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -17,6 +18,7 @@ interface KeyPair {
   readonly key: string
 }
 
+/** A PEM certificate and key, with the allowed TLS versions, ciphers and curves (`handshake`). */
 type ServerTls = KeyPair & WebSettings['handshake']
 
 const tooMany: EndpointReply = { status: 429, body: 'Too Many Requests\n' }
@@ -47,6 +49,7 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
     throw new Error(describe(cause), { cause })
   }
   let tls = pair && { ...pair, ...settings.handshake }
+  // `unsupported` lists the keys of the file that this server cannot apply.
   let isDenied = settings.unsupported.length > 0
   // The messages of the previous refresh, which are not logged again. An empty string means that there was none.
   const logged = { warn: '', error: '' }
@@ -101,7 +104,8 @@ function readSettings(path: string): WebSettings {
 }
 
 /**
- * Reads the certificate and key, relative to the file at `path`. Validates them unless they equal `pairInUse`.
+ * Returns the certificate and key, or `undefined` for plain HTTP. Each is inline text, or a file name relative to the
+ * configuration file at `path`. Throws if they are unusable.
  */
 function readKeyPair({ keyPair }: WebSettings, path: string, pairInUse?: KeyPair): KeyPair | undefined {
   if (keyPair === undefined) return undefined
@@ -110,10 +114,12 @@ function readKeyPair({ keyPair }: WebSettings, path: string, pairInUse?: KeyPair
   const pair = { cert: read(keyPair.cert), key: read(keyPair.key) }
   // Node would treat an empty string as an omitted option, and report no error.
   if (pair.cert === '' || pair.key === '') throw new Error('the certificate or its key is empty')
+  // `createSecureContext` is called only to validate a new pair. It throws if the pair is invalid.
   if (!deepEqual(pair, pairInUse)) createSecureContext(pair)
   return pair
 }
 
+/** Returns a function that takes a token, or returns false if none is left. One token is added per `intervalMs`. */
 function createTokenBucket(nowMs: () => number): (limit: NonNullable<WebSettings['rateLimit']>) => boolean {
   // The first call caps this at `burst`, so the bucket starts full.
   let tokens = Number.POSITIVE_INFINITY

@@ -5,7 +5,12 @@ import type { Log } from '@kubewire/daemon-kit'
 /** Under a small CPU limit every startup is throttled, so a single throttled minute does not indicate a problem. */
 const minutesInARow = 3
 
-/** Logs one warning once the count of throttled periods has risen in each of three minutes in a row. */
+/**
+ * Logs a single warning once the container has been throttled in each of three consecutive minutes.
+ *
+ * @param readCount - returns `nr_throttled` from the cgroup's `cpu.stat`, the number of scheduler periods in which the
+ * container used up its CPU quota, or `undefined` if it is unreadable. If the first read fails, nothing is watched.
+ */
 export function watchThrottling(readCount: () => number | undefined, log: Pick<Log, 'warn'>): void {
   let last = readCount()
   if (last === undefined) return

@@ -10,19 +10,20 @@ export interface Runtime {
 }
 
 /**
- * At or below this CPU limit, optimizing one function can use up the CPU quota of a period, and queries then wait for
- * the next period.
+ * At or below this CPU limit, compiling one function can use up the container's quota for a CFS scheduler period, so
+ * that queries wait for the next period. The most expensive optimizations are therefore turned off.
  */
 const smallLimitMillicores = 250
 
 /** Returns the flags to set. A flag that the user passed to Node, with any value, is omitted. */
 export function chooseV8Flags({ nodeMajor, cpuLimitMillicores, userFlags }: Runtime): string[] {
-  // By default the heap may grow to four times its live size, which can exceed a small memory limit.
+  // Let the heap grow 40% beyond its live size. The default, up to four times that size, can exceed a memory limit.
   const flags = ['--heap-growing-percent=40']
-  // Node versions before 24 lack Maglev, the cheaper of the two optimizing compilers, or have it turned off.
+  // V8 has two optimizing compilers: the cheap Maglev and the expensive TurboFan. The flags below shift work away from
+  // TurboFan, so they need Maglev, which Node versions before 24 lack or have turned off.
   if (nodeMajor >= 24) {
-    // With the default thresholds of 400 and 3,000 calls, optimizing startup code or a mostly idle server costs more
-    // than it saves.
+    // Optimize a function only after more calls than the defaults of 400 (Maglev) and 3,000 (TurboFan), because
+    // optimizing startup code or a mostly idle server costs more than it saves.
     flags.push('--invocation-count-for-maglev=2000', '--invocation-count-for-turbofan=30000')
     if (cpuLimitMillicores !== undefined && cpuLimitMillicores <= smallLimitMillicores)
       flags.push('--no-turbofan', '--no-maglev-inlining')

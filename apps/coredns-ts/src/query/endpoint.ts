@@ -1,5 +1,6 @@
-// Maps the listeners of a Corefile to the sockets that open-listeners.ts must open. An "endpoint" is one
-// protocol, address and port.
+// Determines which sockets must be opened to serve a Corefile. A "listener" is what the Corefile declares: a scheme
+// such as `dns` or `tls`, a port, and any `bind` addresses. An "endpoint" is what gets opened: UDP or TCP on one
+// address and port. For example, `.:53` is one listener with two endpoints, UDP and TCP on the wildcard address.
 //
 // Node cannot listen on both a specific address and the wildcard of the same port. If a Corefile has both, the wildcard
 // endpoint serves both, and selects the listener by the address that the client contacted.
@@ -54,6 +55,7 @@ export interface OpenEndpoint {
  */
 export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
+  // A listener without `bind` addresses uses the wildcard. It sorts first, so that others can join its endpoint.
   const wildcardsFirst = allHandlers.toSorted(
     (a, b) => a.queryHandler.listener.bind.length - b.queryHandler.listener.bind.length,
   )
@@ -71,6 +73,8 @@ export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)
         const handlers = existing?.handlers ?? new Map<string, ListenerHandler>()
         handlers.set(address, handler)
+        // Only the listener that creates the endpoint stores this function, so `handler` is the endpoint's first one.
+        // Later listeners are added to the same `handlers` map.
         const handlerAt = (local: string): ListenerHandler =>
           handlers.size === 1 ? handler : (handlers.get(local) ?? handler)
         if (existing === undefined) endpoints.set(key, { network, address, port, handlers, handlerAt })

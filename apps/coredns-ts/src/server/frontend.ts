@@ -43,18 +43,17 @@ export function createFrontend(
     server: first.server,
     isListening: false,
     isShuttingDown: false,
-    // With `-workers`, `group` connects the worker processes. `/metrics` and `/ready` gather the state of all workers,
-    // whichever of them receives the request.
+    // `group` is defined if the `-workers` flag runs the server as several processes. `/metrics` and `/ready` then
+    // gather the state of all workers, whichever of them receives the request.
     metricsText: group === undefined ? services.metricsText : async () => sumExpositions(await group.gather('metrics')),
     // A worker's `waiting` report lists its plugins that are not ready.
     ...(group === undefined ? {} : { notReadyInWorkers: async () => (await group.gather('waiting')).flat() }),
   }
   // With `-workers`, only the first worker checks that a UDP port is unused, because the others share its ports.
   const socketOptions = { backend: services.udpBackend(), checksPortIsUnused: group === undefined || group.isFirst }
-  // `inFlight` tracks the unfinished queries, which shutdown waits for, and the zone transfers among them.
-  // Zone transfers in progress have their own memory budget, which is as large as that of the caches (`cacheBytes`). A
-  // transfer that does not fit is rejected. `kubewire_dns_shed_total` has no label value for transfers, so it counts
-  // the rejection under `query`.
+  // `inFlight` counts the unfinished queries, so that shutdown can wait for them. It also limits the memory of
+  // concurrent zone transfers, to the same size as the caches (`cacheBytes`). The callback counts a transfer that is
+  // rejected for lack of memory. Its label is `query`, because the metric has no label value for transfers.
   const inFlight = new InFlight(services.limits.cacheBytes, () => metrics.add('kubewire_dns_shed_total', ['query']))
   const listeners = createOpenListeners({
     ...services,
@@ -72,6 +71,7 @@ export function createFrontend(
     state.server = next.server
     state.isListening = true
     next.onListening()
+    // Replace the metrics that describe the running configuration.
     recordInstance(metrics, next)
   }
   return {
@@ -89,7 +89,9 @@ export function createFrontend(
       }
     },
     async switchTo(next) {
+      // Reject a `bind` address that this machine does not have, before any socket changes.
       await checkAddresses(next.server)
+      // `http.switchTo` opens the new HTTP sockets and then runs the callback. If that fails, it restores the old ones.
       await http.switchTo(next.server, () => activate(next))
     },
     async shutDown() {

@@ -1,5 +1,5 @@
 // Creates the services that last for the life of the process and survive Corefile reloads: metrics, API server
-// connections, timers, memory limits and the UDP backend. `serve` calls this once.
+// connections, timers, memory limits and the UDP backend (which uses either Node's sockets or direct libc calls).
 
 import { createMetrics } from '@kubewire/daemon-kit'
 import { createContactMetric, type TrackContact } from '@kubewire/daemon-kit/internal'
@@ -26,6 +26,8 @@ export interface ProcessServices extends InstanceOptions {
 /** Creates the services. No socket or connection is opened until a configuration needs it. */
 export function createProcessServices(options: DnsServeOptions): ProcessServices {
   const { log, defaultPort, extension, plugins = [], fatal } = options
+  // There are two registries, which `metricsText` concatenates. `metrics` has the metrics of the DNS server and its
+  // plugins. `processMetrics` has general ones, such as `process_*`.
   const metrics = createMetricStore(metricDefinitions)
   const processMetrics = createMetrics()
   // This metric counts what is dropped to stay within the memory limit. Initialize its series to 0, because Prometheus'
@@ -45,6 +47,7 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
     fatal,
     metrics,
     boundary,
+    // Split this process's share of the memory limit among caches, waiting queries and connections.
     limits: divideMemory(memoryLimitBytes(options.workers)),
     leaseClusters: watchClusters(options, metrics, boundary, createContactMetric(processMetrics)),
     metricsText: async () => `${metrics.text()}${await processMetrics.text()}`,
@@ -52,7 +55,8 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
       const timer = setTimeout(runTimer, delayMs, callback)
       return () => clearTimeout(timer)
     },
-    // The native module is slow to load, so it is loaded lazily, after the initial list requests have been sent.
+    // Choosing the backend may load a native module for the libc calls, which is slow. Defer it until first use, so
+    // that it does not delay the initial list requests to the API server.
     udpBackend() {
       backend ??= chooseUdpBackend(options.udpBackend)
       return backend
@@ -61,8 +65,8 @@ export function createProcessServices(options: DnsServeOptions): ProcessServices
 }
 
 /**
- * Returns the function with which each loaded configuration gets its reference ("lease") to the shared API server
- * connections and watches.
+ * Sets up the API server connections and watches, which are shared so that a Corefile reload need not list everything
+ * again. Each loaded configuration calls the returned function to get a counted reference (a "lease") to them.
  *
  * @param trackContact - wraps a connection so that its watches update `kubewire_apiserver_silence_seconds`
  */
@@ -74,7 +78,8 @@ function watchClusters(
 ): InstanceOptions['leaseClusters'] {
   return shareClusters({
     connect(access) {
-      // `defaultAccess`, the `cluster` option of `startDnsServer`, applies only if the Corefile names no API server.
+      // `access` has the Corefile's connection settings. `defaultAccess` has those of a program that embeds the server,
+      // and applies only if the Corefile names no API server.
       const namesServer = access.kubeconfig !== undefined || access.endpoint !== undefined
       return connectToApiServer(namesServer ? access : { ...access, ...defaultAccess }, metrics, log).then(trackContact)
     },

@@ -15,7 +15,10 @@ export interface CorefileWatchOptions {
   readonly defaultPort: number
   /** The module of `-extension`, which defines custom plugins. A change to it also triggers a reload. */
   readonly extension?: string
-  /** The worker processes of `-workers`. The first worker polls on behalf of all of them. */
+  /**
+   * The connection to the other processes, if the `-workers` flag starts several. The first worker polls for changes on
+   * behalf of all. Another worker polls only to retry after its own reload has failed.
+   */
   readonly group?: Group
   readonly log: Log
   /** Called on each poll that fails to read the Corefile, an imported file or the extension. */
@@ -44,7 +47,7 @@ export function createCorefileWatch(
 ): CorefileWatch {
   let timer: NodeJS.Timeout | undefined
   let pollIntervalMs: number | undefined
-  // The hash of the Corefile and the extension at the previous poll.
+  // The hash of the Corefile and the extension at the previous poll or successful load, whichever came last.
   let lastSeenHash = ''
   let loadedExtension: LoadedExtension | undefined
   // The hash of the Corefile and the extension that are currently served.
@@ -55,6 +58,7 @@ export function createCorefileWatch(
   const isFirstWorker = group?.isFirst ?? true
   // Reads the files, and returns the hash of their current contents and whether they might load.
   const inspectFiles = (): { readonly hash: string; readonly mayBeValid: boolean } => {
+    // `plans` are the parsed server blocks.
     const { value: plans, problems } = planCorefile(readCorefile(conf, defaultPort), defaultPort, loadedExtension)
     const currentExtensionHash = extensionHash(extension)
     // An invalid Corefile is identified by its problems, so it counts as changed only when they change.
@@ -67,7 +71,7 @@ export function createCorefileWatch(
     const { hash, mayBeValid } = inspectFiles()
     const isNew = hash !== lastSeenHash
     lastSeenHash = hash
-    // Only the first worker reports a new change. Any worker retries its own failed reload.
+    // Only the first worker reports a new change. Any worker requests a retry after its own reload has failed.
     if (isNew && isFirstWorker) return true
     const isRetryDue = sinceFailureMs !== undefined && sinceFailureMs >= retryMs
     return isRetryDue && mayBeValid && hash !== servedHash

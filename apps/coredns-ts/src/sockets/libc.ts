@@ -1,6 +1,6 @@
-// Binds the libc socket and epoll functions through the optional FFI package koffi, mainly for the batched backend,
-// which receives and sends many UDP packets per system call. The constants and struct layouts are those of Linux on x64
-// and arm64, the only platforms on which this is loaded.
+// Makes the libc socket and epoll functions callable through koffi, an optional foreign function interface package.
+// Their main user is the `batched` UDP backend, which receives and sends many packets per system call, as Node's own
+// sockets cannot. The constants are those of Linux on x64 and arm64, and `loadLibc` rejects other platforms.
 
 import { createRequire } from 'node:module'
 import { getSystemErrorName } from 'node:util'
@@ -114,7 +114,7 @@ export function loadLibc(): Libc {
   }
 }
 
-/** Builds a Node-style error from the `errno` of the call that has just failed. */
+/** Builds a Node-style error from the `errno` of the call that has just failed. Node's error numbers are negative. */
 export function systemError(libc: Libc, call: string, { address, port }: PeerAddress): Error {
   const code = getSystemErrorName(-libc.errno())
   return Object.assign(new Error(`${call} ${code} ${address}:${port}`), { code, syscall: call, address, port })
@@ -127,7 +127,7 @@ export function openSocket(libc: Libc, family: 4 | 6, type: number): number {
 
 /** The part of koffi's API that this file uses. */
 interface Koffi {
-  // biome-ignore lint/suspicious/noExplicitAny: the text says the type, the caller knows it
+  // biome-ignore lint/suspicious/noExplicitAny: the function's type depends on the C declaration in `definition`
   load(path: string | null): { func(definition: string): any }
   errno(): number
   node: { poll(fd: number, events: { readable: boolean }, callback: () => void): { close(): void; unref(): void } }

@@ -1,13 +1,17 @@
-// One epoll set for the short-lived descriptors of the batched backend: client TCP connections and upstream UDP
-// sockets. That backend calls libc directly instead of using Node's sockets. Adding a descriptor costs one system call,
-// and creates no Node handle.
+// Waits for I/O on raw file descriptors, for the `batched` network backend, which calls libc directly instead of using
+// Node's sockets. Its client TCP connections and upstream UDP sockets are short-lived, so they share one epoll set, and
+// Node's event loop watches only that set. Adding a descriptor costs one system call, and creates no Node handle.
 
 import { type Libc, linux } from './libc.ts'
 
-/** The size of `struct epoll_event` in 32-bit words. The struct is packed only on x64. */
+/**
+ * The size of `struct epoll_event` in 32-bit words. Word 0 is the event mask, and the last two words are the 64-bit
+ * `data` field. On arm64 a word of padding lies between them.
+ */
 const eventWords = process.arch === 'x64' ? 3 : 4
-/** The index of the struct's 64-bit `data` field, in which the descriptor is stored. */
+/** The index of the first word of `data`, in which `watch` stores the descriptor. */
 const dataWord = eventWords - 2
+/** The most events that one `epoll_wait` returns. The rest are reported by the next call. */
 const maxEvents = 64
 
 /** Calls a handler from Node's event loop whenever its descriptor is ready (level-triggered). */
@@ -16,7 +20,7 @@ export class PollSet {
   private readonly epoll: number
   /** The handlers, indexed by descriptor. */
   private readonly handlers: (((events: number) => void) | undefined)[] = []
-  /** The `struct epoll_event` that is passed to `epoll_ctl`. */
+  /** The `struct epoll_event` that is passed to `epoll_ctl`. Four words fit either layout. */
   private readonly wanted = new Int32Array(4)
 
   constructor(libc: Libc) {
@@ -24,12 +28,13 @@ export class PollSet {
     this.epoll = libc.epollCreate(linux.EPOLL_CLOEXEC)
     const ready = new Int32Array(maxEvents * eventWords)
     const dispatch = (): void => {
+      // The timeout is 0, because the event loop must not block.
       const count = libc.epollWait(this.epoll, ready, maxEvents, 0)
       for (let at = 0; at < count * eventWords; at += eventWords) {
         this.handlers[ready[at + dataWord] as number]?.(ready[at] as number)
       }
     }
-    // Only the listeners keep the process alive, so that a program that embeds the server can exit after closing it.
+    // Only listening sockets keep the process alive, so that a program can exit after closing an embedded server.
     libc.onReadable(this.epoll, dispatch, { keepsProcessAlive: false })
   }
 

@@ -32,13 +32,13 @@ const readAheadBytes = 64 * 1024
 
 /**
  * Collects the length-prefixed replies to the queries of one chunk, so that they are sent with one write. All
- * connections share it.
+ * connections can share it, because each flushes it before returning to the event loop.
  */
 const gathered = Buffer.alloc(256 * 1024)
 const emptyBuffer = Buffer.alloc(0)
 
 // Scratch buffers for a query and its pre-encoded response. Copying is cheaper than creating a view of the chunk for
-// each query.
+// each query. A query that does not fit in `queryBuffer` skips the fast path.
 const queryBuffer = Buffer.alloc(512)
 const preEncodedBuffer = Buffer.alloc(65_535)
 
@@ -79,17 +79,20 @@ export function acceptTcp(options: StreamOptions): (socket: StreamSocket) => voi
 class ClientConnection implements ReplyTarget {
   private readonly socket: StreamSocket
   private readonly options: StreamOptions
+  /** The transport, and the client and local addresses, of this connection's queries. */
   private readonly arrival: Arrival
   /** The transport and IP family, which select the time series that queries are counted in. */
   private readonly queryTransport: QueryTransport
   /** Processes the buffered input. If that throws, the exception is reported and the connection is destroyed. */
   private readonly advance: () => void
+  /** The callbacks of `whenWritable` calls that are waiting for unsent replies to drain. */
   private readonly waitingWriters: (() => void)[] = []
   private input: Buffer = emptyBuffer
   /** How many more queries this connection may send before it is closed. */
   private queriesLeft: number
   /** The number of queries that the plugin chain has not finished yet. */
   private pendingQueries = 0
+  /** This connection's current reservation in the shared memory budget, `options.buffers`. */
   private reservedBytes = 0
   /** The number of bytes that this connection has in the shared `gathered` buffer. */
   private gatheredBytes = 0
@@ -155,6 +158,7 @@ class ClientConnection implements ReplyTarget {
     this.advance()
   }
 
+  /** Waits until the next message of a zone transfer may be sent. Resolves to false if the connection has closed. */
   whenWritable(): Promise<boolean> {
     const { socket } = this
     return new Promise((resolve) => {
@@ -181,6 +185,7 @@ class ClientConnection implements ReplyTarget {
     // which saves `answerPreEncoded` a clock read.
     let reusesEndTime = false
     this.isGathering = true
+    // Each message is preceded by its length in two bytes.
     while (input.length - at >= 2 && this.queriesLeft > 0 && !this.isBlocked()) {
       const length = input.readUInt16BE(at)
       if (input.length - at - 2 < length) break
@@ -199,7 +204,10 @@ class ClientConnection implements ReplyTarget {
     return this.pendingQueries >= maxPipelined || this.socket.writableLength > maxBacklogBytes
   }
 
-  /** Applies backpressure, the read timeout and the memory budget, and ends the connection when it has no more work. */
+  /**
+   * Applies backpressure, the read timeout and the memory budget, and ends the connection when it has no more work.
+   * `hasProgressed` is true if a complete query has just been read, which restarts the read timeout.
+   */
   private applyLimits(hasProgressed: boolean): void {
     const { socket, input } = this
     const isBlocked = this.isBlocked()
@@ -255,6 +263,7 @@ class ClientConnection implements ReplyTarget {
         logPreEncoded(queryHandler, queryBuffer.subarray(0, length), this.arrival)
       return true
     }
+    // Run the plugin chain, which replies through this connection's `send` and `done`.
     this.pendingQueries++
     answerBytes(queryHandler, this.input.subarray(at, at + length), this.arrival, this)
     return false

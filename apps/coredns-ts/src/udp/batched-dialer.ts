@@ -8,18 +8,23 @@ import type { PollSet } from '../sockets/poll-set.ts'
 import { decodeSocketAddress, encodeSocketAddress, socketAddressBytes } from '../sockets/socket-address.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
+/** The value that enables a socket option: a C `int`, whose size of 4 bytes is also passed to `setsockopt`. */
 const socketOptionOn = Int32Array.of(1)
 
-/** Returns the backend's `dial` function. One `epoll_wait` finds all of its sockets that have a response. */
+/**
+ * Returns the backend's `dial` function, which opens a socket to the upstream `to`, from `sourceAddress` if one is
+ * given. Responses and read errors are passed to `events`. A failure to open the socket or to send is thrown.
+ */
 export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dial'] {
   // Caches the `sockaddr` of each upstream.
-  const encoded = new WeakMap<PeerAddress, Uint8Array>()
+  const sockaddrByUpstream = new WeakMap<PeerAddress, Uint8Array>()
+  // Scratch buffers that all sockets share. A response is therefore copied out of `input` before it is passed on.
   const input = new Uint8Array(65_536)
   const sockaddr = new Uint8Array(socketAddressBytes)
   const sockaddrLength = new Int32Array(1)
   return (to, sourceAddress, events) => {
-    const remote = encoded.get(to) ?? encodeSocketAddress(to)
-    encoded.set(to, remote)
+    const remote = sockaddrByUpstream.get(to) ?? encodeSocketAddress(to)
+    sockaddrByUpstream.set(to, remote)
     const fd = connectDescriptor(to, remote, sourceAddress, () => {
       const length = libc.read(fd, input, input.length)
       if (length >= 0) events.onMessage(copyOf(input.subarray(0, length)))
@@ -53,6 +58,7 @@ export function createBatchedDialer(libc: Libc, polls: PollSet): UdpBackend['dia
     const isBound = local === undefined || libc.bind(fd, local, local.length) === 0
     const isConnected = isBound && libc.connect(fd, remote, remote.length) === 0
     if (isConnected && polls.watch(fd, linux.EPOLLIN, onReadable)) return fd
+    // Read `errno` before closing can overwrite it. A failed `bind` or `epoll_ctl` is also reported as `connect`.
     const error = systemError(libc, 'connect', to)
     polls.close(fd)
     throw error

@@ -1,4 +1,5 @@
-// The listening UDP socket of the `dgram` backend, which uses Node's `dgram` module.
+// Receives DNS queries and sends their responses on a UDP socket of Node's `dgram` module. This is the portable
+// alternative to the `batched` UDP backend, which calls libc directly.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -17,6 +18,7 @@ const maxDatagramBytes = 65_507
  */
 const maxQueuedBytes = 64 * 1024
 
+/** A scratch buffer that is reused for every query. `send` copies its bytes, because Node may send them later. */
 const response = Buffer.alloc(maxDatagramBytes)
 
 /** Binds a socket and passes each datagram to `receiver`. Rejects if the bind fails. */
@@ -46,8 +48,9 @@ export async function bindDatagramSocket(
   socket.on('message', (message, remote) => {
     try {
       const addresses = { client: () => remote, localAddress }
-      // Try the fast path, which copies an already encoded response into `response` and returns 0 if there is none. The
-      // argument `false` is `reusesEndTime`, which applies only to datagrams that are received in batches.
+      // Try the fast path, which copies the cached bytes of an earlier reply into `response` and returns their length.
+      // If it returns 0, `receiver.answer` runs the plugins instead. The argument `false` makes it read the clock for
+      // the query's start time, instead of reusing the end time of the previous query in a batch.
       const length = receiver.answerPreEncoded(message, message.length, response, false, addresses)
       if (length > 0) send(response.subarray(0, length), remote)
       else receiver.answer(message, addresses, { send: (reply) => send(reply, remote) })

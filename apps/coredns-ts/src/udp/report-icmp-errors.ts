@@ -1,6 +1,7 @@
-// Makes the upstream sockets of the `dgram` backend report "host unreachable" and "network unreachable". Linux reports
-// these to a UDP socket only if IP_RECVERR is set. libuv has a bind flag for that, which `dgram` does not expose, so
-// this file patches the socket's internal handle.
+// Makes a Node `dgram` socket report "host unreachable" and "network unreachable", so that a query to an unreachable
+// upstream DNS server fails without waiting for its timeout. Linux reports these ICMP errors to a UDP socket only if
+// IP_RECVERR is set. Node's I/O library, libuv, has a bind flag for that, but `dgram` does not expose it, so this file
+// patches the socket's internal handle.
 
 import type { Socket } from 'node:dgram'
 
@@ -12,10 +13,11 @@ interface SocketState {
 }
 
 /**
- * Enables ICMP errors on a socket, and must be called before `bind`. If Node's internals have changed, this does
- * nothing, and queries to an unreachable upstream time out instead.
+ * Enables ICMP errors on a socket, and must be called before `bind`. Outside Linux, or if Node's internals have
+ * changed, this does nothing.
  */
 export function reportIcmpErrors(socket: Socket): void {
+  // Node keeps a socket's private state under a symbol that it does not export, so find the symbol by its description.
   const key = Object.getOwnPropertySymbols(socket).find(({ description }) => description === 'state symbol')
   if (process.platform !== 'linux' || key === undefined) return
   const handle = (Reflect.get(socket, key) as SocketState | undefined)?.handle

@@ -1,5 +1,5 @@
-// The DNS-over-HTTPS client (RFC 8484), which upstream.ts uses for `https://` upstreams. Queries to an upstream share
-// one HTTP/2 connection. If the upstream does not support HTTP/2, they use HTTP/1.1.
+// The DNS-over-HTTPS client (RFC 8484), for the `https://` upstreams of the `forward` plugin. Queries to an upstream
+// share one HTTP/2 connection. If the upstream does not support HTTP/2, they use HTTP/1.1.
 
 import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
@@ -31,7 +31,8 @@ const path = '/dns-query'
 
 /** Creates a client that connects on first use. `maxSockets` limits the HTTP/1.1 connections to each upstream. */
 export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): HttpsExchange {
-  // Each upstream gets its own agent, because an agent does not separate connections or TLS sessions by TLS context.
+  // An `Agent` is Node's pool of HTTP/1.1 connections. Each upstream gets its own, because a shared one would reuse
+  // connections and TLS sessions between upstreams that have different CAs or client certificates.
   const agents = new Map<Upstream, Agent>()
   const agentOf = (upstream: Upstream, options: ExchangeOptions): Agent => {
     const agent =
@@ -56,7 +57,8 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
     readonly cancel: AbortController
   }>()
   let isClosed = false
-  // Destroying an agent also aborts its requests, so this waits until none is pending.
+  // Destroying an agent also aborts its requests, so do nothing while any is pending. After `close`, each finishing
+  // request calls this again.
   const destroyAgentsIfIdle = (): void => {
     if (requestsInFlight.size > 0) return
     for (const agent of agents.values()) agent.destroy()
@@ -120,6 +122,7 @@ async function openSession(
       return undefined
     }
     const session = connectHttp2(`https://${authorityOf(upstream)}`, { createConnection: () => socket })
+    // Close the session once it has been idle for `expireMs`.
     session.setTimeout(options.expireMs, () => session.close())
     session.on('error', () => session.destroy())
     session.on('goaway', forgetSession)
@@ -219,13 +222,14 @@ function requestHttp1(
   })
 }
 
+/** Reads a response body. Rejects if it exceeds the maximum size of a DNS message, or if the status is not 200. */
 async function readBody(body: AsyncIterable<Buffer>, status: number | undefined): Promise<Buffer> {
   let message = Buffer.alloc(0)
   for await (const chunk of body) {
     message = Buffer.concat([message, chunk])
     if (message.length <= 65_535) continue
-    // Leaving the loop resets the stream. Wait a turn first, because a reset while nghttp2 is still parsing the
-    // stream's data is a use-after-free in Node.
+    // Throwing from the loop resets the stream. Wait for the next event loop turn first, because a reset while Node's
+    // HTTP/2 library (nghttp2) is still parsing the stream's data causes a use-after-free.
     await nextTurn()
     throw new Error('response is larger than a DNS message')
   }
@@ -237,6 +241,7 @@ class TimeoutError extends Error {
   override readonly message = 'i/o timeout'
 }
 
+/** Converts an exception to a result. `wasCached: false` means that it is not attributed to a stale connection. */
 function failure(cause: unknown): ExchangeResult {
   const error = cause instanceof Error ? cause.message : String(cause)
   return { kind: 'error', error, isTimeout: cause instanceof TimeoutError, wasCached: false }

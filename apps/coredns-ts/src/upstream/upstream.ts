@@ -19,7 +19,10 @@ import { dialStream } from './dial-stream.ts'
 import { createHttpsExchange } from './exchange-https.ts'
 import { UpstreamTlsCache } from './upstream-tls-cache.ts'
 
-/** Sends queries to upstreams. After `close`, queries in flight finish and no connection is kept. */
+/**
+ * Sends queries to upstreams. `exchange` sends one and returns its response or error, and `abandonExchange` gives up on
+ * a pending one. After `close`, queries in flight finish and no connection is kept.
+ */
 export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'abandonExchange'>> {
   /** Reads the certificates of a `forward` directive before its first query. Throws if they cannot be used. */
   loadTls(config: ForwardConfig): void
@@ -28,6 +31,7 @@ export interface UpstreamClient extends Required<Pick<Ports, 'exchange' | 'aband
 
 /** The process-wide services that all upstream clients share. */
 export interface UpstreamOptions extends Pick<Ports, 'schedule'> {
+  /** Wraps socket callbacks, so that an exception in one is logged instead of ending the process. */
   readonly boundary: ErrorBoundary
   readonly limits: MemoryLimits
   udpBackend(): UdpBackend
@@ -53,6 +57,8 @@ export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: 
   return {
     loadTls({ tls: files, to }) {
       try {
+        // `to` lists the upstream addresses. A TLS or HTTPS upstream needs a TLS context even without the `tls` option.
+        // `contextOf` is called for its side effects: it reads and caches the certificates, or throws.
         if (files !== undefined || to.some((text) => /^(?:tls|https):/.test(text))) tls.contextOf(files)
       } catch (cause) {
         throw new Error(`plugin/forward: ${cause instanceof Error ? cause.message : String(cause)}`, { cause })
@@ -60,6 +66,7 @@ export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: 
     },
     exchange(upstream, query, options) {
       if (upstream.transport === 'https') return https.exchange(upstream, query, options)
+      // The transport `dns` is plain DNS. DNS over TLS uses a `tcp` pool.
       const network = upstream.transport === 'dns' && !options.useTcp ? 'udp' : 'tcp'
       let pool = pools[network].get(upstream)
       if (pool === undefined) {
@@ -79,6 +86,7 @@ export function createUpstreamClient(sharedServices: UpstreamOptions, metrics?: 
   }
 }
 
+/** Creates the pool for one upstream and network. It keeps the connection settings in the first query's `options`. */
 function createPool(
   upstream: Upstream,
   network: 'udp' | 'tcp',
@@ -89,6 +97,7 @@ function createPool(
 ): ConnectionPool {
   const remote = joinHostPort(upstream.address, upstream.port)
   const errorContext = `upstream ${remote}`
+  // The `proxy_name`, `to` and `proto` labels of the connection cache metrics.
   const labels = ['forward', remote, upstream.transport === 'tls' ? 'tcp-tls' : network]
   return new ConnectionPool(
     {

@@ -1,4 +1,10 @@
-// The IPC messages between the primary process of `-workers N` (run-workers.ts) and its workers (join-group.ts).
+// The IPC messages between the primary process and the N worker processes that the `-workers N` flag starts.
+//
+// An HTTP request for `/metrics` or `/ready` reaches one worker, but its response must cover all of them:
+//   1. That worker sends `gather` to the primary process.
+//   2. The primary process sends `tell` to every worker, and each replies with its report in `told`.
+//   3. The primary process returns the reports to the requesting worker in `gathered`.
+// A reply has the `id` of its request.
 
 /** The values that can be requested from every worker. */
 export interface WorkerReports {
@@ -21,13 +27,13 @@ export type FromWorker =
   /** The Corefile has changed, so all workers should reload. */
   | { readonly kind: 'changed' }
 
-/**
- * A message from the primary process to a worker. `tell` requests one of the worker's `WorkerReports`, `gathered`
- * answers its `gather` with the reports of all workers, and `end` makes it shut down.
- */
+/** A message from the primary process to a worker. */
 export type ToWorker =
+  /** Requests this worker's report named `fact`. The worker replies with `told`. */
   | { readonly kind: 'tell'; readonly id: number; readonly fact: WorkerReportKind }
+  /** The reply to `gather`. `values` holds the workers' reports. */
   | { readonly kind: 'gathered'; readonly id: number; readonly values: readonly unknown[] }
   /** Requests a reload. The worker replies with `told`, whose value is true if the reload succeeded. */
   | { readonly kind: 'reload'; readonly id: number }
+  /** Makes the worker shut down. */
   | { readonly kind: 'end' }
