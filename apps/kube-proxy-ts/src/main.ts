@@ -1,6 +1,7 @@
 // The entry point of kube-proxy-ts. Parses the flags, loads the configuration, handles one-off modes such as
 // `--cleanup`, and otherwise runs `serve` until a signal or a fatal error.
 
+// Imported first, so that signals are handled while the other modules load.
 import './signals.ts'
 import { writeFile } from 'node:fs/promises'
 import { setFlagsFromString } from 'node:v8'
@@ -26,8 +27,8 @@ import { suggestFix } from './report/suggest-fix.ts'
 import { serve } from './serve.ts'
 import { version } from './version.ts'
 
-// Delay V8's optimizing compilers, because the first sync ends before the optimized code pays off. With Node 20's
-// default budget, that sync takes twice the CPU. The flags differ between versions of V8.
+// Delay V8's optimizing compilers, because the initial sync of the rules ends before optimized code pays off. With the
+// defaults of Node.js 20, that sync takes twice the CPU time. The flags differ between versions of V8.
 const nodeMajor = Number.parseInt(process.versions.node, 10)
 if (nodeMajor === 20) setFlagsFromString('--interrupt-budget=1000000')
 if (nodeMajor >= 24) setFlagsFromString('--invocation-count-for-maglev=2000 --invocation-count-for-turbofan=30000')
@@ -69,8 +70,8 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   if (flags.initOnly) {
     await writeSysctls(configuration, log)
-    // Set `route_localnet` if NodePorts are served on IPv4 localhost. That does not depend on the node's addresses, so
-    // none are passed.
+    // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so the
+    // check gets no node addresses and no bind address, and assumes that IPv4 (`[4]`) is served.
     if (needsRouteLocalnet(configuration, detectNodeIps([], ''), [4])) await writeSysctl(routeLocalnet, 1)
     return 0
   }
@@ -99,6 +100,7 @@ async function run(
   log: Log,
 ): Promise<number> {
   const shutdown = createShutdown({ log })
+  // The first fatal error, with a suggested remedy (`fix`). It is logged after the shutdown has finished.
   let failure: LogFields | undefined
   const fail = (err: string, fix?: string): void => {
     failure ??= { err, fix }
@@ -111,6 +113,7 @@ async function run(
       loadText: (text) => loadConfiguration(flags, async () => text),
       master: flags.master,
       nftablesLayout: flags.nftablesLayout ?? 'kube-proxy',
+      // The data for the `/flagz` and `/statusz` pages.
       process: {
         flags: flags.texts,
         startMs: performance.timeOrigin,

@@ -35,8 +35,8 @@ const addressLimitMs = 30_000
 const podCidrLimitMs = 5 * 60_000
 
 /**
- * Waits until the Node has an IP address. With `detectLocalMode: NodeCIDR` (`usesPodCidrs`), it also waits for pod
- * CIDRs. In other modes, the wait ends after 30 s: it logs an error and returns the Node without an address, or
+ * Waits until the Node has an IP address and, if `usesPodCidrs` is set (`detectLocalMode: NodeCIDR`), pod CIDRs.
+ * Without `usesPodCidrs`, it gives up after 30 s: it logs an error and returns the Node without an address, or
  * `undefined` if the Node does not exist.
  *
  * @throws Error in NodeCIDR mode when the wait exceeds five minutes, or the signal's reason when it is aborted
@@ -45,6 +45,7 @@ export async function awaitNode(informer: Informer<Node>, options: AwaitNodeOpti
   const { nodeName, usesPodCidrs, clock, log, signal } = options
   // The timeouts start only after the initial list, so that time without an API server does not count.
   await informer.synced({ signal }).catch((error: unknown) => {
+    // After an abort, throw the signal's reason instead of the informer's error.
     signal.throwIfAborted()
     throw error
   })

@@ -1,4 +1,4 @@
-// Creates the informers for the objects from which the rules are generated. Called by `serve`.
+// Creates the informers for the objects from which the proxy generates its iptables or nftables rules.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { compressedList, reportWatchFailures } from '@kubewire/daemon-kit/internal'
@@ -26,10 +26,12 @@ export interface WatchedObjects {
  * Starts the informers for Services, EndpointSlices and, in nftables mode, ServiceCIDRs. They are closed at shutdown.
  */
 export function watchObjects(cluster: Cluster, { configuration, log, shutdown }: ProxyServeOptions): WatchedObjects {
+  // `compressedList` loads the initial objects with a paged list, which the API server compresses, instead of a stream.
   const options = { ...compressedList, resyncPeriodMs: configuration.configSyncPeriodMs }
   const services = createLoggingInformer<Service>('Service', serviceSource(cluster), log, options)
   const slices = createLoggingInformer<EndpointSlice>(
     'EndpointSlice',
+    // Headless Services get no rules, so their EndpointSlices are not needed.
     cluster.source(EndpointSlices, { labelSelector: '!service.kubernetes.io/headless' }),
     log,
     options,
@@ -52,6 +54,7 @@ export function createLoggingInformer<T extends KubeObject>(
   options: InformerOptions<T, never> = {},
 ): Informer<T> {
   const { source, onError } = reportWatchFailures(unlogged, {
+    // `fix` is a suggested remedy for the operator.
     failed: ({ message }, fix) =>
       log.warn('Failed to list or watch; keeping the current rules and retrying', { kind, err: message, fix }),
     recovered: () => log.info('Watching again', { kind }),

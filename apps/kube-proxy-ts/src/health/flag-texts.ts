@@ -1,4 +1,5 @@
-// Formats flag values for `/flagz` as Go's pflag library prints them. Called by `readFlags`.
+// Formats command-line flag values for the `/flagz` debug page. The format matches upstream kube-proxy, which prints
+// them with Go's pflag library: `1m30s` for a duration, `[a,b]` for a list, and `a=1,b=2` for a map.
 
 import type { FlagDefinition, FlagTable } from '@kubewire/daemon-kit'
 import { printGoDuration } from '@kubewire/kube-model'

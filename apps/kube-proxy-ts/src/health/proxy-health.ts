@@ -1,15 +1,15 @@
 // Computes the health of the proxy for `/healthz`, `/livez` and the health check node ports, as pure functions over an
-// immutable state. An IP family is unhealthy once a requested sync has been pending for twice `syncPeriod`.
+// immutable state. A sync writes the rules of one IP family to the kernel. A family that has Services is unhealthy once
+// a requested sync has been pending for twice `syncPeriod`.
 // Source: kube-proxy 1.36 pkg/proxy/healthcheck/proxy_health.go.
 
 import type { Node } from '@kubewire/kube-model'
 
-/**
- * The time of an IP family's last successful sync, and of its oldest pending sync request, in milliseconds on the
- * monotonic clock.
- */
+/** The sync state of one IP family. Times are in milliseconds on the monotonic clock. */
 export interface FamilyHealth {
+  /** The time of the last successful sync, or of the family's start if there was none. Unset before the start. */
   readonly updatedAtMs?: number
+  /** The time of the oldest pending sync request. Unset if none is pending. */
   readonly queuedAtMs?: number
   /** The family has no Services, so it counts as healthy even if its syncs fail. */
   readonly isUnused?: boolean
@@ -97,8 +97,8 @@ export function healthResponse(
       ]),
   )
   const body = {
-    // While the response is 200, `lastUpdated` is the current time. Otherwise it is the time of the last successful
-    // sync.
+    // While the response is 200, `lastUpdated` is the current time. Otherwise it is the latest `updatedAtMs` of any
+    // family.
     lastUpdated: print(isOk ? nowMs : latest),
     currentTime: print(nowMs),
     ...(isEligible === undefined ? {} : { nodeEligible: isEligible }),
@@ -109,7 +109,7 @@ export function healthResponse(
   return { status: isOk ? 200 : 503, headers, body: JSON.stringify(body) }
 }
 
-// Go's representation of an unset time.
+// Upstream kube-proxy prints an unset time as the zero value of Go's `time.Time`.
 const zeroTime = '0001-01-01T00:00:00Z'
 
 /** Formats a time as RFC 3339 in UTC without trailing zeros in the fraction, as Go does. */

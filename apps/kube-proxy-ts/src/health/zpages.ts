@@ -8,7 +8,7 @@ import { stringify } from 'yaml'
 
 /** The information about this process that the two pages show. */
 export interface ProcessInfo {
-  /** Every flag by name, as pflag prints its value. */
+  /** The value of every command-line flag by name, already formatted as kube-proxy prints it. */
   readonly flags: ReadonlyMap<string, string>
   /** The start time of the process, in milliseconds since the epoch. */
   readonly startMs: number
@@ -19,10 +19,10 @@ export interface ProcessInfo {
 }
 
 const component = 'kube-proxy'
-const versions = ['v1alpha1', 'v1beta1']
+const apiVersions = ['v1alpha1', 'v1beta1']
 // COMPAT: kube-proxy lists exactly these paths, regardless of the other routes that it serves.
 const paths = ['/configz', '/flagz', '/healthz', '/metrics', '/proxyMode']
-const note =
+const textWarning =
   'Warning: This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees and is for debugging purposes only.'
 
 /** Returns the `/flagz` response in the format that the `Accept` header selects. */
@@ -59,6 +59,7 @@ export function statuszReply(
   return reply('Statusz', headers.accept, { lines, fields })
 }
 
+/** The content of a page in both forms: `lines` for plain text, and `fields` for JSON or YAML. */
 interface Page {
   readonly lines: readonly string[]
   readonly fields: Readonly<Record<string, unknown>>
@@ -68,8 +69,9 @@ function reply(kind: 'Flagz' | 'Statusz', accept: string | undefined, { lines, f
   const format = negotiateFormat(kind, accept)
   const name = kind.toLowerCase()
   if (format === undefined) return notAcceptable(accept)
-  if (format.kind === 'text') return { body: `\n${component} ${name}\n${note}\n${lines.join('\n')}\n` }
+  if (format.kind === 'text') return { body: `\n${component} ${name}\n${textWarning}\n${lines.join('\n')}\n` }
   const { mediaType, version } = format
+  // The value of an HTTP `Warning` header: code 299 (persistent warning), `-` for no agent, and the text.
   const deprecation = `299 - "This version of the ${name} endpoint is deprecated. Please use a newer version."`
   return {
     contentType: `${mediaType};g=config.k8s.io;v=${version};as=${kind}`,
@@ -88,7 +90,8 @@ type ResponseFormat =
   | { readonly kind: 'object'; readonly mediaType: string; readonly version: string }
 
 // Negotiates the response format, and returns `undefined` if none is acceptable.
-// COMPAT: plain `application/json` is rejected. The client must also give the group, version and kind.
+// COMPAT: plain `application/json` is rejected. The client must also give the group, version and kind, as in
+// `application/json;g=config.k8s.io;v=v1beta1;as=Flagz`.
 function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined {
   if (accept.trim() === '') return { kind: 'text' }
   const clauses = accept.split(',').map(parseClause)
@@ -98,7 +101,7 @@ function negotiateFormat(kind: string, accept = ''): ResponseFormat | undefined 
     if (mediaType !== 'application/json' && mediaType !== 'application/yaml') continue
     const version = parameters.get('v') ?? ''
     const isRequestedKind = parameters.get('as') === kind && parameters.get('g') === 'config.k8s.io'
-    if (isRequestedKind && versions.includes(version)) return { kind: 'object', mediaType, version }
+    if (isRequestedKind && apiVersions.includes(version)) return { kind: 'object', mediaType, version }
   }
   return undefined
 }

@@ -1,5 +1,5 @@
-// Selects how `startFamily` accesses conntrack: through netlink if the optional FFI package koffi loads, and otherwise
-// through the `conntrack` program.
+// Selects how the proxy lists and deletes stale UDP conntrack entries. It prefers netlink, which needs Linux on x64 or
+// arm64 and koffi, an optional npm package for calling C functions. Otherwise it runs the `conntrack` program.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { Conntrack } from './conntrack.ts'

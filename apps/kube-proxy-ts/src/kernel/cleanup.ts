@@ -1,7 +1,9 @@
-// Removes the iptables jumps, chains and canaries, and the nftables table, that a proxy has left on the node. Chains
-// that are shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other
-// proxy modes. A canary is an empty chain whose disappearance shows that a table was flushed. A `Leftover` is something
-// that could not be removed, and `failedRemoval` turns an error into a list with one.
+// Removes the iptables rules and chains, and the nftables table, that a proxy has left on the node. Chains that are
+// shared with the kubelet are kept. Used by `--cleanup`, and after the first sync to remove the rules of other proxy
+// modes. IPVS and userspace mode are not supported by this proxy, so their chains are called "obsolete".
+//
+// The cleanup functions resolve to a `Leftover` for each removal that failed, so an empty list means success.
+// `failedRemoval` converts an error to such a result.
 // Source: kube-proxy 1.36 pkg/proxy/iptables/proxier.go, CleanupLeftovers.
 
 import { obsoleteModeMarkers } from '@kubewire/iptables-gen'
@@ -38,7 +40,10 @@ export function listsObsoleteChains(natListing: string): boolean {
   return obsoleteModeMarkers.some((marker) => natListing.includes(`\n:${marker} `))
 }
 
-/** Removes the chains of IPVS and userspace mode and keeps those of iptables mode. */
+/**
+ * Removes the chains of IPVS and userspace mode and keeps those of iptables mode. Does nothing unless the nat table has
+ * a marker, which is a chain whose name shows that one of those two modes has run.
+ */
 async function cleanUpObsoleteChains(iptables: Iptables, variant: IptablesVariant): Promise<readonly Leftover[]> {
   for (const marker of obsoleteModeMarkers)
     if (await iptables.hasChain('nat', marker)) return cleanUpIptables(iptables, variant, 'obsolete')
@@ -62,7 +67,7 @@ async function cleanUpBothVariants(family: IpFamily, onListed?: OnListed): Promi
   return leftovers
 }
 
-/** Returns the programs of a variant. Some nodes have them only under the plain name `iptables`. */
+/** Returns a wrapper that runs a variant's programs, such as `iptables-nft`. Some nodes name them just `iptables`. */
 async function findVariant(family: IpFamily, variant: IptablesVariant): Promise<Iptables> {
   const named = createIptables(family, variant)
   if (isVariantInstalled(family, variant)) return named

@@ -1,11 +1,12 @@
-// Implements `Conntrack` over netlink: it dumps the table once, and then deletes each stale entry by its exact tuple.
-// `chooseConntrack` prefers this implementation.
+// Lists and deletes stale UDP conntrack entries over netlink. Such entries would keep sending a client's packets to an
+// endpoint that is gone. `list` dumps the table once, and `remove` deletes each listed entry individually.
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type Conntrack, ConntrackError, type FlowGroup } from './conntrack.ts'
 import { type DumpedEntry, decodeDatagram, encodeDeletions, encodeDump } from './conntrack-messages.ts'
 import type { NetlinkSocket } from './netlink.ts'
 
+/** The `count` entries that share a destination (Service address and port) and a reply source (endpoint). */
 interface DumpedGroup extends FlowGroup {
   count: number
   /** The netlink attributes that identify each entry of the group, for deleting it. */
@@ -38,6 +39,8 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
           groups.set(key, group)
         }
         socket.send(encodeDump(family))
+        // The kernel produces the dump during `receive`, so `undefined` means that no more data will come.
+        // `decodeDatagram` passes each UDP entry to `collect`, and returns true at the end-of-dump message.
         for (let data = socket.receive(); data !== undefined; data = socket.receive()) {
           if (decodeDatagram(data, family, collect)) return [...groups.values()]
           await nextTurn()
@@ -50,7 +53,7 @@ export function createConntrackNetlink(open: () => NetlinkSocket): Conntrack<Dum
         const identities = groups.toSorted((a, b) => a.count - b.count).flatMap((group) => group.identities)
         for (let start = 0; start < identities.length; start += batchEntries) {
           socket.send(encodeDeletions(family, identities.slice(start, start + batchEntries)))
-          // The kernel replies only to failed deletions. Decoding the replies throws for any real error.
+          // The kernel replies only to failed deletions. Decoding throws for any error except ENOENT (already gone).
           for (let data = socket.receive(); data !== undefined; data = socket.receive())
             decodeDatagram(data, family, () => {})
           await nextTurn()

@@ -1,6 +1,6 @@
-// The interface through which the flow cleaner (sync/flow-cleaner.ts) lists and deletes UDP conntrack entries.
-// conntrack-netlink.ts and conntrack-program.ts implement it. iptables-gen's `UdpFlowTracker` decides which flows are
-// stale.
+// The interface for listing and deleting stale UDP conntrack entries, or "flows". A stale flow no longer matches the
+// Service rules: for example, it keeps sending a client's packets to an endpoint that was removed. The caller decides
+// which flows are stale. conntrack-netlink.ts and conntrack-program.ts implement the interface.
 
 import type { TrackedFlow } from '@kubewire/iptables-gen'
 import type { IpFamily } from '@kubewire/kube-model'
@@ -11,7 +11,10 @@ export class ConntrackError extends Error {
   readonly code = 'IPT_CONNTRACK'
 }
 
-/** Represents `count` flows with the same destination (Service address) and reply source (endpoint). */
+/**
+ * Represents `count` flows from any clients to the same Service address and port, and the same endpoint. The inherited
+ * fields are the addresses and ports of one of these flows.
+ */
 export interface FlowGroup extends TrackedFlow {
   readonly count: number
 }
@@ -20,12 +23,12 @@ export interface FlowGroup extends TrackedFlow {
 export interface Conntrack<Group extends FlowGroup = FlowGroup> {
   /**
    * Scans the table once and returns the stale flows in groups. `isStale` must not depend on the client's address or
-   * port.
+   * port, because it may be called for only one flow of a group.
    */
   list(family: IpFamily, isStale: (flow: TrackedFlow) => boolean): Promise<readonly Group[]>
   /**
-   * Deletes groups from one `list` result, and returns those that it deleted. If any are left, the flow cleaner runs
-   * again. Entries that are already gone are ignored.
+   * Deletes groups from one `list` result, and returns those that it deleted. It may leave some, which the caller
+   * must list and remove again. Entries that are already gone are ignored.
    */
   remove(family: IpFamily, groups: readonly Group[]): Promise<readonly Group[]>
 }

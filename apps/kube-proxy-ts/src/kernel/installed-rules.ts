@@ -1,6 +1,8 @@
-// Reads the filter and nat tables back from the kernel, for the full syncs of the iptables backend. If iptables-save
-// cannot print a table, only the jumps from built-in chains are looked up. The sync then rewrites all of the proxy's
-// chains in that table, but cannot delete stale ones.
+// Reads the iptables filter and nat tables from the kernel, so that a sync can compare them with the wanted rules.
+//
+// A table is "unreadable" if iptables-save cannot print it, such as when another program has added rules with `nft`.
+// For such a table, the result has only the proxy's jumps from built-in chains, such as PREROUTING to KUBE-SERVICES.
+// The sync then rewrites all of the proxy's chains in that table, but cannot delete stale ones.
 
 import type { Clock, Log } from '@kubewire/daemon-kit'
 import { type Chain, jumpHooks, parseSave, printRestoreRule, type Ruleset, splitWords } from '@kubewire/iptables-gen'
@@ -20,8 +22,8 @@ export interface InstalledReader {
   /** @param onListed - receives the output of iptables-save for the nat table */
   read(onListed?: (listing: string) => void): Promise<Ruleset>
   /**
-   * Tries to read a nat table that was unreadable, and reports whether that works now. Attempts are spaced so that they
-   * take at most 1% of the time.
+   * Tries to read a nat table that was unreadable, and reports whether that works now. Returns false without trying if
+   * the table was not unreadable, or if the last attempt is too recent: attempts may take at most 1% of the time.
    */
   hasNatBecomeReadable(): Promise<boolean>
 }
@@ -46,6 +48,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
   }
   const chainsOf = async (table: TableName, reading: TableReading) => {
     if (reading.kind === 'unreadable') return presentJumps(table, options)
+    // A table that does not exist is treated as empty.
     const { value, problems } = parseSave(reading.kind === 'read' ? reading.saved : '', { family })
     for (const { message } of problems)
       log.warn('Ignoring a line of iptables-save output that cannot be parsed', { message })
@@ -67,6 +70,7 @@ export function createInstalledReader(options: InstalledReaderOptions): Installe
 
 function logUnreadable(table: TableName, err: string, { family, log }: InstalledReaderOptions): void {
   const fields = { family: `IPv${family}`, table, err }
+  // Only nat deserves a warning, because its per-Service chains cannot be found and deleted without a listing.
   if (table === 'nat')
     log.warn('Failed to read a table; Services are still updated, but stale chains stay until it can be read', fields)
   else log.info('Failed to read a table; rewriting its chains', fields)

@@ -1,5 +1,5 @@
-// The `RuleBackend` of iptables mode, created by `createBackend`. It remembers the installed ruleset, and sends only
-// the difference to iptables-restore. A full sync first reads the installed rules back from the kernel.
+// Installs the generated rules of one IP family in iptables mode. The backend remembers the installed ruleset, and
+// sends only the difference to iptables-restore. A full sync (`isFull`) first reads the rules back from the kernel.
 //
 // Each sync calls `prepare`, which starts that read while the new rules are being generated, and then `apply`. Between
 // syncs, `audit` checks whether another program has changed the rules, and describes the first difference it finds.
@@ -41,12 +41,13 @@ const chunkRules = 500
 // Larger transactions get their own process, so that the long-lived iptables-restore does not retain their memory.
 const maxSmallText = 65_536
 
-// The number of Service chains per audit, which compares installed chains with the expected rules. It is lower for
-// iptables-legacy, which copies the whole table on every call.
+// The approximate number of per-Service chains that one audit checks. It is lower for iptables-legacy, which copies the
+// whole table on every call.
 const auditedChains = { nft: 32, legacy: 4 } as const
 
 /** Creates the backend. Its first `apply` reads the installed rules from the kernel. */
 export function createIptablesBackend(options: IptablesBackendOptions): RuleBackend {
+  // The rules in the kernel. They are unknown before the first sync, during a restore, and after a failed one.
   let installed: Ruleset | undefined
   let prefetchedRules: Promise<Ruleset> | undefined
   let auditPosition = 0
@@ -68,6 +69,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       prefetchedRules = undefined
       // The kernel's state is unknown until the restore succeeds, so after a failure the next sync reads it back.
       installed = undefined
+      // `planRestore` turns the difference into a list of iptables-restore transactions, called steps.
       const written = await applySteps(planRestore(before, built.ruleset, { backend: options.variant }), options)
       installed = built.ruleset
       onListed = undefined
@@ -77,7 +79,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
       const audited = installed
       if (audited === undefined) return undefined
       if (await reader.hasNatBecomeReadable()) options.onNatReadable()
-      // Each audit checks the next few chains, and continues where the previous one stopped.
+      // `due` has the next few chains to check, and `next` is the position at which the following audit continues.
       const { due, next } = auditTurn(audited, auditPosition, auditedChains[options.variant])
       auditPosition = next
       for (const target of due) {
@@ -94,7 +96,7 @@ export function createIptablesBackend(options: IptablesBackendOptions): RuleBack
 }
 
 /**
- * Audits a chain that iptables cannot list because another program added a native nft rule. Each expected rule is
+ * Audits a chain that iptables cannot list because another program added a rule with `nft`. Each expected rule is
  * looked up individually.
  */
 async function auditRuleByRule(

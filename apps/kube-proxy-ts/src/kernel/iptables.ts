@@ -1,6 +1,6 @@
 // Runs `iptables`, `iptables-save` and `iptables-restore` for one IP family. The iptables backend, the check for
-// flushed tables (canary.ts) and the cleanup code all use this wrapper, which knows nothing about Services. Commands
-// other than `iptables-save` run one at a time, and wait up to five seconds for the xtables lock.
+// flushed tables (canary.ts) and the cleanup code all use this wrapper, which knows nothing about Services. A
+// wrapper runs its commands one at a time, except `iptables-save`. They wait up to five seconds for the xtables lock.
 //
 // A "native nft rule" is one that another program added with `nft` to a chain of iptables-nft, and that iptables cannot
 // parse. Most iptables commands fail on such a chain, so several methods handle that case separately.
@@ -58,12 +58,15 @@ export interface Iptables {
    * table.
    */
   save(table: string): Promise<string>
-  /** Runs `iptables-restore --noflush --counters`. The input is taken from `pieces` as the pipe has room for it. */
+  /**
+   * Runs `iptables-restore --noflush --counters`. The input is taken from `pieces` as the pipe has room for it. After a
+   * failure, `pieces` is iterated again to quote the rejected line.
+   */
   restore(pieces: Iterable<string>): Promise<void>
   /**
    * Like `restore`, but reuses a long-lived iptables-restore process. Only safe with iptables-nft 1.8.9 or later, which
-   * holds no lock and drops its cache after every COMMIT. Falls back to `restore` if the process does not acknowledge
-   * input promptly.
+   * holds no lock and drops its cache after every COMMIT. The first call tests whether the process acknowledges input
+   * promptly. If it does not, every call falls back to `restore`.
    */
   restoreInLongLivedProcess(text: string): Promise<void>
   /** Creates a chain with `-N`. Resolves to true if it was created, and false if it already existed. */
@@ -73,11 +76,14 @@ export interface Iptables {
    * inconclusive.
    */
   hasChain(table: string, chain: string): Promise<boolean>
-  /** Returns the output of `-S CHAIN`, or `undefined` if the chain does not exist. Throws on exit status 4. */
+  /**
+   * Returns the output of `-S CHAIN`, `unprintable` if the chain has native nft rules, or `undefined` if it does not
+   * exist. Throws on any other failure.
+   */
   listChain(table: string, chain: string): Promise<string | typeof unprintable | undefined>
-  /** Reports whether a rule exists, using `-C`. */
+  /** Reports whether a rule exists, using `-C`. If native nft rules make that fail, only the `-j` target is matched. */
   hasRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<boolean>
-  /** Deletes a rule with `-D`. A missing rule or chain is not an error. */
+  /** Deletes a rule with `-D`, with the same fallback as `hasRule`. A missing rule or chain is not an error. */
   deleteRule(table: string, chain: string, ruleArgs: readonly string[]): Promise<void>
 }
 

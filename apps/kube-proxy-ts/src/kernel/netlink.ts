@@ -1,5 +1,8 @@
-// Opens NETLINK_NETFILTER sockets through the optional FFI package koffi, for conntrack-netlink.ts. The kernel
-// processes a request inside `send` and a dump inside `recv`, so there is never a need to wait for a reply.
+// Opens NETLINK_NETFILTER sockets, which the proxy uses to list and delete conntrack entries. Node.js has no netlink
+// API, so this file calls libc through koffi, an optional npm package for calling C functions.
+//
+// The kernel handles a request during `send`, and produces the next part of a table dump during `recv`. A non-blocking
+// socket therefore never has to wait for a reply.
 
 import { createRequire } from 'node:module'
 import { getSystemErrorName } from 'node:util'
@@ -33,12 +36,14 @@ export function loadNetlink(): () => NetlinkSocket {
   if (platform !== 'linux' || !['x64', 'arm64'].includes(arch))
     throw new Error(`it needs Linux on x64 or arm64, this is ${platform} on ${arch}`)
   const koffi = createRequire(import.meta.url)('koffi') as Koffi
+  // `null` selects the symbols that are already loaded in this process, which include libc.
   const libc = koffi.load(null)
   const socket = libc.func('int socket(int, int, int)')
   const send = libc.func('long send(int, void *, size_t, int)')
   const recv = libc.func('long recv(int, void *, size_t, int)')
   const close = libc.func('int close(int)')
   const checked = (call: string, result: number): number => {
+    // `getSystemErrorName` expects a negative error number.
     if (result < 0) throw new Error(`netlink ${call} failed: ${getSystemErrorName(-koffi.errno())}`)
     return result
   }

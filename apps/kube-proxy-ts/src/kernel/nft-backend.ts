@@ -1,6 +1,6 @@
-// The `RuleBackend` of nftables mode, created by `createBackend`. A partial sync loads only the difference from the
-// table that was loaded last. A full sync computes the difference from the kernel's listing instead. After a failed
-// sync, the next one replaces the whole table.
+// Installs the generated rules of one IP family in nftables mode. A partial sync loads only the difference from the
+// table that was loaded last. A full sync (`isFull`) computes the difference from the output of `nft list table`, the
+// "listing", instead. After a failed sync, the next one replaces the whole table.
 //
 // Each sync calls `prepare`, which starts the listing while the new rules are being generated, and then `apply`. On a
 // kernel that cannot delete an unused chain at once, a sync only flushes the chain, and a later sync deletes it.
@@ -78,7 +78,7 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
       listing?.catch(() => {})
     },
     async apply(built, generatorOptions, isFull) {
-      // `built` is the ruleset that the generator made for this sync, from which the nftables table is derived.
+      // `built` is the generated ruleset in iptables form. The builder derives the nftables table from it.
       const wanted = builder.build(built, { ...generatorOptions, layout, serviceCidrs: options.serviceCidrs() })
       const before = isFull ? undefined : state.installed
       const prefetchedListing = listing
@@ -131,8 +131,8 @@ export function createNftBackend(options: NftBackendOptions): RuleBackend {
 }
 
 /**
- * Returns the commands that delete kube-proxy's named counters for localhost NodePorts, which remain after their rules
- * are removed.
+ * Returns the commands that delete the named counters for localhost NodePorts that upstream kube-proxy may have left in
+ * the table. This proxy does not use them, and removing the rules that refer to them does not delete them.
  */
 function printCounterRemoval(listing: string, family: IpFamily): string {
   const table = `${family === 4 ? 'ip' : 'ip6'} ${nftTableName}`
@@ -143,9 +143,11 @@ function printCounterRemoval(listing: string, family: IpFamily): string {
 /**
  * Returns a description of the differences that need a resync, or `undefined` if there are none.
  *
- * A difference is identified by its description, `what`. One marked `mayBeSpelling` may only be due to how this nft
- * version prints rules. If it is still there after a resync, it is ignored from then on. If an audit finds only such
- * recurring differences, this function throws so that they are logged once.
+ * A difference marked `mayBeSpelling` may be a false alarm, because nft versions print the same rule in different ways.
+ * If two audits in a row find it with the same description (`what`), the resync between them did not remove it, so it
+ * is ignored from then on.
+ *
+ * @throws Error if every new finding is such a recurring difference, so that the caller logs it once without a resync
  */
 function reportableDifferences(differences: readonly NftFault[], state: State): string | undefined {
   const found = differences.filter(({ what }) => !state.ignoredDifferences.has(what))

@@ -30,7 +30,10 @@ export interface Nft {
   hasTable(family: IpFamily): Promise<boolean>
   /** Deletes the proxy's table. A missing table is not an error. */
   deleteTable(family: IpFamily): Promise<void>
-  /** Returns the output of `nft -s -y list table`, or `undefined` if the table does not exist. */
+  /**
+   * Returns the output of `nft list table` without counter values (`-s`) and with numeric chain priorities (`-y`), or
+   * `undefined` if the table does not exist.
+   */
   listTable(family: IpFamily): Promise<string | undefined>
   /** Returns the major, minor and patch version. Throws `IPT_NFT_MISSING` if nft is not installed. */
   version(): Promise<readonly [number, number, number]>
@@ -39,12 +42,12 @@ export interface Nft {
 }
 
 /**
- * Creates a wrapper that runs one command at a time. With `hasSession`, small transactions go to a long-lived nft
- * process.
+ * Creates a wrapper that runs one command at a time. With `hasSession`, small transactions that change only sets and
+ * maps go to a "session", a long-lived `nft --interactive` process.
  */
 export function createNft(log?: Log, { hasSession = false }: { readonly hasSession?: boolean } = {}): Nft {
-  // A "session" is the long-lived `nft --interactive` process.
   let loadInSession = hasSession ? startNftSession('nft') : undefined
+  // If `nft` crashes, the commands and the session switch to a newer nft program.
   const runNft = nftWithFallback((crash) => {
     log?.warn(`${crash}; using ${fallbackProgram} from now on`)
     if (loadInSession !== undefined) loadInSession = startNftSession(fallbackProgram)
@@ -75,7 +78,8 @@ export function createNft(log?: Log, { hasSession = false }: { readonly hasSessi
       return next
     },
     async hasTable(family) {
-      // A temporary failure is rethrown. Any other, such as a missing nft, gives `undefined`.
+      // `-t` omits the elements of sets. A temporary failure is rethrown, and any other, such as a missing nft, gives
+      // `undefined`.
       const result = await run(['-t', 'list', ...tableArgs(family)]).catch(throwIfInconclusive)
       return result?.exitCode === 0
     },
@@ -121,9 +125,10 @@ const fallbackProgram = 'nft-fallback'
 /**
  * Returns a function that runs `nft`, and switches to `nft-fallback` for good once `nft` has crashed.
  *
- * Sets written by nft 1.1.2 or later crash every older nft that reads them, in any table. The image's `nft` is
- * therefore an old version, whose sets every host can read, and `nft-fallback` is a new one. A crash shows that the
- * node already has such sets. It happens before anything is written, so the command can safely be repeated.
+ * Sets written by nft 1.1.2 or later crash every older nft that reads them, in any table. The proxy's container image
+ * therefore has two versions. `nft` is an old one, so that its sets cannot crash the host's own nft. `nft-fallback` is
+ * a new one, for nodes on which another program has already written such sets. The crash happens before anything is
+ * written, so the command can safely be repeated.
  */
 function nftWithFallback(
   onFallback: (crash: string) => void,

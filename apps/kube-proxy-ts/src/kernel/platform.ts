@@ -40,7 +40,10 @@ export function familyName(family: IpFamily): 'IPv4' | 'IPv6' {
   return family === 4 ? 'IPv4' : 'IPv6'
 }
 
-/** Writes the conntrack sysctls of the configuration. Rejects if the kernel does not accept one. */
+/**
+ * Writes the conntrack sysctls of the configuration, and grows the conntrack hash table to match. `nf_conntrack_max` is
+ * never lowered. Rejects if the kernel does not accept a value.
+ */
 export async function writeSysctls(configuration: ProxyConfiguration, log: Log): Promise<void> {
   const settings = conntrackSettings(configuration.conntrack, await cpuCount())
   for (const [entry, value] of planSysctls(settings, await readSysctl('net/netfilter/nf_conntrack_max'))) {
@@ -57,7 +60,7 @@ async function cpuCount(): Promise<number> {
   return countCpus(online) ?? availableParallelism()
 }
 
-/** Sets `oom_score_adj`, so that the OOM killer spares this process. A failure is only logged. */
+/** Sets `oom_score_adj`. A lower value makes an OOM kill of this process less likely. A failure is only logged. */
 export async function setOomScore(value: number, log: Log): Promise<void> {
   await writeFile('/proc/self/oom_score_adj', String(value)).catch((error: unknown) => {
     log.debug('Failed to set oom_score_adj; continuing', { value, err: messageOf(error) })
@@ -66,6 +69,7 @@ export async function setOomScore(value: number, log: Log): Promise<void> {
 
 const hashSizeFile = '/sys/module/nf_conntrack/parameters/hashsize'
 
+/** Grows the conntrack hash table to a quarter of `maximum`, the value of `nf_conntrack_max`, if it is smaller. */
 async function raiseHashSize(maximum: number): Promise<void> {
   const wanted = wantedHashSize(maximum, Number((await readFile(hashSizeFile, 'utf8')).trim()))
   if (wanted !== undefined) await writeFile(hashSizeFile, String(wanted))
@@ -74,6 +78,9 @@ async function raiseHashSize(maximum: number): Promise<void> {
 /**
  * Returns the IP families that can be served in this proxy mode. Rejects if the node's primary family is not among
  * them.
+ *
+ * @param layout - how nftables mode arranges its rules: `kube-proxy` has chains for each Service port, and `flat` has a
+ * fixed number of chains
  */
 export async function usableFamilies(
   mode: string,
@@ -99,6 +106,7 @@ async function iptablesFamilies(log: Log): Promise<readonly UsableFamily[]> {
     const iptables = createIptables(family, hinted)
     try {
       const { version, backend } = await iptables.version()
+      // This throws if iptables is too old.
       const { reusesRestoreProcess } = iptablesSupport({ version, backend })
       // A held xtables lock does not mean that the family is unsupported. Its syncs are retried until the lock is
       // released.
@@ -128,6 +136,7 @@ async function nftablesFamilies(log: Log, layout: NftLayout): Promise<readonly U
   const nft = createNft(log, { hasSession: layout === 'flat' })
   const version = (await nft.version()).join('.')
   const skipsKernelCheck = Boolean(process.env['KUBE_PROXY_NFTABLES_SKIP_KERNEL_VERSION_CHECK'])
+  // This throws if nft is too old, or if the kernel is and its check is not skipped.
   const { deletesChainsAtOnce } = nftablesSupport({ version, kernel: release(), layout, skipsKernelCheck })
   log.info('Using nftables', { version, layout })
   // The result depends only on the nft program, so probing with IPv4 is enough.

@@ -10,19 +10,21 @@ export type WrittenRules = Readonly<Record<string, number>>
 export interface RuleBackend {
   /**
    * Starts reading the kernel state that the next `apply` needs, so that the caller can generate the rules in the
-   * meantime.
+   * meantime. `isFull` has the same meaning as in `apply`.
    */
   prepare(isFull: boolean): void
   /**
-   * Installs the wanted rules. With `isFull`, the remembered state is not trusted: the kernel's rules are read back, or
-   * everything is rewritten. Resolves to the rule counts for iptables, and to `undefined` for nftables. If it rejects,
-   * the installed state counts as unknown.
+   * Installs the rules in `built`, which were generated with `options`. Normally only the changes since the last call
+   * are written. With `isFull` (a full sync), and after a failed call, the remembered state is not trusted: the
+   * kernel's rules are read back, or everything is rewritten.
+   *
+   * Resolves to the rule counts for iptables, and to `undefined` for nftables.
    */
   apply(built: BuiltRuleset, options: ProxyOptions, isFull: boolean): Promise<WrittenRules | undefined>
   /**
-   * Compares the kernel's rules with those that were installed. A backend may check only a few chains per call, and
-   * continue at the next call, even if syncs have run in between. Resolves to a description of the difference, or
-   * `undefined` if there is none. Rejects if the kernel cannot be queried.
+   * Checks whether another program has changed the installed rules. Resolves to a description of a difference, or to
+   * `undefined` if none was found. A call may check only a few chains, or skip the check. Rejects with a problem that
+   * needs no resync, such as a failure to query the kernel.
    */
   audit?(): Promise<string | undefined>
 }

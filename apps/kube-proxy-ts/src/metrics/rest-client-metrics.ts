@@ -31,6 +31,7 @@ export function createRestClientMetrics(metrics: Metrics): CountRequests {
     try {
       return await send()
     } catch (error) {
+      // Despite its name, `WatchError` is also the client's error for lists and other requests.
       const status = error instanceof WatchError ? error.status?.code : undefined
       code = String(status ?? '<error>')
       throw error

@@ -37,6 +37,7 @@ export function recordEvent(
     type: event.type,
     reason: event.reason,
     action: event.action,
+    // The API server limits the note to 1 KiB.
     note: event.note.slice(0, 1024),
     regarding: objectReference(event.regarding),
   }
@@ -44,7 +45,8 @@ export function recordEvent(
   const written = cluster.request({ method: 'POST', path, body, timeoutMs: 5000 })
   return written.then(doNothing, (error: unknown) => {
     // Log most failures at debug level: the permission to create Events is optional, and the watches already report an
-    // unreachable API server.
+    // unreachable API server. Warn only on status 422, which means that the Event itself is invalid. `WatchError` is
+    // the client's error type for all API requests.
     const isInvalid = error instanceof WatchError && error.status?.code === 422
     log[isInvalid ? 'warn' : 'debug']('Failed to record an Event; skipping it', {
       reason: event.reason,

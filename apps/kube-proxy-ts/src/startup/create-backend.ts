@@ -1,6 +1,6 @@
-// Creates the iptables or nftables backend of one IP family, for `startFamily`. After its first successful sync, the
-// backend removes the rules of the other proxy modes. A "listing" is the output of iptables-save or `nft list`, and
-// "leftovers" are the rules that could not be removed. The removal is retried while there are any.
+// Creates the backend that installs the iptables or nftables rules of one IP family. After its first successful sync,
+// the backend removes the rules that an earlier proxy left in another mode. A "listing" is the output of iptables-save
+// or `nft list`, and "leftovers" are the rules that could not be removed. The removal is retried while there are any.
 
 import type { Informer } from '@kubewire/informer'
 import type { UdpFlowTracker } from '@kubewire/iptables-gen/internal'
@@ -18,8 +18,8 @@ export interface BackendParts {
   /** Only set in nftables mode. */
   readonly serviceCidrs: Informer<ServiceCidr> | undefined
   /**
-   * Tracks stale UDP flows. `inherit` gives it a listing of an earlier proxy's rules, from which it learns the UDP
-   * destinations that they served.
+   * Determines which UDP conntrack entries are stale. `flows.inherit(listing)` records the UDP Service addresses in an
+   * earlier proxy's rules, so that entries for those that no longer exist are deleted too.
    */
   readonly flows: UdpFlowTracker
   /** Called when conntrack may have UDP flows that were created by the removed rules of another proxy mode. */
@@ -28,6 +28,7 @@ export interface BackendParts {
   readonly onNatReadable: () => void
 }
 
+/** Returns the backend, and a handle on the removal of the old rules, which the backend starts by itself. */
 export function createBackend(
   context: ProxyContext,
   usable: UsableFamily,
@@ -46,13 +47,14 @@ export function createBackend(
     if (listings.some(hasServiceRules)) {
       if (leftovers.length === 0)
         log.info('Removed the rules of another proxy mode or iptables variant', { family: familyName(usable.family) })
-      // Until now, the old rules could send new UDP flows to endpoints that no longer exist, so clean up conntrack
-      // again.
+      // If the old rules were active until this attempt, they may have sent new UDP flows to endpoints that no longer
+      // exist, so request a conntrack cleanup.
       if (areOldRulesActive) {
         for (const listing of listings) flows.inherit(listing)
         onStaleFlows()
       }
     }
+    // Leftover chains are inactive once the jumps to them are gone.
     areOldRulesActive = mayBeActive(leftovers)
     return leftovers
   }, context)

@@ -1,5 +1,5 @@
 // Checks whether the proxy could start with a changed configuration file, without modifying the node.
-// `followConfigFile` uses it to avoid restarting into a crash loop.
+// The proxy applies such a change by restarting, so it checks first to avoid a crash loop.
 
 import { connectCluster, createLog } from '@kubewire/daemon-kit'
 import { detectNodeIps, nodeAddresses } from '@kubewire/iptables-gen/config'
@@ -8,6 +8,7 @@ import { type Node, printProblem } from '@kubewire/kube-model'
 import { usableFamilies } from '../kernel/platform.ts'
 import { clusterOptions, type ProxyServeOptions } from '../proxy-context.ts'
 
+/** The settings of the running proxy. `loadText` loads a configuration from file content and the current flags. */
 type Running = Pick<ProxyServeOptions, 'configuration' | 'loadText' | 'master' | 'nftablesLayout'>
 
 /**
@@ -23,7 +24,8 @@ export async function restartObstacles(
   if (configuration === undefined) return problems.map(printProblem)
   const unsupported = whyUnsupported(configuration)
   if (unsupported !== undefined) return [unsupported]
-  // Some settings can be tested only by applying them to the kernel, so a change to one of them is an obstacle.
+  // The conntrack settings, and the server addresses with `bindAddressHardFail`, can be tested only by applying them,
+  // so a change to one of them is an obstacle.
   const untried = untestableChanges(running.configuration, configuration)
   if (untried.length > 0) return untried.map((field) => `only a restart can show whether the new ${field} works`)
   // Check that the kubeconfig loads. This sends no request.
@@ -34,5 +36,6 @@ export async function restartObstacles(
   const podCidrs = node?.spec?.podCIDRs ?? []
   if (configuration.detectLocalMode === 'NodeCIDR' && podCidrs.length === 0) return ['the Node has no Pod CIDR']
   const { primaryFamily } = nodeIps
+  // Repeat the startup check that the configured CIDRs and addresses match the node's IP families.
   return checkStart({ configuration, podCidrs, primaryFamily, families: families.map(({ family }) => family) }).fatal
 }

@@ -1,5 +1,6 @@
-// Wires up the components of one IP family: the rule backend, the proxier that performs a sync, the runner that
-// schedules syncs, and the health check node ports. `startProxying` calls this once per family.
+// Creates and connects the components that proxy one IP family. In a sync, the proxier generates the rules from the
+// Services and EndpointSlices, and the backend installs them in the kernel. The runner schedules the syncs. The health
+// check node ports of the family are also served from here. `startProxying` calls this once per family.
 
 import { hash } from 'node:crypto'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -21,7 +22,7 @@ import { startHealthPorts } from './start-health-ports.ts'
 
 /** The longest time between two syncs, even if nothing changes. */
 const maxSyncIntervalMs = 3_600_000
-/** Node's native SHA-256, which is faster than the rule generator's own, for chain names. */
+/** The hash from which chain names are derived. Node.js's native SHA-256 is faster than the rule generator's own. */
 const digest = (text: string): string => hash('sha256', text, 'binary')
 
 /** The informers, plus the kernel features that affect the rules. */
@@ -37,7 +38,7 @@ export interface RunningFamily {
   readonly family: IpFamily
   readonly proxier: FamilyProxier
   readonly runner: SyncRunner
-  /** Syncs immediately, bypassing the runner's rate limit. If the sync fails, the runner retries it. */
+  /** Syncs as soon as no other sync is running, without the rate limit. If the sync fails, the runner retries it. */
   readonly syncNow: () => Promise<void>
   /** Resolves after the first successful sync, or after a failed one if the family has no Services. */
   readonly ready: Promise<void>
@@ -54,7 +55,7 @@ export interface RunningFamily {
   readonly audit: RuleBackend['audit']
 }
 
-/** Creates the components of one IP family. No sync is started until `syncNow` or `request` is called. */
+/** Creates the components of one IP family. The caller starts the first sync with `syncNow` or `request`. */
 export function startFamily(context: ProxyContext, usable: UsableFamily, watched: FamilyInputs): RunningFamily {
   const { options, clock, metrics, nodeInformer, nodeIps, nodeName, state } = context
   const { configuration, log, shutdown } = options
@@ -86,7 +87,8 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     serviceCidrs: watched.serviceCidrs,
     flows,
     onStaleFlows: () => proxier.cleaner.markDirty(),
-    // iptables-save can print the nat table again, so a full sync can delete the chains that could not be listed.
+    // While iptables-save cannot print the nat table, stale chains stay in it. Once it can, force a full sync, which
+    // reads the table back from the kernel and deletes them.
     onNatReadable: () => {
       proxier.forceFull()
       runner.request()
@@ -138,7 +140,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
     lastSync = lastSync.then(async () => {
       // A health check node port that could not be opened counts as a failure, so that the runner retries.
       if (await syncRules()) return healthPorts.isComplete
-      // `request` does this too, but the failed sync may have started without it.
+      // Count the failed sync as pending. A periodic sync or `syncNow` did not go through `request`, which does that.
       markSyncPending()
       if (!proxier.hasServices()) failureWithoutServices.open()
       return false
@@ -150,7 +152,7 @@ export function startFamily(context: ProxyContext, usable: UsableFamily, watched
   shutdown.defer(`sync loop ${name}`, () => runner.close())
   // The family counts as healthy when it starts, before its first sync.
   state.health = healthUpdated(state.health, name, clock.nowMs())
-  // The initial list counts as the first sync request.
+  // Initialize the metric for the time of the last sync request, because the first sync does not use `request`.
   metrics.lastQueued.set({ ip_family: name }, wallMs(clock) / 1000)
   const request = (): void => {
     markSyncPending()

@@ -1,5 +1,5 @@
-// The last step of `serve`. It waits for the initial lists, runs the first sync of each IP family, marks the proxy
-// ready, and subscribes to the events that trigger later syncs.
+// The last step of the proxy's startup. It waits for the initial lists of Services and EndpointSlices, runs the first
+// sync of each IP family, and subscribes to the events that trigger later syncs. A sync writes the rules to the kernel.
 
 import { zoneOf } from '../cluster/node.ts'
 import type { WatchedObjects } from '../cluster/watch-objects.ts'
@@ -29,6 +29,7 @@ export async function startProxying(
   const { options, cluster } = context
   const { configuration, shutdown } = options
   // nfacct provides the kernel's named packet counters, which back two metrics in iptables mode.
+  // `ensure` reports whether they are available.
   const nfacct = createNfacct()
   const hasNfacct = configuration.mode === 'iptables' && (await nfacct.ensure())
   if (hasNfacct) collectCounters(context.metrics, nfacct)
@@ -54,6 +55,8 @@ export async function startProxying(
   })
   await Promise.all([services.synced({ signal: shutdown.signal }), slices.synced({ signal: shutdown.signal })])
   hasInitialLists = true
+  // A family is ready after its first successful sync, or after a failed one if it has no Services. Setting `hasSynced`
+  // makes `/healthz?synced` stop failing for lack of a sync.
   void Promise.all(running.map(({ ready }) => ready)).then(() => {
     context.state.hasSynced = true
     options.log.info('Synced the rules with the cluster', {
@@ -62,8 +65,8 @@ export async function startProxying(
       endpointSlices: slices.store.size,
     })
   })
-  // Leftovers are the rules of an earlier proxy in another mode. Remove the IPVS state only after both families have
-  // removed theirs, because the iptables rules of IPVS mode reference its ipsets.
+  // Leftovers are the rules of an earlier proxy in another mode. Each family removes its own after its first successful
+  // sync. The IPVS state is removed only after that, because the iptables rules of IPVS mode reference its ipsets.
   const removeRemainingLeftovers = async () => [
     // If IPv6 is not served, no IPv6 sync removes an old IPv6 nftables table, so remove it here.
     ...(running.some(({ family }) => family === 6) ? [] : await cleanUpNftables(6)),
@@ -73,6 +76,7 @@ export async function startProxying(
     createLeftoverRemoval(removeRemainingLeftovers, context).start,
   )
   await Promise.all(running.map(({ syncNow }) => syncNow()))
+  // Resync when another program changes the rules, or the node's addresses change.
   watchKernel(context, families, running)
   syncOnZoneChange(context, running)
   if (configuration.isModeDefaulted)

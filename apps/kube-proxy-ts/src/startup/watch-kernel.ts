@@ -62,6 +62,7 @@ function watchFlush(
     onFlush: async () => {
       context.metrics.foreignChanges.inc({ ip_family, found_by: 'canary' })
       log.info(`${chainNames.canary} was deleted; resyncing all rules`, { family: ip_family })
+      // A full sync does not trust the remembered rules. `syncNow`, unlike `request`, bypasses the rate limit.
       proxier.forceFull()
       await syncNow()
     },
@@ -73,8 +74,8 @@ function pollOptions({ options: { configuration, log, shutdown }, clock }: Proxy
   return { periodMs: configuration.syncPeriodMs, clock, signal: shutdown.signal, onProblem }
 }
 
-// Starts the periodic audit of the installed rules. In nftables mode it covers the whole table, so it also detects a
-// flush without a canary.
+// Starts the periodic audit, which compares the kernel's rules with those that the proxy installed, and resyncs if they
+// differ. In nftables mode it covers the whole table, so it also detects a flush without a canary.
 function watchRules(context: ProxyContext, { family, proxier, audit, request }: RunningFamily): void {
   if (audit === undefined) return
   const ip_family = familyName(family)

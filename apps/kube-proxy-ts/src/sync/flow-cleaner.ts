@@ -16,8 +16,13 @@ interface FlowCleanerOptions {
 }
 
 /**
- * Creates the cleanup loop. `waitForCurrentSync` must resolve once any sync in progress has finished, so that `tracker` knows
- * every rule that the kernel may have.
+ * Creates the cleanup loop. Calling its `markDirty` requests a run, which calls `snapshot`, `plan` and `apply` in turn,
+ * and passes the result of each to the next.
+ *
+ * @param tracker - knows the UDP destinations (Service addresses and ports) of the installed rules, and remembers the
+ * removed ones, so that their flows can still be recognized as stale
+ * @param waitForCurrentSync - must resolve once any rule sync in progress has finished, so that `tracker` knows every
+ * rule that the kernel may have
  */
 export function createFlowCleaner(
   { family, conntrack, metrics, clock, log }: FlowCleanerOptions,
@@ -28,8 +33,8 @@ export function createFlowCleaner(
   const loop = createSyncLoop({
     clock,
     retriesOnChange: true,
-    // The sync loop passes the result of `snapshot` to `plan`. Here it is a function to call after a complete cleanup,
-    // which makes the tracker forget the destinations that were removed before the cleanup began.
+    // `beginCleanUp` returns a function that makes the tracker forget the destinations removed so far. `apply` calls it
+    // once all stale flows are deleted.
     snapshot: () => tracker.beginCleanUp(),
     async plan(forgetRemovedDestinations) {
       await waitForCurrentSync()
@@ -51,6 +56,7 @@ export function createFlowCleaner(
       const servicePorts = new Set(deleted.map(servicePortOf)).size
       metrics.conntrackDeleted.inc({ ip_family }, entries)
       if (entries > 0) log.info('Deleted stale UDP conntrack entries', { family: ip_family, entries, servicePorts })
+      // `remove` may limit its work per call, so run again if it left some flows.
       if (deleted.length < stale.length) loop.markDirty()
       else forgetRemovedDestinations()
     },

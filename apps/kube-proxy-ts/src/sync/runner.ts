@@ -26,11 +26,13 @@ export function createRunner(run: () => Promise<boolean>, limits: RunnerLimits, 
   const loop = createSyncLoop({
     ...limits,
     retryMs,
+    // Retry at a fixed interval instead of backing off.
     maxRetryMs: retryMs,
     countsFromEnd: true,
     retriesOnChange: true,
     clock,
-    // The proxier takes its own snapshot and logs its own failures.
+    // The loop calls `snapshot`, `plan` and `apply` in turn. `run` does all the work and logs its own failures, so
+    // `plan` only hands it to `apply`, which throws to make the loop retry.
     snapshot: () => undefined,
     plan: () => run,
     apply: async (sync) => {
