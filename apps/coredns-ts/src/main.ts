@@ -1,6 +1,7 @@
 // The entry point of the coredns-ts daemon. Parses the flags, and then runs `serve` until a signal stops it, either in
 // this process or, with `-workers`, in several child processes.
 
+// Imported first, so that signals are handled while the other modules load.
 import './signals.ts'
 import { rmSync, writeFileSync } from 'node:fs'
 import { setFlagsFromString } from 'node:v8'
@@ -57,6 +58,7 @@ async function runAsPrimary(flags: CorednsFlags, log: DaemonLog): Promise<void> 
   const running = flags.workers === 1 ? await serveInProcess(flags, log) : await startWorkers(flags.workers, log)
   if (flags.pidFile !== '') writeFileSync(flags.pidFile, `${process.pid}\n`)
   onRunning(running)
+  // Warn if the container's CPU limit keeps delaying responses.
   watchThrottling(() => throttledPeriods(readText), log)
   // Print the startup lines last, because a supervisor may send a signal as soon as it reads them.
   log.announce(running.startText)
@@ -79,8 +81,8 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group
       ...(group === undefined ? {} : { group }),
     })
     const { startText, reload, boundary } = serving
-    // An exception during startup exits the process. From here on, uncaught exceptions and rejections are only logged
-    // and counted.
+    // An exception during startup exits the process. From here on, uncaught exceptions and rejections go to `boundary`,
+    // which only logs and counts them.
     process.on('uncaughtException', (cause) => boundary.report('callback', cause))
     process.on('unhandledRejection', (cause) => boundary.report('promise', cause))
     return { startText, reload, shutDown: () => shutDownWithExitCode(serving) }
@@ -93,12 +95,13 @@ async function serveInProcess(flags: CorednsFlags, log: DaemonLog, group?: Group
   }
 }
 
+/** Sets V8's compiler and garbage collector flags to suit the Node version and the container's CPU limit. */
 function tuneV8(): void {
   const flags = chooseV8Flags({
     nodeMajor: Number.parseInt(process.versions.node, 10),
     cpuLimitMillicores: cpuLimitMillicores(readText),
-    // The V8 flags that the user has set. Node accepts none of the chosen flags in NODE_OPTIONS, so only the command
-    // line is checked.
+    // A flag that the user has set is not overridden. NODE_OPTIONS need not be checked, because Node rejects these
+    // flags there.
     userFlags: process.execArgv,
   })
   for (const flag of flags) setFlagsFromString(flag)
@@ -119,7 +122,7 @@ async function startWorkers(count: number, log: DaemonLog): Promise<Running> {
   const onWorkerLost = (workerNumber: number, exitCode: number): void => {
     log.error(`worker ${workerNumber} exited with status ${exitCode}; shutting down the other workers`)
     log.flush()
-    // A worker that exits unasked is a failure, even with status 0.
+    // Unless the startup has failed, stop the other workers. The lost worker is a failure even if its status is 0.
     if (typeof workersOrExitCode === 'object')
       void workersOrExitCode.shutDown().then(() => process.exit(exitCode === 0 ? 1 : exitCode))
   }
@@ -142,12 +145,14 @@ async function runAsWorker(workerNumber: number, flags: CorednsFlags, log: Daemo
       process.exit(exitCode)
     })
   }
+  // The first worker tries the startup and each reload before the others.
   const isFirstWorker = workerNumber === 1
   const group = joinGroup(isFirstWorker, shutDownAndExit)
   running = await serveInProcess(flags, log, group)
   group.reportServing(running.startText)
 }
 
+/** Lists the built-in plugins and the custom ones that `file`, the value of `-extension`, defines. */
 async function pluginNames(file: string): Promise<string> {
   const { plugins, close } = await loadExtension(file).catch((error: Error) => fail(error.message))
   close()

@@ -1,5 +1,5 @@
-// Connects to the API server that a plugin's Corefile directive names. `createProcessServices` calls this for each new
-// connection.
+// Connects to the Kubernetes API server with the options of a Corefile plugin, such as `kubernetes { endpoint URL }`.
+// A `ClusterAccess` holds those options: the server, the credentials and the rate limits.
 
 import { existsSync } from 'node:fs'
 import { type ConnectClusterOptions, connectCluster, type Log } from '@kubewire/daemon-kit'
@@ -19,15 +19,17 @@ export async function connectToApiServer(
   log: Pick<Log, 'warn'>,
 ): Promise<Cluster> {
   const clientOptions = chooseClientOptions(access, process.env)
+  // Report a missing kubeconfig in the words of Go's os.Stat, as CoreDNS does.
   if (clientOptions.kubeconfig !== undefined && !existsSync(clientOptions.kubeconfig))
     throw new Error(`stat ${clientOptions.kubeconfig}: no such file or directory`)
+  // `clientIdentity` sets the User-Agent, and logs the API server's warnings.
   const cluster = await connectCluster({ ...clientOptions, ...clientIdentity('coredns-ts', version, log) })
   return meterCluster(cluster, { limits: access, host: await apiServerHost(clientOptions), metrics })
 }
 
 /**
  * Chooses the server and credentials in the same order as CoreDNS: `kubeconfig`, then `endpoint` with `tls`, then the
- * Pod's service account. Throws if none is available.
+ * Pod's service account. Throws if neither option is set and `env` lacks the in-cluster address of the API server.
  */
 export function chooseClientOptions(
   { kubeconfig, endpoint, tls }: ClusterAccess,

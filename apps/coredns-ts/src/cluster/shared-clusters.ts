@@ -1,6 +1,7 @@
 // Shares API server connections, watches and zone indexes (the DNS records derived from Services and endpoints) across
-// Corefile reloads. Each loaded configuration holds a lease on the ones that it uses. A reload that watches the same
-// objects therefore starts with complete data, and sends no request to the API server.
+// Corefile reloads. Each loaded Corefile holds a counted reference to the ones that it uses, called a lease here (it is
+// not a Kubernetes Lease). A reload takes its lease before the old one is closed, so if it watches the same objects, it
+// starts with the existing data and sends no request to the API server.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -21,11 +22,12 @@ export interface ClusterFactories<C> {
  */
 export interface ClusterLease extends Required<Pick<Ports, 'sharedIndex'>> {
   /**
-   * Opens or reuses a connection. It must resolve before `sharedIndex` or `watchObjects` is called with the same access
-   * settings.
+   * Opens or reuses a connection. It must resolve before `sharedIndex` or `watchObjects` is called with the same
+   * `access`: the Corefile's settings for the API server's address, credentials and rate limits.
    */
   connect(access: ClusterAccess): Promise<void>
   watchObjects(access: ClusterAccess, resource: PluginResource, sink: PluginObjectSink): { close(): void }
+  /** Releases the connections only. Each index and watch is released by the `close` that was returned with it. */
   close(): Promise<void>
 }
 
@@ -144,7 +146,7 @@ function useObjects<C>(
   return {
     close() {
       unsubscribe()
-      // The second condition makes a repeated `close` harmless.
+      // Keep a watch that has other subscribers. If the map no longer holds this watch, it has already been closed.
       if (watch.sinks.size > 0 || objectWatches.get(key) !== watch) return
       objectWatches.delete(key)
       watch.close()
@@ -166,6 +168,7 @@ function credentialsOf({ kubeconfig, tls }: ClusterAccess): readonly string[] {
 
 function textOf(path: string): string {
   try {
+    // The text is only compared, and latin1 preserves every byte.
     return readFileSync(path, 'latin1')
   } catch {
     // The attempt to connect reports the unreadable file.

@@ -16,9 +16,9 @@ export interface CorefileText {
 }
 
 /**
- * Reads the file that `-conf` names, or standard input for `stdin`. An empty path means `./Corefile`, or the default
- * configuration if that file does not exist. A `CorefileText` is returned unchanged. Throws with CoreDNS's error
- * message if the file cannot be read.
+ * Returns the Corefile for `path`, the value of the `-conf` flag. `stdin` reads standard input. An empty path reads
+ * `./Corefile`, or, if that file does not exist, gives the default configuration on `defaultPort`. A caller that
+ * already has the text passes a `CorefileText`, which is returned unchanged. Throws if the file cannot be read.
  */
 export function readCorefile(path: string | CorefileText, defaultPort: number): CorefileText {
   if (typeof path !== 'string') return path
@@ -29,13 +29,14 @@ export function readCorefile(path: string | CorefileText, defaultPort: number): 
   } catch (cause) {
     const { code, message } = fileErrorOf(fileName, cause)
     if (path === '' && code === 'ENOENT') return { text: defaultCorefile.replace('53', String(defaultPort)), fileName }
+    // This is CoreDNS's message. It says "Caddyfile" because CoreDNS is built on the Caddy server.
     throw new Error(`loading Caddyfile via flag: ${message}`)
   }
 }
 
 /**
- * Resolves `{$VAR}` and `import` for the Corefile parser. `files.read` throws if a file or directory exists but cannot
- * be read.
+ * Resolves `{$VAR}` and `import` for the Corefile parser. `files.read` returns the files that an `import` pattern
+ * matches. It throws on a read error such as EACCES.
  */
 export const processEnvironment: CorefileSurroundings = {
   environment: (name) => process.env[name],
@@ -47,8 +48,8 @@ export const processEnvironment: CorefileSurroundings = {
           return [{ file, text: readFileSync(file, 'utf8') }]
         } catch (cause) {
           const { code, isAbsent, message } = fileErrorOf(file, cause)
-          // Skip a missing literal path, which the parser reports itself. Also skip directories that a glob matched,
-          // such as `..data` in a ConfigMap volume.
+          // If a path without wildcards is missing or is a directory (`isAbsent`), return no file, which the parser
+          // reports itself. Of a glob's matches, skip only directories, such as `..data` in a ConfigMap volume.
           const isLiteralPath = file === path
           const isSkipped = isLiteralPath ? isAbsent : code === 'EISDIR'
           if (isSkipped) return []
@@ -60,8 +61,8 @@ export const processEnvironment: CorefileSurroundings = {
 }
 
 /**
- * Expands a glob that may have wildcards in any path segment. Wildcards match hidden files too, as in Go's
- * filepath.Match.
+ * Expands `*` and `?` in any segment of a path. They match hidden files too, as in Go's filepath.Match, which CoreDNS
+ * uses. Character classes such as `[a-z]` are matched literally.
  */
 function expandGlob(path: string): string[] {
   if (!/[*?]/.test(path)) return [path]

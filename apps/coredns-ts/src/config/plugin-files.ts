@@ -1,5 +1,6 @@
-// Gives plugins access to files, such as hosts and zone files, and records which reads failed. `startInstance` creates
-// one for each loaded configuration, so that a reload can fail rather than drop a file that is being served.
+// Gives plugins access to files, such as hosts and zone files, and records which reads failed. Each loaded Corefile has
+// its own record. A reload compares the old and new records, and fails if a file that is being served has become
+// unreadable.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,12 +12,16 @@ export interface PluginFiles {
   readonly ports: Pick<Ports, 'readFile' | 'readBytes' | 'fileStamp' | 'listDirectory' | 'fileError'>
   /** Reports whether a plugin has read this path successfully, and has not found it missing since. */
   hasRead(path: string): boolean
-  /** Throws if these plugins failed to read a file that still exists and that the running configuration has read. */
+  /**
+   * Called on the files of a reloaded Corefile. Throws if its plugins failed to read a file that the `running`
+   * Corefile has read, unless the file is missing or an earlier read by these plugins succeeded.
+   */
   requireFilesOf(running: PluginFiles): void
 }
 
 export function createPluginFiles(): PluginFiles {
   const readPaths = new Set<string>()
+  // The error of each path whose last read failed. `isAbsent` means a missing file, as opposed to an unreadable one.
   const errors = new Map<string, FileError>()
   // Runs a read and records its outcome. Returns `undefined` if the read fails.
   const attempt = <T>(path: string, reader: () => T): T | undefined => {
@@ -63,6 +68,7 @@ export function createPluginFiles(): PluginFiles {
   }
 }
 
+/** Returns a string that changes with the file's size or modification time, or `undefined` if `stat` fails. */
 function fileStamp(path: string): string | undefined {
   try {
     const { size, mtimeMs } = statSync(path)

@@ -1,5 +1,6 @@
-// Runs the HTTP servers of the `health`, `ready` and `prometheus` plugins for `createFrontend`. A socket whose
-// address is unchanged stays open across reloads.
+// Runs the HTTP servers of the `health`, `ready` and `prometheus` plugins. A socket stays open across Corefile reloads
+// if its address, port and web configuration path are unchanged. The web configuration is the FILE of
+// `prometheus { tls FILE }`, which sets TLS, basic authentication, headers and a rate limit for scrapes.
 
 import { type EndpointHandler, type Log, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DnsServer, MetricsPort } from '@kubewire/dns-core'
@@ -22,8 +23,7 @@ interface OpenHttpSocket {
   /** The socket's address and port, the plugins that it serves, and the path of its web configuration (`tlsConfig`). */
   spec: HttpSocketSpec
   /**
-   * Switches to the routes of a reloaded configuration, and rereads the web configuration file of `prometheus { tls
-   * FILE }`.
+   * Switches to the routes of a reloaded Corefile, and rereads the web configuration file.
    */
   update(spec: HttpSocketSpec): void
   close(): Promise<void>
@@ -35,7 +35,7 @@ const webConfigPollMs = 1000
 /** Creates the set of servers, which is empty until the first `switchTo`. */
 export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPort): HttpServers {
   const routes = httpRoutes(state)
-  // The open sockets, by the key that `httpSocketSpecsOf` gives their specs.
+  // The open sockets, keyed by `address:port`.
   const open = new Map<string, OpenHttpSocket>()
   let stopProbing: (() => void) | undefined
   const closeWhere = async (shouldClose: (spec: HttpSocketSpec, key: string) => boolean): Promise<void> => {
@@ -46,8 +46,8 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
     }
   }
   const openMissing = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
-    // A new socket can conflict with an open one, which must then be closed first. Open such sockets last, so that a
-    // failure to bind any other is found before anything is closed.
+    // A new socket can conflict with an open one, as `:8080` does with `127.0.0.1:8080`, and the open one must then be
+    // closed first. Open the sockets without a conflict first, so that if one fails to bind, nothing has been closed.
     const hasConflict = (spec: HttpSocketSpec): boolean =>
       [...open.values()].some((openSocket) => conflictsWith(openSocket.spec, spec))
     const conflictsLast = [...specs].sort(([, a], [, b]) => Number(hasConflict(a)) - Number(hasConflict(b)))
@@ -56,8 +56,8 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
       if (!open.has(key)) open.set(key, await openHttpSocket(spec, routes, log))
     }
   }
-  // Completes a switch: closes the unused sockets, updates the routes of the others, and restarts the timer that feeds
-  // the `coredns_health_*` metrics.
+  // Completes a switch: closes the unused sockets, updates the routes of the others, and measures the
+  // `coredns_health_*` metrics if the `health` plugin is configured.
   const commit = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
     await closeWhere((_spec, key) => !specs.has(key))
     for (const [key, spec] of specs) open.get(key)?.update(spec)
@@ -88,6 +88,7 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
 /** Reports whether the socket of `open` must be closed before `wanted` can listen. */
 function conflictsWith(open: HttpSocketSpec, wanted: HttpSocketSpec): boolean {
   if (open.port !== wanted.port) return false
+  // A socket on the same address is reused, unless its web configuration path differs.
   if (open.address === wanted.address) return open.tlsConfig !== wanted.tlsConfig
   // An empty address is the wildcard, which overlaps every address on its port.
   return open.address === '' || wanted.address === ''
@@ -108,6 +109,7 @@ async function openHttpSocket(spec: HttpSocketSpec, routes: readonly HttpRoute[]
       const addresses = ['', opened.spec.address, canonicalAddress(localAddress)]
       const isServed = opened.spec.routes.some((route) => route.plugin === plugin && addresses.includes(route.address))
       if (!isServed) return { status: 404, body: '404 page not found\n' }
+      // `guard` calls `answer` only if the request passes the rate limit and authentication.
       return webConfig === undefined ? answer() : webConfig.guard(answer, headers.authorization)
     }
   const endpoints = await serveEndpoints({

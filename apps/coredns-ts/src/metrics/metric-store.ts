@@ -21,14 +21,21 @@ export interface TimeSeries {
 export interface MetricStore extends MetricsPort {
   /** Returns the time series with these label values, and creates it on first use. */
   series(name: string, labels: readonly string[]): TimeSeries
-  /** Deletes every time series of these metrics, so that a reload can set them from scratch. */
+  /**
+   * Deletes every time series of these metrics, so that a reload can set them from scratch. A series that a caller has
+   * kept is no longer printed.
+   */
   forget(names: readonly string[]): void
+  /** Returns the body of a `/metrics` response. */
   text(): string
 }
 
 interface PrintableSeries {
   readonly series: TimeSeries
-  /** The preformatted name and labels of each output line. A scrape only appends the numbers. */
+  /**
+   * The name and labels of each output line, to which a scrape appends the number. A counter or gauge has one line. A
+   * histogram has one per bucket, followed by the `+Inf` bucket, `_sum` and `_count`.
+   */
   readonly linePrefixes: readonly string[]
 }
 
@@ -79,6 +86,7 @@ export function createMetricStore(definitions: readonly MetricDefinition[]): Met
   }
   return {
     series,
+    // A counter is a time series whose `value` the caller increments directly.
     counter: series,
     add: (name, labels, amount = 1) => {
       series(name, labels).value += amount
@@ -102,6 +110,7 @@ export function addObservation(series: TimeSeries, value: number): void {
   const { buckets, counts } = series
   let at = 0
   while (at < buckets.length && value > (buckets[at] as number)) at++
+  // A value above the last bound belongs only to the `+Inf` bucket, which is printed from `series.count`.
   if (at < buckets.length) counts[at] = (counts[at] as number) + 1
   series.count++
   series.value += value
@@ -113,7 +122,7 @@ function emptySeries({ buckets = [] }: MetricDefinition): TimeSeries {
 
 function printFamily({ definition, allSeries }: MetricFamily): string {
   const { name, kind, help, labels } = definition
-  // COMPAT: a metric without labels is printed from the start. A metric with labels appears only once it has been used.
+  // COMPAT: as in CoreDNS, an unused metric is omitted if it has labels, and is printed as 0 if it has none.
   if (allSeries.length === 0 && labels.length > 0) return ''
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
   const printedSeries = allSeries.length === 0 ? [createSeries(definition, [])] : allSeries

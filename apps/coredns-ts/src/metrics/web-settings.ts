@@ -1,5 +1,5 @@
-// Decodes a web configuration file of the Prometheus exporter toolkit for web-config.ts, and lists the settings that
-// coredns-ts cannot apply.
+// Decodes the FILE of `prometheus { tls FILE }` in a Corefile, and lists the settings that coredns-ts cannot apply. The
+// file secures `/metrics`, and has the web configuration format of the Prometheus exporter toolkit.
 // Source: exporter-toolkit web/tls_config.go and web/handler.go.
 
 import type { SecureContextOptions, SecureVersion } from 'node:tls'
@@ -68,6 +68,7 @@ interface Supported {
   readonly [key: string]: Supported | ((value: unknown) => boolean)
 }
 
+// `http2`, `prefer_server_cipher_suites` and `client_auth_type: RequestClientCert` are accepted but have no effect.
 const supported: Supported = {
   basic_auth_users: (value) => isMapping(value) && Object.values(value).every(isBcryptHash),
   tls_server_config: {
@@ -78,6 +79,7 @@ const supported: Supported = {
     client_auth_type: (value) => value === 'NoClientCert' || value === 'RequestClientCert',
     min_version: (value) => versions.has(value),
     max_version: (value) => versions.has(value),
+    // A list without any supported cipher suite still allows TLS 1.3, but a list of curves needs a supported curve.
     cipher_suites: Array.isArray,
     curve_preferences: (value) => opensslList(value, curves) !== '',
     prefer_server_cipher_suites: always,
@@ -87,8 +89,8 @@ const supported: Supported = {
 }
 
 /**
- * Decodes the parsed YAML of a file. Throws if it is not a mapping, or if `tls_server_config` lacks the certificate or
- * the key.
+ * Decodes the parsed YAML of a file. Throws if it is not a mapping, or if a non-empty `tls_server_config` lacks the
+ * certificate or the key. An empty file gives the defaults.
  */
 export function decodeWebSettings(value: unknown): WebSettings {
   if (!isEmpty(value) && !isMapping(value)) throw new Error('expected a mapping')
@@ -119,7 +121,7 @@ function pemSource(tls: Mapping, name: string): PemSource {
 function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
   const suites = opensslList(tls['cipher_suites'], ciphers)
   const ecdhCurve = opensslList(tls['curve_preferences'], curves)
-  // If no listed cipher suite is supported, only TLS 1.3 remains. As in Go, the list does not restrict TLS 1.3.
+  // If no listed cipher suite is supported, only TLS 1.3 remains. As in the toolkit, the list does not restrict it.
   const allowsTls12 = isEmpty(tls['cipher_suites']) || suites !== ''
   return {
     minVersion: allowsTls12 ? (versions.get(tls['min_version']) ?? 'TLSv1.2') : 'TLSv1.3',
@@ -130,13 +132,14 @@ function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
 }
 
 /**
- * Converts a list of Go names to OpenSSL's colon-separated form. Unknown names are dropped, which can only make the
- * list stricter.
+ * Converts a list of the file's cipher or curve names to OpenSSL's colon-separated form. Unknown names are dropped, so
+ * the result is empty if none is known.
  */
 function opensslList(value: unknown, names: ReadonlyMap<unknown, string>): string {
   return Array.isArray(value) ? value.flatMap((name) => names.get(name) ?? []).join(':') : ''
 }
 
+/** Returns the dotted paths of the keys that are unknown or have an unsupported value. Empty values count as unset. */
 function unsupportedKeys(mapping: Mapping, known: Supported): readonly string[] {
   return Object.entries(mapping).flatMap(([key, value]) => {
     if (isEmpty(value)) return []

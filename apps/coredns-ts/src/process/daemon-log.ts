@@ -10,7 +10,7 @@ export interface DaemonLog extends Log {
   announce(text: string): void
   /** Flushes the buffered lines and writes a FATAL line at once. The caller is responsible for exiting. */
   fatal(message: string): void
-  /** Called when lines are dropped because standard output is not being read. */
+  /** Called when lines are dropped because standard output is not being read. Does nothing until it is reassigned. */
   onDrop: () => void
 }
 
@@ -32,6 +32,7 @@ export function createDaemonLog(isJson: boolean, sink?: (lines: string) => void)
   return log
 }
 
+/** Creates a logger that writes every level, and buffers its lines until the end of the event loop's turn. */
 function createJsonLog(write: (lines: string) => void): Log {
   let lines = ''
   const flush = (): void => {
@@ -48,6 +49,7 @@ function createJsonLog(write: (lines: string) => void): Log {
     warn: loggerAt('WARN'),
     error: loggerAt('ERROR'),
     isEnabled: () => true,
+    // The JSON format has no logger names, so a named child logger is this logger.
     named: () => log,
     flush,
   }

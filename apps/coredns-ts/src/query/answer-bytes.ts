@@ -1,5 +1,6 @@
 // Decodes a query, runs it through the plugin chain, encodes the reply and records the metrics. The UDP, TCP, TLS and
-// HTTPS listeners all call `answerBytes`. Repeated queries usually take the fast path in answer-pre-encoded.ts instead.
+// HTTPS listeners all call `answerBytes`. A repeated query usually bypasses this file: the fast path
+// (answer-pre-encoded.ts) answers it from a cache of the bytes of earlier replies.
 
 import { performance } from 'node:perf_hooks'
 import {
@@ -20,9 +21,11 @@ import type { InFlight } from './in-flight.ts'
 
 /** The state needed to answer the queries of one listener. Each reload creates a new one. */
 export interface QueryHandler {
+  /** Passes a query to the plugin chain of the Corefile server block that matches it. */
   readonly listener: Listener
-  /** The cache of pre-encoded responses (the bytes of earlier replies), from which the fast path answers. */
+  /** The fast path's cache, which this file fills. */
   readonly preEncoded: HotAnswers
+  /** Records the request and response metrics. */
   readonly count: CountRequest
   /** Logs and counts unexpected exceptions. */
   readonly boundary: ErrorBoundary
@@ -33,8 +36,8 @@ export interface QueryHandler {
 /** The destination of the reply to one query. */
 export interface ReplyTarget {
   /**
-   * Sends one message of the reply. It is called synchronously unless a plugin does I/O. The buffer is reused, so the
-   * target must copy any bytes that it keeps.
+   * Sends one message of the reply. It may be called before `answerBytes` returns, or later. The buffer is reused, so
+   * the target must copy any bytes that it keeps.
    */
   send(reply: Uint8Array): void
   /** Awaited between the messages of a zone transfer. Resolves to false if the client has disconnected. */
@@ -44,8 +47,8 @@ export interface ReplyTarget {
 }
 
 /**
- * Answers one DNS message. If an exception is thrown, the client gets SERVFAIL. The caller may reuse `bytes` as soon as
- * the call returns.
+ * Answers one DNS message. If a plugin or the encoding of its reply throws, the client gets SERVFAIL. The caller may
+ * reuse `bytes` as soon as the call returns.
  */
 export function answerBytes(
   queryHandler: QueryHandler,
@@ -64,7 +67,7 @@ export function answerBytes(
   queryHandler.inFlight.queries++
   let answer: Answer | Promise<Answer>
   try {
-    // The reply is only encoded here, so forwarded records may stay in wire format.
+    // This file does not inspect the reply's records, so records from an upstream server need not be decoded.
     const acceptsEncoded = true
     const noObserver = undefined
     answer = queryHandler.listener.answer(request.query, noObserver, acceptsEncoded)
@@ -166,9 +169,9 @@ function countAnswer(
   sentBytes: number,
 ): void {
   const seconds = (performance.now() - startMs) / 1000
-  // COMPAT: if no plugin wrote the response, CoreDNS records the metrics before it builds the error reply, so the
-  // recorded size is 0 (CoreDNS plugin/metrics). A query that matches no server block has the zone label `dropped`, and
-  // its REFUSED reply is recorded with the real size.
+  // COMPAT: `plugin` is empty if the server built the reply because no plugin wrote one. CoreDNS records such a reply
+  // with size 0, because its metrics plugin runs before the reply is built. The exception is the REFUSED reply to a
+  // query that matches no server block, which has the zone label `dropped` and is recorded with its real size.
   const isUnwritten = answer.kind === 'reply' && answer.plugin === '' && answer.facts.zone !== 'dropped'
   const code = answer.kind === 'reply' ? answer.reply.rcode : 0
   const plugin = answer.kind === 'reply' ? answer.plugin : ''

@@ -8,8 +8,9 @@ import { monotonicMs } from '../process/clock.ts'
 const recordBytes = 200
 const pollMs = 20
 
-/** Counts the queries that are waiting for a plugin, or for the client to read a zone transfer. */
+/** The unfinished queries, and the memory that is reserved for zone transfers. */
 export class InFlight {
+  /** The number of queries that are waiting for a plugin, or for the client to read a zone transfer. */
   queries = 0
   private transferBytes = 0
   private readonly maxTransferBytes: number
@@ -32,11 +33,12 @@ export class InFlight {
     return fits
   }
 
+  /** Releases the memory that a successful `startTransfer` reserved for the same number of records. */
   endTransfer(records: number): void {
     this.transferBytes -= records * recordBytes
   }
 
-  /** Resolves when no query is waiting, or after `limitMs`. */
+  /** Waits up to about `limitMs` for the queries to finish, and then briefly for their replies to be written. */
   async drain(limitMs: number): Promise<void> {
     if (this.queries === 0) return
     const endMs = monotonicMs() + limitMs

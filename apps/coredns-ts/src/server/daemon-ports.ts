@@ -1,5 +1,5 @@
-// Implements dns-core's `Ports`, the interface through which plugins do all their I/O, with the real clock, files,
-// sockets and API servers. `startInstance` creates one for each loaded configuration.
+// Gives DNS plugins the real clock, files, sockets and API servers. Plugins do their I/O through an interface called
+// `Ports` (the name does not refer to network ports), which this file implements once for each loaded Corefile.
 
 import { randomBytes } from 'node:crypto'
 import { hostname, networkInterfaces } from 'node:os'
@@ -28,6 +28,7 @@ export interface PortsOptions extends UpstreamOptions {
   readonly probeClient: UpstreamClient
   /** Whether lines of level `debug` are written. */
   readonly isDebugging: boolean
+  /** Provides Kubernetes objects from watches that are shared between plugins and across reloads. */
   readonly watches: Pick<Ports, 'sharedIndex' | 'watchObjects'>
   /** The resolved addresses of the hostnames in `forward` directives. */
   readonly hosts: ReadonlyMap<string, readonly string[]>
@@ -55,6 +56,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     metrics,
     schedule,
     cacheBytes,
+    // The memory budget for queries that are waiting for an upstream server.
     pendingQueries: options.limits.pendingQueries,
     interfaceAddresses,
     // A JSON log gets the `log` plugin's queries as structured records.
@@ -62,7 +64,7 @@ export function daemonPorts(options: PortsOptions): Ports {
     ...options.files,
     ...options.watches,
     watchCluster() {
-      // Plugins call `watchCluster` only if `sharedIndex` is absent, and `options.watches` provides `sharedIndex`.
+      // Never called. Plugins start a watch of their own only if there is no shared one, which `options.watches` has.
       throw new Error('the daemon feeds only shared indexes')
     },
     hostAddresses: (host) => options.hosts.get(host) ?? [],
@@ -72,7 +74,8 @@ export function daemonPorts(options: PortsOptions): Ports {
     probeLoop: (...args) => probeSelf(options, ...args),
     localAddresses,
     hostName: hostname,
-    // Records the metrics of a query that a plugin sent to this server internally, without a socket.
+    // Records the metrics of a query that a plugin sent to this server internally, such as to resolve a CNAME target.
+    // `facts` has the metric labels, and `plugin` names the plugin that wrote the response.
     askedItself(query, facts, { reply, plugin }, durationMs) {
       // As in CoreDNS, the size is 0 if the query was dropped or no plugin wrote the response.
       const replyBytes = reply === undefined || plugin === '' ? 0 : encodeReply(query, reply).length
@@ -90,7 +93,8 @@ export function daemonPorts(options: PortsOptions): Ports {
 }
 
 /**
- * Sends the `loop` plugin's HINFO probe to this server once a second until it is answered, for at most 30 s (CoreDNS
+ * Sends the `loop` plugin's probe, a HINFO query for `name`, to this server, so that the plugin can see whether it
+ * comes back through a forwarding loop. Retries 1 s after each failure, and gives up after about 30 s (CoreDNS
  * plugin/loop setup.go). Returns a function that cancels the probing.
  */
 function probeSelf(options: PortsOptions, ...[name, onAnswered, loop]: Parameters<Ports['probeLoop']>): () => void {

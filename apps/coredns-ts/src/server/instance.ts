@@ -29,7 +29,7 @@ import { resolveHosts } from '../upstream/resolve-hosts.ts'
 import { createUpstreamClient, type UpstreamOptions } from '../upstream/upstream.ts'
 import { daemonPorts } from './daemon-ports.ts'
 
-/** One loaded Corefile with its running plugins. The listening sockets belong to the `Frontend`. */
+/** One loaded Corefile with its running plugins. It has no listening sockets, because those outlive a reload. */
 export interface Instance {
   readonly server: DnsServer
   readonly plans: readonly ServerPlan[]
@@ -38,7 +38,7 @@ export interface Instance {
   readonly files: PluginFiles
   /** The custom plugins: those of the `-extension` file, and those of `InstanceOptions.plugins`. */
   readonly extension: LoadedExtension
-  /** Resolves when the clusters have synced or `startup_timeout` has passed. */
+  /** Resolves when each plugin that reads the cluster has received its initial lists, or its wait has timed out. */
   waitForClusters(): Promise<void>
   /** Reports whether every plugin that reads the cluster has received its initial lists. */
   hasSynced(): boolean
@@ -54,6 +54,7 @@ export interface InstanceOptions extends UpstreamOptions {
   readonly defaultPort: number
   /** The path of the `-extension` file, which defines custom plugins. Empty if there is none. */
   readonly extension: string
+  /** Custom plugins that are passed in code, in addition to those of the `-extension` file. */
   readonly plugins: LoadedExtension['plugins']
   /** Returns a new reference to the API server connections and watches, which are shared across reloads. */
   leaseClusters(): ClusterLease
@@ -102,8 +103,7 @@ async function startPlans(
   const watches = await connectPlugins(plans, clusters)
   // A second client, without metrics, for the probes of the `loop` plugin.
   const probeClient = createUpstreamClient(options)
-  // The memory for caching is divided equally among the server blocks that have the `cache` plugin.
-  // (A plan's `facts` describe its block, such as its zone and the names of its directives.)
+  // The memory for caching is divided equally among the server blocks that have the `cache` directive.
   const cacheCount = plans.filter(({ facts }) => facts.directives.includes('cache')).length
   let onListening = (): void => {}
   const listening = new Promise<void>((resolve) => {
@@ -118,6 +118,7 @@ async function startPlans(
     hosts: await resolveHosts(forwardConfigs(plans).flatMap(forwardHosts)),
     upstreams,
     probeClient,
+    // The `debug` plugin in any server block enables debug lines for all of them.
     isDebugging: plans.some((plan) => plan.plugins.some(({ definition }) => definition.name === 'debug')),
     watches,
     addressOf: (block) => listening.then(() => addressOf(server, block)),
@@ -185,6 +186,7 @@ function missingTlsFileErrors({ definition, config }: ServerPlan['plugins'][numb
 }
 
 function isAddressOrInterface(text: string): boolean {
+  // Ignore an IPv6 zone, as in `fe80::1%eth0`.
   return isIP(text.replace(/%.*$/, '')) !== 0 || interfaceAddresses(text) !== undefined
 }
 
@@ -203,6 +205,7 @@ export function planCorefile(
 ): ReturnType<typeof serverPlans> {
   return serverPlans(text, {
     fileName,
+    // Relative paths are resolved against the working directory.
     root: '',
     defaultPort,
     surroundings: processEnvironment,
@@ -223,7 +226,7 @@ function forwardConfigs(plans: readonly ServerPlan[]): ForwardConfig[] {
     .flatMap(({ config }) => config as readonly ForwardConfig[])
 }
 
-/** The default of the kubernetes plugin's `startup_timeout`. */
+/** How long to wait for plugins other than `kubernetes`. It is the default of that plugin's `startup_timeout`. */
 const startupTimeoutMs = 5000
 
 /** Returns the plugins that read the cluster, each with how long the server waits for its initial lists. */
@@ -241,8 +244,8 @@ function clusterPluginsOf({ blocks }: DnsServer): { name: string; timeoutMs: num
 }
 
 /**
- * Waits until each plugin has synced or timed out. Polls every 100 ms after three quicker polls, and logs at every
- * fifth poll (CoreDNS plugin/kubernetes/kubernetes.go InitKubeCache).
+ * Waits until each plugin has synced or timed out. The timeouts run one after another. The polling and its log
+ * line follow CoreDNS (plugin/kubernetes/kubernetes.go InitKubeCache).
  */
 async function waitForSync(server: DnsServer, log: Log): Promise<void> {
   for (const { name, timeoutMs, hasSynced } of clusterPluginsOf(server)) {
@@ -256,7 +259,10 @@ async function waitForSync(server: DnsServer, log: Log): Promise<void> {
   }
 }
 
-/** Returns the address at which a server block answers plain DNS, or `undefined` if it has no such listener. */
+/**
+ * Returns the address at which a server block answers plain DNS, or `undefined` if it has no such listener. `block` is
+ * the object that describes the block to its plugins, and is compared by identity.
+ */
 function addressOf({ listeners }: DnsServer, block: ServerPlan['facts'] | undefined): Upstream | undefined {
   const listener = listeners.find(
     ({ scheme, blocks }) => scheme === 'dns' && blocks.some(({ plan }) => plan.facts === block),

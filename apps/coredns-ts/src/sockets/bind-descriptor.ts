@@ -16,7 +16,7 @@ type SocketOption = readonly [number, number, number]
 
 /**
  * Returns a bound UDP socket for one IP family. With `wantsLocalAddress`, the kernel reports each datagram's
- * destination address.
+ * destination address, which a wildcard socket needs in order to reply from that address.
  */
 export function bindDatagrams(libc: Libc, bindAddress: PeerAddress, wantsLocalAddress: boolean): number {
   const flag = wantsLocalAddress ? 1 : 0
@@ -51,6 +51,7 @@ function bindDescriptor(libc: Libc, type: number, bindAddress: PeerAddress, opti
   const fd = check('socket', openSocket(libc, bindAddress.address.includes(':') ? 6 : 4, type))
   try {
     for (const [level, name, value] of [...options, [linux.SOL_SOCKET, linux.SO_REUSEPORT, 1] as const]) {
+      // The last argument is the size of the value, a C `int`, in bytes.
       check('setsockopt', libc.setsockopt(fd, level, name, Int32Array.of(value), 4))
     }
     const local = encodeSocketAddress(bindAddress)

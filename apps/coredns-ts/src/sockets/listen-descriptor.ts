@@ -1,5 +1,6 @@
-// A listening TCP socket on a raw file descriptor, used by the batched backend. Unlike a `net.Server` in Node 20, it
-// can share its port with other processes through SO_REUSEPORT.
+// A listening TCP socket on a raw file descriptor, used when the server calls libc directly instead of using Node's
+// sockets (`-udp-backend batched`). Unlike a `net.Server` in Node 20, it can share its port with other processes
+// through SO_REUSEPORT.
 
 import type { PeerAddress } from '@kubewire/dns-core'
 import { bindStreams } from './bind-descriptor.ts'
@@ -19,7 +20,10 @@ const pauseMs = 100
  */
 const acceptsPerTurn = 32
 
-/** Binds and listens, and reports each connection as a `DescriptorSocket`. Rejects if the address cannot be bound. */
+/**
+ * Binds and listens, and passes each connection to `events.onConnection`. `polls` is the epoll set that watches the
+ * accepted connections. Rejects if `bind` or `listen` fails.
+ */
 export async function listenDescriptor(
   libc: Libc,
   polls: PollSet,
@@ -34,6 +38,7 @@ export async function listenDescriptor(
   }
   const sockaddr = new Uint8Array(socketAddressBytes)
   const sockaddrLength = new Int32Array(1)
+  // The kernel overwrites `sockaddrLength` with the size of the address, so it is reset before each call.
   const localOf = (socket: number): PeerAddress => {
     sockaddrLength[0] = sockaddr.length
     libc.getsockname(socket, sockaddr, sockaddrLength)
@@ -50,7 +55,7 @@ export async function listenDescriptor(
       events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
     } else if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED) {
       const error = systemError(libc, 'accept', bindAddress)
-      // Pause accepting. During the pause, `stop` cancels the timer instead of the poll.
+      // Unlike an empty queue (EAGAIN) or a client that gave up (ECONNABORTED), this error may persist, so pause.
       stop()
       const timer = setTimeout(() => {
         stop = libc.onReadable(fd, accept)
@@ -60,6 +65,7 @@ export async function listenDescriptor(
     }
     return socket >= 0
   }
+  // Stops accepting: it cancels the wait for connections or, during a pause, the timer that would resume that wait.
   let stop = libc.onReadable(fd, accept)
   return {
     port: localOf(fd).port,

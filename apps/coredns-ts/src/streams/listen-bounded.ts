@@ -38,8 +38,8 @@ export interface ListenAddress extends PeerAddress {
 }
 
 /**
- * Derives the per-client limit from the total. One client may use half of the connections, but at least 4, or all of
- * them if the total is smaller.
+ * Derives the per-client limit from the total. One client may use half of the connections, rounded up, but at least 4.
+ * If the total is less than 4, one client may use them all.
  */
 export function boundsOf(maxConnections: number): ConnectionBounds {
   return { maxConnections, maxPerClient: Math.max(Math.min(maxConnections, 4), Math.ceil(maxConnections / 2)) }
@@ -56,8 +56,9 @@ export async function listenBounded(
   events: ListenerEvents = {},
   create: typeof createServer = createServer,
 ): Promise<BoundedServer> {
-  // An array with a free list is used instead of a Set, whose discarded hash tables would keep closed connections alive
-  // until the next full garbage collection.
+  // The open connections. A closed one leaves an empty slot, whose index is kept in `freeSlots` for reuse. A Set would
+  // use more memory: V8 replaces its hash table as entries come and go, and the old tables keep closed connections
+  // alive until the next full garbage collection.
   const slots: (StreamSocket | undefined)[] = []
   const freeSlots: number[] = []
   const connections = (): StreamSocket[] => slots.filter((socket) => socket !== undefined)

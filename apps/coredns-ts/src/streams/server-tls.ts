@@ -21,8 +21,9 @@ export function serverTlsOptions(tls: TlsConfig, handshakeTimeoutMs: number): Tl
 /** The DER bytes that `openssl x509 -addtrust clientAuth` appends to a certificate. */
 const clientAuthTrust = Buffer.from('300c300a06082b06010505070302', 'hex')
 
-// Marks each certificate as trusted for client authentication. Go treats every listed certificate as a trust anchor,
-// even an intermediate CA, but Node's servers ignore `allowPartialTrustChain`.
+// Marks each certificate of the CA file as trusted for client authentication. CoreDNS accepts a client whose chain ends
+// at any certificate in that file, even an intermediate CA. OpenSSL requires a root CA unless the certificate has this
+// mark, and Node's servers ignore `allowPartialTrustChain`, the option that would lift the requirement.
 function asClientAnchors(pem: string): Buffer {
   const trusted = (_block: string, base64: string): string => {
     const bytes = Buffer.concat([Buffer.from(base64, 'base64'), clientAuthTrust])
@@ -40,6 +41,7 @@ export function logKeys({ keyLog }: TlsConfig, server: EventEmitter): void {
   if (keyLog === undefined) return
   const append = (text: string | Buffer): void => appendFileSync(keyLog, text, { mode: 0o600 })
   try {
+    // Create the file now, so that an unwritable path fails here rather than during a handshake.
     append('')
   } catch (cause) {
     throw new Error(`plugin/tls: unable to write TLS Key Log to ${JSON.stringify(keyLog)}: ${cause}`, { cause })
@@ -60,6 +62,7 @@ export function admitsClient(tls: TlsConfig, socket: TLSSocket): boolean {
       return hasCertificate(socket)
     case 'verify_if_given':
       return socket.authorized || !hasCertificate(socket)
+    // The remaining mode is `require_and_verify`.
     default:
       return socket.authorized
   }
@@ -70,8 +73,8 @@ function hasCertificate(socket: TLSSocket): boolean {
 }
 
 /**
- * Returns a fingerprint of the `client_auth` mode and the CA file, so that a reload can detect a change in which
- * clients are admitted.
+ * Returns the `client_auth` mode and the contents of the CA file as one string, or `plain` without TLS. A reload
+ * compares it with the previous string, and closes the open connections if it differs.
  */
 export function admissionFingerprintOf(tls: TlsConfig | undefined): string {
   return tls === undefined ? 'plain' : `${tls.clientAuth} ${tls.ca === undefined ? '' : readFileSync(tls.ca, 'latin1')}`

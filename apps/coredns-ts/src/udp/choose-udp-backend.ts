@@ -1,12 +1,12 @@
 // Selects the UDP backend from the `-udp-backend` flag and from what the platform supports. `dgram` uses Node's
-// sockets, and `batched` calls libc to transfer many datagrams per system call. Called by `createProcessServices`.
+// sockets, and `batched` calls libc to transfer many datagrams per system call.
 
 import { loadLibc } from '../sockets/libc.ts'
 import { createBatchedBackend } from './batched-backend.ts'
 import { dgramBackend } from './dgram-backend.ts'
 import type { UdpBackend } from './udp-backend.ts'
 
-/** All servers of a process share one batched backend, because its epoll set is never closed. */
+/** Created once per process, because each batched backend opens an epoll descriptor that is never closed. */
 let batched: UdpBackend | undefined
 
 /**

@@ -12,13 +12,14 @@ import type { UdpBackend } from './udp-backend.ts'
 export const dgramBackend: UdpBackend = {
   name: 'dgram',
   dial,
+  // `node:dgram` does not report which local address a datagram was sent to.
   knowsLocalAddress: false,
   open: bindDatagramSocket,
 }
 
 /**
- * Opens a connected socket to an upstream. A message that is sent while the socket is still connecting is held back
- * until it has connected. Only the latest such message is kept.
+ * Opens a connected socket to an upstream DNS server. A message that is sent while the socket is still connecting is
+ * held back until it has connected. Only the latest such message is kept.
  */
 function dial(
   { address, port }: PeerAddress,
@@ -28,6 +29,7 @@ function dial(
   const family = address.includes(':') ? 6 : 4
   const socket = createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
+    // The addresses are already IP addresses, so skip Node's asynchronous name lookup.
     lookup: (host, _options, callback) => callback(null, host, family),
   })
   reportIcmpErrors(socket)
@@ -51,6 +53,7 @@ function dial(
   socket.bind({ port: 0, address: sourceAddress, exclusive: true })
   return {
     send(message) {
+      // Copy the message, because it may be sent after the caller has reused its buffer.
       if (isConnected) socket.send(copyOf(message), onSent)
       else heldMessage = copyOf(message)
     },

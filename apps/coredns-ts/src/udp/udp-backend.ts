@@ -1,5 +1,5 @@
-// The interface through which the listeners and the upstream client use UDP. dgram-backend.ts and batched-backend.ts
-// implement it.
+// The interface through which the DNS server receives queries and forwards them over UDP. It has two implementations:
+// `dgram` uses Node's sockets, and `batched` calls libc to transfer many datagrams per system call.
 
 import type { PeerAddress, UpstreamEvents, UpstreamSocket } from '@kubewire/dns-core'
 import type { ReplyTarget } from '../query/answer-bytes.ts'
@@ -16,14 +16,17 @@ export interface UdpBackend {
    * and reports ICMP errors.
    */
   dial(to: PeerAddress, sourceAddress: string | undefined, events: UpstreamEvents): UpstreamSocket
-  /** Opens TCP listeners. If it is absent, `node:net` is used. */
+  /** Opens TCP listeners through libc too. Only `batched` has it. If it is absent, `node:net` is used. */
   readonly listenStreams?: ListenStreams
 }
 
 /** The address, port and IP family to listen on. */
 export interface DatagramOptions extends PeerAddress {
   readonly family: 4 | 6
-  /** Whether the socket belongs to a wildcard listener of the Corefile, which may have several sockets on one port. */
+  /**
+   * Whether the Corefile asks to listen on all addresses. Such a listener may open several sockets on one port, so
+   * `address` can still be a specific one.
+   */
   readonly isWildcard: boolean
 }
 
@@ -36,11 +39,12 @@ export interface DatagramAddresses {
 /** Handles the datagrams that a socket receives. */
 export interface DatagramReceiver {
   /**
-   * The fast path: writes a pre-encoded response into `out` and returns its length, or returns 0 if there is none. The
-   * query is the first `length` bytes of `message`. Neither buffer is retained.
+   * Answers from a cache of the bytes of earlier responses, without running plugins. Writes the response into `out` and
+   * returns its length, or returns 0 if there is none, in which case the backend calls `answer`. The query is the first
+   * `length` bytes of `message`. Neither buffer is retained.
    *
-   * @param reusesEndTime - true if the previous datagram of the same batch was just answered this way. The time at
-   * which that query ended then serves as this query's start time, which saves a clock read.
+   * @param reusesEndTime - true if the previous datagram of the same batch was just answered this way. The latency
+   * metric then uses the end time of that query as the start time of this one, which saves a clock read.
    */
   answerPreEncoded(
     message: Buffer,

@@ -9,8 +9,8 @@ export interface HostToResolve {
   readonly resolvers: readonly string[]
 }
 
-const timeoutMs = 2000
-/** A shorter timeout for plugins, because the query that a plugin is handling times out after 5 s. */
+const corefileTimeoutMs = 2000
+/** A shorter timeout per try for plugins, because the query that a plugin is handling times out after 5 s. */
 const pluginTimeoutMs = 1000
 const maxPendingHosts = 256
 
@@ -22,8 +22,9 @@ export async function resolveHosts(hosts: readonly HostToResolve[]): Promise<Map
 }
 
 /**
- * Returns the resolver for plugins. Concurrent calls for one name share a lookup, which also breaks a loop through a
- * name server that forwards back to this server. While 256 names are pending, further names get no addresses.
+ * Returns the resolver for plugins. Concurrent calls for one name share a lookup. If the name server forwards that
+ * lookup back to this server, the resulting call therefore waits for the pending lookup instead of starting an endless
+ * series of new ones. While `maxPendingHosts` names are pending, further names get no addresses.
  */
 export function createHostResolver(servers: readonly string[] = []): (host: string) => Promise<readonly string[]> {
   const pending = new Map<string, Promise<readonly string[]>>()
@@ -37,7 +38,7 @@ export function createHostResolver(servers: readonly string[] = []): (host: stri
   }
 }
 
-async function addressesOf(host: string, servers: readonly string[], timeout = timeoutMs): Promise<string[]> {
+async function addressesOf(host: string, servers: readonly string[], timeout = corefileTimeoutMs): Promise<string[]> {
   const resolver = new Resolver({ timeout, tries: 2 })
   if (servers.length > 0) resolver.setServers(servers)
   const both = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)])

@@ -1,5 +1,6 @@
-// The worker's side of `-workers N`. Workers exchange metrics, readiness and reload requests through IPC messages to
-// the primary process, whose side is in run-workers.ts.
+// With `-workers N`, a primary process runs N worker processes that serve DNS on the same ports. This file is a
+// worker's end of the IPC channel to the primary process, through which the workers combine their metrics and
+// readiness, and reload the Corefile together.
 
 import type { FromWorker, ToWorker, WorkerReportKind, WorkerReports } from './worker-messages.ts'
 
@@ -11,9 +12,9 @@ export interface Group {
   gather<F extends WorkerReportKind>(reportKind: F): Promise<readonly WorkerReports[F][]>
   /** Reports that the Corefile has changed, so that all workers reload it. */
   reportChange(): void
-  /** Reports that this worker is listening. The primary process prints `startText` once all workers are. */
+  /** Reports that this worker is listening. Once all are, the primary prints the startup lines, `startText`. */
   reportServing(startText: string): void
-  /** Registers the handler for requests from the primary process. Requests that arrive before this call are ignored. */
+  /** Registers the handler for report and reload requests. Those that arrive before this call are ignored. */
   answerWith(member: GroupMember): void
 }
 
@@ -58,7 +59,10 @@ export function joinGroup(isFirst: boolean, onShutDown: () => void): Group {
   }
 }
 
-/** Replies to a request to reload, or to send (`tell`) the report that `fact` names. The reply's kind is `told`. */
+/**
+ * Handles a request from the primary process. `reload` asks this worker to reload the Corefile, and `tell` asks for its
+ * metrics or readiness, as `fact` specifies. Both results are sent back in a `told` message.
+ */
 async function answer(member: GroupMember, message: Extract<ToWorker, { kind: 'tell' | 'reload' }>): Promise<void> {
   const value = message.kind === 'reload' ? await member.reload() : await member.report(message.fact)
   send({ kind: 'told', id: message.id, value })
