@@ -1,4 +1,4 @@
-// Warns about Ingresses that are not selected because the input lacks something, such as their IngressClass. A
+// Warns about Ingresses that are not served because the input lacks something, such as their IngressClass. A
 // controller sees the whole cluster, so it ignores such Ingresses silently. But a program that passes its own objects
 // to `generateNginx` has more likely forgotten an object.
 
@@ -8,8 +8,9 @@ import type { ControllerOptions } from '../read/flags/controller-options.ts'
 import { ownClass } from '../read/translate/select.ts'
 
 /**
- * Returns a warning for each Ingress that is ignored because it names no class, or because its IngressClass or
- * Namespace is not in the input. An Ingress whose IngressClass names another controller gets no warning.
+ * Returns a warning for each Ingress that is ignored because it names no class, because its class is neither this
+ * controller's nor an IngressClass in the input, or because `watchNamespaceSelector` needs its missing Namespace. An
+ * Ingress outside `watchNamespace`, or whose IngressClass is in the input but not selected, gets no warning.
  */
 export function unselectedProblems(snapshot: ClusterSnapshot, options: ControllerOptions): readonly Problem[] {
   const hasOwnClass = ownClass(snapshot, options)
@@ -25,8 +26,8 @@ export function unselectedProblems(snapshot: ClusterSnapshot, options: Controlle
     const { namespace = 'default' } = ingress.metadata ?? {}
     if (options.watchNamespace && namespace !== options.watchNamespace) return []
     if (hasOwnClass(ingress)) {
-      const isByLabels = !options.watchNamespace && options.watchNamespaceSelector
-      if (!isByLabels || snapshot.namespaces.get(namespace) !== undefined) return []
+      const selectsNamespacesByLabel = !options.watchNamespace && options.watchNamespaceSelector
+      if (!selectsNamespacesByLabel || snapshot.namespaces.get(namespace) !== undefined) return []
       return notSelected(
         'metadata.namespace',
         `watchNamespaceSelector needs the Namespace ${namespace}; add it to the objects`,
@@ -36,6 +37,7 @@ export function unselectedProblems(snapshot: ClusterSnapshot, options: Controlle
     if (name === undefined)
       return notSelected('spec.ingressClassName', 'it names no class; set one, or the option watchWithoutClass')
     if (snapshot.ingressClasses.get(name) !== undefined) return []
+    // Without `spec.ingressClassName`, the name came from the annotation `kubernetes.io/ingress.class`.
     if (ingress.spec?.ingressClassName === undefined)
       return notSelected(
         'metadata.annotations',

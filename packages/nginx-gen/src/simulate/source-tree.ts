@@ -1,6 +1,6 @@
-// Converts a configuration tree into the form that the simulator walks, and looks up directives in it. Arguments become
-// plain strings, and snippets are parsed. Each node keeps a reference to its source node, so that a trace can name the
-// Kubernetes object behind it.
+// Prepares the syntax tree of a generated nginx.conf for the simulator, which predicts how nginx handles a request, and
+// looks up directives in the result. Arguments become plain strings, and snippets (`raw` nodes) are parsed. Each node
+// keeps a reference to its source node, so that the simulator can name the Kubernetes object behind a directive.
 
 import type { ConfigNode, ConfigTree } from '../language/syntax/node.ts'
 import { parseConfig } from '../language/syntax/parse.ts'
@@ -16,11 +16,11 @@ export interface SourceNode {
   readonly source: ConfigNode
 }
 
-// A cache, because locations with equal settings share their nodes.
+// Caches the converted children of `location` blocks, because locations with equal settings share their nodes.
 const locationNodeCache = new WeakMap<ConfigNode, SourceNode[]>()
 
 /**
- * Converts a tree for `simulateSource`. The result can be reused for any number of requests. `parent` is the name of
+ * Converts a tree for the simulator. The result can be reused for any number of requests. `parent` is the name of
  * the enclosing block, such as `location`.
  */
 export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[] {
@@ -50,6 +50,7 @@ export function sourceTree(tree: ConfigTree, parent = ''): readonly SourceNode[]
 const levelIndexes = new WeakMap<readonly SourceNode[], ReadonlyMap<string, readonly SourceNode[]>>()
 // Scanning a list up to this length is faster than indexing it.
 const fewNodes = 12
+// One shared empty list, so that a lookup without a result allocates nothing.
 const none: readonly SourceNode[] = []
 
 /** Returns the nodes that have this name, in order. */

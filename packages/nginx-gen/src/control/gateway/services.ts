@@ -1,5 +1,6 @@
 // Plans the objects that give a Gateway its own address: a Service without a selector, and EndpointSlices that point at
-// the controller's Pods. ingress-ts writes them to the API server.
+// the controller's Pods. The controller (ingress-ts) writes them to the API server. A Gateway that instead *shares the
+// address of the Ingresses* is reached through the controller's own Service, and needs none of these objects.
 //
 // A listener's *socket* is its Gateway and port, written `shop/web:443`, with `/UDP` appended for UDP. Each socket gets
 // a *local port*, on which nginx listens in the controller's Pods. TLS listeners that share a port with HTTPS get a
@@ -84,7 +85,8 @@ export interface ExposedPort {
  * to nginx's TLS passthrough port.
  */
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
-  // Maps a local HTTPS port to the passthrough port in front of it. Only a Gateway with its own address has `own`.
+  // Maps a local HTTPS port to the passthrough port in front of it. `own` has these two ports, and is set only for a
+  // Gateway with its own address.
   const passthroughPorts = new Map(
     passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
   )
@@ -97,8 +99,8 @@ export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayM
 }
 
 /**
- * Returns the writes that the leader must make: update the ConfigMap of allocated ports, apply a Service for each
- * Gateway whose ports nginx has opened, and delete obsolete Services.
+ * Returns the writes that the elected leader must make: update the ConfigMap of allocated ports, apply a Service for
+ * each Gateway that has ports in `model`, and delete obsolete Services.
  */
 export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
   const gatewayModel = model.gateway
@@ -117,6 +119,7 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const needsApply = (service: Service): boolean => {
     const found = snapshot.services.get(service.metadata?.name ?? '', service.metadata?.namespace)
     if (found === undefined) return true
+    // A Service of the same name that this controller did not create for the Gateway is never overwritten.
     return isGatewayService(found, options, snapshot) && !deepEqual(comparedFields(found), comparedFields(service))
   }
   // The ConfigMap also stores the last valid parameters of each GatewayClass in use, which apply if the current ones
@@ -200,7 +203,7 @@ function portsInUse(
   services: readonly Service[],
   sockets: ReadonlySet<string>,
 ): readonly unknown[] {
-  // A Gateway's owner can edit its Service, so a `targetPort` counts only if it belongs to one of the listeners.
+  // A Gateway's owner could reserve ports by adding them to its Service, so only the `targetPort` of a listener counts.
   const targetPorts = services.flatMap((service) =>
     (service.spec?.ports ?? []).flatMap((port) => (sockets.has(socketOf(service, port)) ? [port.targetPort] : [])),
   )
@@ -248,8 +251,8 @@ function serviceOf(
     [`${gatewayGroup}/gateway-name`]: name,
     [`${gatewayGroup}/gateway-class-name`]: spec?.gatewayClassName ?? '',
   }
-  // The hash covers the inputs that `comparedFields` does not compare directly. The default traffic policy is not among
-  // them, because it follows from the type.
+  // A Service is applied again only if its type, ports or hash annotation differ (`comparedFields`), so the hash covers
+  // the other inputs. It omits the default traffic policy, which follows from the type.
   const optionalInputs = [parameters.externalTrafficPolicy, ipFamilyPolicy, ipFamilies, sourceRanges]
   const hashedInputs: unknown[] = [uid, gatewayLabels, spec?.infrastructure, loadBalancerIP]
   if (optionalInputs.some(Boolean)) hashedInputs.push(...optionalInputs)
@@ -325,7 +328,10 @@ export function planGatewaySlices(
   )
 }
 
-/** Builds the EndpointSlice of one address family. `sources` are the slices of the controller's own Service. */
+/**
+ * Builds the EndpointSlice of one address family. `sources` are the slices of the controller's own Service, and
+ * `recorded` maps each socket to its local port in the ConfigMap.
+ */
 function sliceOf(
   service: Service,
   addressType: string,

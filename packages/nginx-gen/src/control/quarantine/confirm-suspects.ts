@@ -13,7 +13,7 @@ export type ConfigCheck = () => Promise<Rejection | undefined>
 /** An object or setting that a search has identified as a likely cause of the failure. */
 export interface Suspect {
   /**
-   * The control test, which lacks the suspect. If suspects share this function, it runs once per round for all of them.
+   * The control test: a configuration without the suspect. Suspects may share one function, to avoid repeated tests.
    */
   readonly without: ConfigCheck
   /** Tests the same configuration with the suspect added. */
@@ -25,8 +25,11 @@ export interface Suspect {
 /**
  * Returns the suspects that are confirmed to cause the failure, or none if a control test fails.
  *
- * If all suspects are already served, they have passed `nginx -t` before. Each must then fail twice, and `running`, the
- * test of the running configuration, is an additional control.
+ * If some suspects are not served yet, only those are tested, because they may have broken the others. If all are
+ * served, they have passed `nginx -t` before, so more evidence is needed: each must fail twice.
+ *
+ * @param running - tests the running configuration; an additional control test if all suspects are served
+ * @param parallel - how many suspects are tested at the same time
  */
 export async function confirmSuspects<S extends Suspect>(
   suspects: readonly S[],
@@ -34,7 +37,6 @@ export async function confirmSuspects<S extends Suspect>(
   parallel = 1,
 ): Promise<readonly S[]> {
   const newSuspects = suspects.filter(({ isServed }) => !isServed)
-  // If any suspect is new, examine only the new ones, because they may have broken the others.
   let remaining = newSuspects.length > 0 ? newSuspects : suspects
   const controls = new Set(remaining.map(({ without }) => without))
   if (newSuspects.length === 0 && running !== undefined) controls.add(running)

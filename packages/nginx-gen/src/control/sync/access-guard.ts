@@ -1,6 +1,7 @@
-// Fails closed while reloads are failing. If a path has gained an access check that needs a reload, nginx would keep
-// serving it unprotected, so this makes it answer 503 until a reload succeeds, provided that nginx has Lua. It also
-// reports the objects whose changes are waiting. synchronizer.ts calls it.
+// Fails closed while nginx reloads are failing. If a path has gained an access check that needs a reload, such as
+// `auth-url`, nginx would keep serving it unprotected. So the controller *pushes* a list of such paths: it sends the
+// list to nginx's Lua code, which needs no reload. The paths then answer 503 until a reload succeeds. Without Lua
+// nothing is denied. In both cases, the objects whose changes are waiting are reported.
 
 import { printRef } from '@kubewire/kube-model'
 import { hasLua } from '../../read/flags/form.ts'
@@ -11,8 +12,8 @@ import { findPendingAccess } from './pending-access.ts'
 import type { SyncPort } from './sync-port.ts'
 
 /**
- * How long reloads must have been failing before paths are denied. A retry or a quarantine usually succeeds within this
- * time.
+ * How long reloads must have been failing before paths are denied. Within this time a reload usually succeeds, on a
+ * retry or once the invalid object has been removed from the configuration.
  */
 const graceMs = 3000
 
@@ -21,11 +22,12 @@ const graceMs = 3000
  * with a new table, which has no such list.
  */
 export class AccessGuard {
+  /** Translates cluster objects into nginx's configuration, and tracks which changes nginx has not applied yet. */
   readonly #pipeline: Pipeline
-  /** The synchronizer's interface for side effects: the clock, pushes to nginx, and reports. */
+  /** The interface for side effects: the clock, pushes to nginx, and reports. */
   readonly #port: SyncPort
   #failingSinceMs: number | undefined
-  /** Whether `update` has pushed a list since the last `release`. */
+  /** Whether `update` has brought nginx's list up to date since the last `release`, even if no path was denied. */
   #isActive = false
   /** The list that nginx has, as JSON: `null` if it has none, `undefined` if that is unknown. */
   #pushed: string | null | undefined = null
@@ -37,22 +39,24 @@ export class AccessGuard {
     this.#port = port
   }
 
-  /** Records that a sync has failed or that nginx has rejected a configuration. */
+  /** Records that updating nginx has failed, or that nginx has rejected a configuration. */
   noteFailure(): void {
     this.#failingSinceMs ??= this.#port.nowMs()
     // A reload that was reported as failed may still have replaced the routing table.
     if (this.#pushed !== null) this.#pushed = undefined
   }
 
-  /** Reports whether the grace period is over and the list has not been pushed yet, or may have been lost. */
+  /** Reports whether `update` is needed: the grace period is over, and the list is not pushed yet or may be lost. */
   isDue(): boolean {
     return this.#isOverdue() && (!this.#isActive || this.#pushed === undefined)
   }
 
   /**
    * Once the grace period is over, pushes the current list of denied paths. Also reports each Ingress or route whose
-   * access change waits for a reload, unless it is already reported. Call it after each push that leaves changes for a
-   * reload.
+   * access change waits for a reload, unless it is already reported. Call it whenever other data has been pushed while
+   * a reload is still needed.
+   *
+   * @param running - the configuration that nginx has loaded
    */
   async update(running: WantedBaseConfig): Promise<void> {
     if (!this.#isOverdue()) return
@@ -61,14 +65,14 @@ export class AccessGuard {
     await this.#push(denied && canDeny ? JSON.stringify(denied) : null)
     this.#isActive = true
     // `hasGained` is true if a path of the object has gained an access check, and false if one was only edited.
-    const keyed = new Map(objects.map((one) => [`${printRef(one.object)} ${one.hasGained}`, one]))
-    for (const [key, { object, hasGained }] of keyed)
+    const pendingByKey = new Map(objects.map((one) => [`${printRef(one.object)} ${one.hasGained}`, one]))
+    for (const [key, { object, hasGained }] of pendingByKey)
       if (!this.#reported.has(key))
         this.#port.report({ kind: 'access-pending', object, isDenied: hasGained && canDeny })
-    this.#reported = new Set(keyed.keys())
+    this.#reported = new Set(pendingByKey.keys())
   }
 
-  /** Removes the list of denied paths. Call it once nginx has everything that was rendered. */
+  /** Removes the list of denied paths. Call it once no change is waiting for a reload. */
   async release(): Promise<void> {
     await this.#push(null)
     this.#failingSinceMs = undefined

@@ -1,5 +1,6 @@
 // Renders `log_format`, `access_log` and `error_log` from the ConfigMap settings, for the main context and the `http`
-// and `stream` blocks.
+// and `stream` blocks. `paths` has the controller's replacements for the default log files and for `/dev/stdout`, which
+// nginx may be unable to open.
 
 import { familyOf } from '@kubewire/kube-model'
 import {
@@ -28,6 +29,7 @@ export function renderHttpLogs({ settings }: Model, paths: ConfigPaths): readonl
   const params = settings['access-log-params'].split(' ').filter((text) => text !== '')
   const target = settings['enable-syslog'] ? syslog(settings) : literal(accessLogPath(path, paths))
   const logParams = settings['enable-syslog'] ? [] : params.map(literal)
+  // `$loggable` is 0 for the URLs in the setting `skip-access-log-urls`.
   return [format, directive('access_log', target, 'upstreaminfo', ...logParams, 'if=$loggable')]
 }
 
@@ -47,7 +49,7 @@ export function renderErrorLog({ settings, options }: Model, paths: ConfigPaths)
   return directive('error_log', target, options.debugLog ? 'debug' : settings['error-log-level'])
 }
 
-/** Applies the overrides of `paths`, which replace only standard output and the default log file. */
+/** Returns `path`, or its replacement from `paths` if it is standard output or the default access log. */
 function accessLogPath(path: string, paths: ConfigPaths): string {
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
   if (path !== '/var/log/nginx/access.log') return path
@@ -57,8 +59,8 @@ function accessLogPath(path: string, paths: ConfigPaths): string {
 function errorLogPath(settings: Model['settings'], paths: ConfigPaths): string {
   const path = settings['error-log-path']
   if (isStdout(path)) return paths.stdout ?? '/dev/stdout'
-  // `paths.stdout` exists because nginx may be unable to open `/dev/stdout`, and the same goes for `/dev/stderr`. With
-  // the keyword `stderr`, nginx opens no path.
+  // If `/dev/stdout` needs a replacement, nginx may be unable to open `/dev/stderr` too. The keyword `stderr` makes it
+  // write to standard error without opening a path.
   if (path === '/dev/stderr' && paths.stdout !== undefined) return 'stderr'
   return path === '/var/log/nginx/error.log' ? (paths.errorLog ?? path) : path
 }
@@ -75,5 +77,6 @@ function escapeOf(settings: Model['settings']): Argument[] {
 function syslog(settings: Model['settings']): Argument {
   const host = settings['syslog-host'] || '127.0.0.1'
   const address = familyOf(host) === 6 ? `[${host}]` : host
+  // Joins the parts into one argument, with no separator.
   return list('', 'syslog:server=', literal(address), ':', settings['syslog-port'])
 }

@@ -1,5 +1,6 @@
 // Defines the nginx variables that all locations use, for the `http` block. They are `map` blocks, so nginx computes
-// each one at most once per request, when it is first read, and without Lua.
+// each one at most once per request, when it is first read, and without Lua. Also exports two helpers that write map
+// keys and wildcard hosts.
 // Source: ingress-nginx 1.15 template (http part) and lua_ingress.lua (rewrite).
 
 import {
@@ -23,7 +24,9 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
   const { settings } = model
   const keepsAlive = settings['upstream-keepalive-connections'] > 0
   return [
+    // A `geo` block that defines `$literal_dollar`, because nginx has no escape for `$`.
     literalDollar,
+    // The Connection header for backends. Without an upgrade it is empty, which allows keepalive, or `close`.
     map('$http_upgrade', '$connection_upgrade', ['default', 'upgrade'], ['', keepsAlive ? '' : 'close']),
     map(
       '$http_x_request_id',
@@ -47,8 +50,8 @@ export function renderVariables(model: Model): readonly ConfigNode[] {
 }
 
 /**
- * Defines the variables for the scheme, host and port that the client used, which may come from forwarded headers or
- * the PROXY protocol.
+ * Defines the scheme (`$pass_access_scheme`), host (`$best_http_host`) and port (`$pass_server_port`) that the client
+ * used, which may come from forwarded headers or the PROXY protocol. `$pass_port` is the port that backends are told.
  */
 function renderSchemeHostAndPort({ settings, options }: Model): readonly ConfigNode[] {
   const trustsForwarded = settings['use-forwarded-headers']
@@ -61,7 +64,8 @@ function renderSchemeHostAndPort({ settings, options }: Model): readonly ConfigN
     trustsForwarded
       ? map('$http_x_forwarded_port', '$pass_server_port', ['default', '$http_x_forwarded_port'], ['', port])
       : map(port, '$pass_server_port', ['default', port]),
-    // Backends are told port 443 for HTTPS, regardless of the port on which nginx listens inside the Pod.
+    // Backends are told 443 instead of the port on which the HTTPS server listens inside the Pod. With SSL passthrough,
+    // that server is behind the passthrough listener, on `passthroughProxyPort`.
     map(
       '$pass_server_port',
       '$pass_port',
@@ -112,12 +116,13 @@ function renderHsts({ settings }: Model): readonly ConfigNode[] {
   ]
 }
 
+/** Defines `$full_x_forwarded_for`: the request's X-Forwarded-For with the address of the sender appended. */
 function renderFullForwardedFor(model: Model): readonly ConfigNode[] {
   const { settings } = model
   if (!settings['use-forwarded-headers'] || !settings['compute-full-forwarded-for']) return []
-  // `$proxy_add_x_forwarded_for` would append the address that the realip module has substituted, instead of the
-  // peer's. With SSL passthrough, the peer may be nginx's own stream server (`hasHidingHop`).
-  // `$kubewire_realip_remote_addr` then has the address of the real peer.
+  // nginx's `$proxy_add_x_forwarded_for` is not usable: it appends the address that the realip module has substituted,
+  // not that of the TCP peer. `hasHidingHop` means that SSL passthrough relays connections through nginx's own stream
+  // server, which hides the peer. `$kubewire_realip_remote_addr` then has the address of the real peer.
   const peer = hasHidingHop(model) ? '$kubewire_realip_remote_addr' : '$realip_remote_addr'
   const last = settings['use-proxy-protocol'] ? '$proxy_protocol_addr' : peer
   const header = headerVariable('X-Forwarded-For')
@@ -129,6 +134,7 @@ function renderLoggable({ settings }: Model): readonly ConfigNode[] {
   return [block('map', ['$request_uri', '$loggable'], [directive('default', '1'), ...skipped])]
 }
 
+/** Defines the variable `name` as 1 if `source` matches one of the patterns, and as 0 otherwise. */
 function renderBlocked(source: string, name: string, patterns: readonly string[]): readonly ConfigNode[] {
   if (patterns.length === 0) return []
   return [
@@ -152,6 +158,7 @@ export function mapKey(text: string): string {
   return /^(?:default|hostnames|include|volatile)$/.test(text) ? `\\${text}` : text
 }
 
+/** Renders `map source name { key value; ... }`. The key `''` matches an empty source, such as a missing header. */
 function map(source: string, name: string, ...entries: readonly (readonly [string, string])[]): ConfigNode {
   const lines = entries.map(([key, value]) => directive(key, mapValue(value)))
   return block('map', [source, name], lines)

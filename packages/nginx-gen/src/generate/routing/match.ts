@@ -1,8 +1,6 @@
-// Finds the Ingress route for a request in a routing table. This is a TypeScript copy of the Lua router
-// (lua/kubewire/route.lua), used by the simulator.
-//
-// It follows nginx's rules for server names and locations. simulate/match-location.ts implements the same rules for a
-// configuration tree.
+// Finds the Ingress route for a request in the routing table, which stores each host's paths as data instead of as
+// `location` blocks. In nginx, the Lua router (lua/kubewire/route.lua) does this. This file is a TypeScript copy of it,
+// for simulating requests without nginx. It follows nginx's rules for server names and locations.
 
 import { compilePattern } from '../../language/values/pattern.ts'
 import { catchAllHost } from '../../read/model/server.ts'
@@ -55,6 +53,7 @@ export function matchRoute(lookup: RouteLookup, request: RoutedRequest): RouteMa
   return { kind: 'class', class: candidate.route.class, set: variablesOf(entry, candidate, request) }
 }
 
+/** Returns the entry that serves a host. For an `alias` entry, that is the entry of the host that it refers to. */
 function hostOf(lookup: RouteLookup, host: string): Exclude<HostEntry, { kind: 'alias' }> | undefined {
   const label = /^[\w-]+(?=\.)/.exec(host)?.[0]
   const names = label === undefined ? [host] : [host, `*${host.slice(label.length)}`]
@@ -82,17 +81,20 @@ export function variablesOf(
   if (route.data !== undefined) set['route_data'] = route.data
   const groups = route.pattern === undefined ? null : compilePattern(route.pattern, false)?.exec(request.uri)
   const variable = (name: string): string => set[name] ?? request.variable(name)
-  // `route.fill` lists the variables whose values are templates, which refer to other variables or to capture groups.
+  // `route.fill` lists the variables whose values are templates. A template can refer to other variables, or to the
+  // capture groups of the route's regex (`groups`).
   for (const { variable: name, parts } of route.fill ?? []) {
     set[name] = fillTemplate(parts, variable, (number) => groups?.[number] ?? '')
   }
-  // These two variables make the settings class answer at once, with 413 or with a redirect that adds the slash.
+  // `$route_too_large` makes the location answer 413.
   if (route.maxBody !== undefined && (request.bodyBytes ?? 0) > route.maxBody) set['route_too_large'] = '1'
   const query = request.args === '' ? '' : `?${request.args}`
+  // If the request is for `/app` and the route is `/app/`, `$route_slash` makes the location redirect to the latter.
   if (lacksSlash) set['route_slash'] = `${route.slash}${query}`
   return set
 }
 
 function redirectTo(status: number, target: readonly TemplatePart[], { variable }: RoutedRequest): RouteMatch {
+  // No regex has matched here, so a reference to a capture group is empty.
   return { kind: 'redirect', status, location: fillTemplate(target, variable, () => '') }
 }

@@ -6,6 +6,7 @@
  * string if no prefix is certain.
  */
 export function literalStart(pattern: string): string {
+  // `a|b` has no single prefix. PCRE's `(?...)` groups and `\Q` quoting are not analysed, and could hide such a `|`.
   if (hasTopLevelAlternation(pattern) || pattern.includes('(?') || pattern.includes('\\Q')) return ''
   const [prefix = ''] = /^[A-Za-z0-9/_~!@%&=:;,'"<>#-]*/.exec(pattern) ?? []
   const next = pattern[prefix.length] ?? ''
@@ -15,14 +16,15 @@ export function literalStart(pattern: string): string {
 }
 
 /**
- * Returns the lower-case text that every match ends with, for a pattern that ends in `$`. Returns the empty string if
- * no suffix is certain.
+ * Returns the lower-case text that every match ends with, for a pattern that ends in `$`: `.*\.example\.org$` gives
+ * `.example.org`. Returns the empty string if no suffix is certain.
  */
 export function literalEnd(pattern: string): string {
   if (hasTopLevelAlternation(pattern) || mayHideAlternation.test(pattern)) return ''
   const [, backslash, suffix = ''] = literalsBeforeEnd.exec(pattern.slice(-maxSearchedLength)) ?? []
-  // If a backslash precedes the suffix, or only the end of a long pattern was searched, the suffix may start with the
-  // rest of an escape, like the `d` of `\d`. Its leading word characters are then dropped.
+  // The suffix may begin inside an escape: in `\d\.org$`, the `d` is not a literal. That is possible if a backslash
+  // precedes the suffix, or if the pattern was cut for the search. The suffix then counts only from its first `\.` or
+  // `\-`, here `.org`.
   const mayStartInEscape = backslash !== '' || pattern.length > maxSearchedLength
   const certainSuffix = mayStartInEscape ? suffix.replace(/^[\w-]*/, '') : suffix
   return certainSuffix.replaceAll('\\', '').toLowerCase()
@@ -34,12 +36,16 @@ export function literalEnd(pattern: string): string {
  */
 const mayHideAlternation = /\(\?(?!:|P?<\w)|\(\*|\\[Qc]|\[\^?\]|\[[:.=]\w/
 
-/** Matches the literal characters before a final `$` (group 2), and a backslash that precedes them (group 1). */
+/**
+ * Group 2 is the run of word characters, `-`, `\.` and `\-` before a final `$`. Group 1 is the backslash of any other
+ * escape directly before that run, or empty.
+ */
 const literalsBeforeEnd = /(\\(?![.-])|)((?:[\w-]|\\[.-])*)\$$/
 
 /** Only this many characters at the end of a pattern are searched, to bound the work. */
 const maxSearchedLength = 256
 
+/** Reports whether the pattern has an unescaped `|` outside all groups and character classes. */
 function hasTopLevelAlternation(pattern: string): boolean {
   let depth = 0
   let isInClass = false

@@ -3,8 +3,8 @@
 -- request.
 --
 -- A push maps keys to texts, such as `{"backends": {"shop-web-80": "..."}}`. With `"whole": true` it is a full push,
--- which replaces all entries. Each push of backends or certificates raises the key "version", so that the workers
--- refresh their caches.
+-- which replaces all entries. Each push of backends or certificates increments the key "version" in the dictionary
+-- `configuration_data`, so that the workers refresh their caches.
 
 local cjson = require("cjson.safe")
 local drain = require("kubewire.drain")
@@ -75,13 +75,14 @@ local function store_backends(body)
   return err and "configuration_data: " .. err
 end
 
+-- `body.certificates` maps certificate IDs to PEM texts, and `body.servers` assigns the certificates to hosts.
 local function store_certificates(body)
   -- Add certificates, then update hosts, then remove certificates, so that no host points at a missing one.
   local added = {}
   for id, pem in pairs(body.certificates) do
     added[id] = pem ~= cjson.null and pem or nil
   end
-  -- An error is not lost here, because the last step stores these certificates again.
+  -- This call's error can be ignored, because the third call stores the same certificates and reports its own.
   apply(pems, "", added, false)
   local hosts_err = apply(hosts, "", body.servers, body.whole)
   local pems_err = apply(pems, "", body.certificates, body.whole)
@@ -101,7 +102,8 @@ function _M.load_seed()
   end
   local seed = assert(cjson.decode(file:read("*a")))
   file:close()
-  -- "generation" counts starts and reloads, so it is missing only from a new dictionary.
+  -- The key "generation" counts nginx's starts and reloads. If it is missing, this dictionary is new, so the count and
+  -- the backends must be restored.
   if not configuration:get("generation") then
     configuration:set("generation", seed.generation)
     store_backends({ backends = seed.backends, whole = true })
@@ -114,7 +116,7 @@ local function start_drain(body)
   drain.start(tonumber(body.seconds) or 0)
 end
 
--- Counts a start or reload. Call it once for each generation of workers.
+-- Counts a start or reload of nginx. Only one of the new workers must call it.
 function _M.note_start()
   configuration:incr("generation", 1, 0)
 end
@@ -123,6 +125,7 @@ end
 local function invalid_patterns(patterns)
   local errors = {}
   for _, pattern in ipairs(patterns) do
+    -- Matching the empty string compiles the regex. The flags are ignore case and JIT.
     local _, _, err = ngx.re.find("", pattern, "ij")
     if err then
       errors[pattern] = err
@@ -148,7 +151,8 @@ local function owner()
   return respond(200, tostring(configuration:get("owner") or 0))
 end
 
--- Reports whether this worker could connect to a backend. The UDP socket takes a connection slot but sends nothing.
+-- Reports whether this worker has a free slot in `worker_connections`, by taking one for a UDP socket. Nothing is sent,
+-- so the address does not matter.
 local function has_free_connection()
   local socket = ngx.socket.udp()
   return socket:setpeername("127.0.0.1", 9) and socket:close()
@@ -168,6 +172,7 @@ function _M.handle()
     return respond(200, tostring(configuration:get("generation") or 0))
   end
   if uri == "/lua-heap" then
+    -- The bytes of Lua memory that this worker uses after a full garbage collection.
     collectgarbage()
     return respond(200, tostring(math.floor(collectgarbage("count") * 1024)))
   end

@@ -1,12 +1,14 @@
--- Tracks the requests that this worker is proxying. One that stays open for over a second becomes a *session*, which
--- session_watch.lua re-authorizes when the rules change. A tracked request is a table. Its `text` is the value of
--- $kubewire_session: tab-separated fields, such as client address, host and path (read/model/session.ts). Its other
--- fields are:
+-- Tracks the requests that this worker is proxying, so that a long one, such as a WebSocket, can be closed if it loses
+-- access. A request that stays open for one to two seconds becomes a *session*. When the access rules change,
+-- session_watch.lua has each session re-authorized: it asks the controller whether the request is still allowed.
 --
+-- A tracked request is a table with these fields:
+--
+-- - `text`: the nginx variable $kubewire_session, which has tab-separated fields such as client address, host and path
 -- - `backend`: the name of the backend
 -- - `headers`: maps each header name to its value, or to true if only the name is recorded
 -- - `redirected`: the same kind of table for the request after an internal redirect
--- - `client`, `login`: the client's address and its authentication method, if `text` cannot have them
+-- - `client`, `login`: the client's address and authentication method, if they are known only after the access phase
 -- - `is_seen`: set once `follow` has found the request open
 
 local ffi = require("ffi")
@@ -17,12 +19,13 @@ local uintptr = ffi.typeof("uintptr_t")
 -- All three are keyed by request ID. A request moves from `new_requests` to `session_requests` when it becomes a
 -- session, but most end before that. `headers` keeps what `note_headers` recorded until `begin` takes it.
 local new_requests, session_requests, headers = {}, {}, {}
--- This worker's sessions (see sessions.lua), or nil if tracking is off. `doubt` marks one for re-authorization.
+-- This worker's sessions (see sessions.lua), or nil if tracking is off. Its method `doubt` marks a session for
+-- re-authorization, and ignores a request that is not a session.
 local worker_sessions
 
 local _M = {}
 
--- Returns the fourth field of `text`, which identifies the connection.
+-- Returns the fourth field of `text`, which identifies the connection by the address and port of both ends.
 local function socket_of(request)
   return request.text:match("^[^\t]*\t[^\t]*\t[^\t]*\t([^\t]*)") or ""
 end
@@ -33,9 +36,9 @@ function _M.id()
   return tonumber(ffi.cast(uintptr, get_request()))
 end
 
--- Records the request's headers, so that re-authorization finds the same rule as the router. Values are kept only for
--- the set `tested`: the names on which a route has a condition. Subrequests are skipped, because a cancelled one has no
--- log phase to clean up.
+-- Records the names of `all` request headers, so that re-authorization selects the same route rule as this request did.
+-- Values are kept only for the set `tested`: the names on which a rule has a condition. Subrequests are skipped,
+-- because a cancelled one has no log phase in which to remove its record.
 function _M.note_headers(all, tested)
   if not worker_sessions or ngx.is_subrequest then
     return
@@ -70,7 +73,7 @@ function _M.begin(backend)
     worker_sessions:doubt(tracked)
   else
     if tracked then
-      -- An earlier request with this ID was never finished, because a snippet replaced its log phase.
+      -- An earlier request with this ID was never finished, because a user's snippet replaced the log phase handler.
       _M.finish(id)
     end
     new_requests[id] = request
@@ -90,7 +93,7 @@ function _M.note_admission()
   local request = tracked and (tracked.redirected or tracked)
   if request and not request.client then
     request.client = var.remote_addr
-    -- The value is either the method itself, or the name of a variable that holds it.
+    -- A value that starts with `kubewire_` names the variable that has the method. Any other is the method itself.
     request.login = auth_method:find("^kubewire_") and var[auth_method] or auth_method
     worker_sessions:doubt(tracked)
   end
@@ -125,7 +128,7 @@ function _M.follow()
   end
 end
 
--- Returns the set of sockets whose requests are not yet sessions.
+-- Returns the set of connections, as `socket_of` identifies them, that have a request which is not yet a session.
 function _M.young_sockets()
   local found = {}
   for _, request in pairs(new_requests) do

@@ -22,13 +22,13 @@ import { luaAuthRequest, luaAuthUpstream } from './lua-directives.ts'
 /** The pool of keepalive connections to one auth service. */
 export interface AuthKeepalive {
   /**
-   * The name of the `upstream` block. It is a hash of the Ingress's key, the scheme, the address and the keepalive
-   * settings.
+   * The name of the `upstream` block. It has a hash of the Ingress's `namespace/name`, the scheme, the address and the
+   * keepalive settings.
    */
   readonly upstream: string
   /**
-   * The name of the backend that represents the auth service. It has colons, so it cannot collide with a Service's
-   * backend.
+   * The name under which the Lua balancer looks up the auth service's endpoint. It has colons, so it cannot collide
+   * with the name of a Service's backend.
    */
   readonly backend: string
   readonly endpoint: BackendEndpoint
@@ -38,9 +38,10 @@ export interface AuthKeepalive {
   readonly sharesVariables: boolean
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid: 'ignore'` means that a malformed value is ignored, and `fallback` documents the
+// default. `access` is `harmless` if a change cannot affect who is admitted, and `not-simulated` if it can, but the
+// command `kubewire diff` cannot show how. `tier: 3` marks a rarely used annotation, and an empty `gatewayApi` one
+// without a Gateway API equivalent.
 const common = { group: 'access', scope: 'location', risk: 'Low', invalid: 'ignore', tier: 3 } as const
 
 const connections = defineAnnotation({
@@ -81,7 +82,7 @@ const timeout = defineAnnotation({
   gatewayApi: '',
 })
 
-/** The `auth-keepalive*` annotations, which belong to the `externalAuth` family. */
+/** The `auth-keepalive*` annotations, which are registered along with `auth-url`. */
 export const authKeepaliveAnnotations: readonly Annotation<unknown>[] = [
   connections,
   sharesVariables,
@@ -135,7 +136,7 @@ function whyNoKeepalive(
   return hasLua(options) ? undefined : 'needs the Lua module'
 }
 
-/** Returns the host and port of an auth URL, or `undefined` if either contains a variable. */
+/** Returns the host and port of an HTTP(S) URL, or `undefined` if either has a variable or cannot be parsed. */
 function endpointOf(url: string): BackendEndpoint | undefined {
   const [, scheme, host, port] = /^(https?):\/\/([^/:?#$]+)(?::([0-9]{1,5}))?(?=[/?]|$)/i.exec(url) ?? []
   if (host === undefined) return undefined
@@ -179,7 +180,8 @@ export function renderLuaAuthRequest(
 }
 
 /**
- * Renders the connection directives of the internal auth location. The keepalive upstream replaces the host of `url`.
+ * Renders the connection directives of the internal location that proxies the auth subrequest. It proxies to
+ * `$auth_target`, which is `url` with the name of the keepalive `upstream` block in place of the host.
  */
 export function renderKeepaliveTarget(value: AuthKeepalive, url: string): readonly ConfigNode[] {
   const [, scheme = 'http', rest = ''] = /^(https?):\/\/[^/?]*(.*)$/i.exec(url) ?? []

@@ -1,6 +1,6 @@
 // Parses and renders the annotations `permanent-redirect`, `temporal-redirect`, their status codes, and
-// `relative-redirects`. If both redirects are set, the temporal one wins. registry.ts lists this family (group of
-// related annotations).
+// `relative-redirects`. If both redirects are set, the temporal one wins. A group of related annotations like this one
+// is called a *family*.
 // Source: ingress-nginx 1.15 annotations/redirect.
 
 import { directive, interpolated } from '../../language/syntax/node.ts'
@@ -17,8 +17,8 @@ export interface RedirectAnnotations {
 }
 
 /**
- * Parses a redirect URL. As in ingress-nginx, nginx variables such as `$request_uri` are rejected, unless annotation
- * validation is off.
+ * Parses a redirect URL. As in ingress-nginx, nginx variables such as `$request_uri` are rejected. If annotation
+ * validation is off, the parser `unvalidated` applies instead, and allows them.
  */
 const target: ValueParser<string> = {
   expected: 'a URL without nginx variables',
@@ -26,9 +26,10 @@ const target: ValueParser<string> = {
   unvalidated: argument,
 }
 
-// In the definitions below, `invalid` is the effect of a malformed value: `ignore` it, `refuse` the whole Ingress, or
-// `deny` its paths with 503. `access` says whether a change can affect who is admitted, and whether `kubewire diff` can
-// simulate that. read/model/annotation.ts describes the other fields.
+// In the definitions below, `invalid: 'refuse'` means that a malformed value rejects the whole Ingress, and `fallback`
+// documents the default. `access` is `harmless` if a change cannot affect who is admitted, and `simulated` if it can
+// and the command `kubewire diff` shows how. `tier` ranks usage from 1 (common) to 3 (rare). An empty `gatewayApi`
+// means that the Gateway API has no equivalent.
 const permanentRedirect = defineAnnotation({
   names: ['permanent-redirect'],
   access: 'simulated',
@@ -95,7 +96,10 @@ const relativeRedirects = defineAnnotation({
   gatewayApi: '',
 })
 
-/** The annotation family for redirects. */
+/**
+ * The annotation family for redirects. `resolve` reads the annotations of one Ingress, and `render` turns the result
+ * into directives, each placed `at` a named section of the location block.
+ */
 export const redirect: BuiltInFamily<RedirectAnnotations> = {
   name: 'redirect',
   annotations: [permanentRedirect, permanentRedirectCode, temporalRedirect, temporalRedirectCode, relativeRedirects],
@@ -107,6 +111,7 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     // COMPAT: the annotation can enable relative redirects, but not override a ConfigMap that enables them (template,
     // absolute_redirect).
     const relative = read(relativeRedirects) === true || settings['relative-redirects']
+    // `withKnownVariables` rejects the Ingress if the URL uses an nginx variable that is not defined.
     const temporal = withKnownVariables(temporalRedirect, read(temporalRedirect), context)
     if (temporal !== undefined && !/^http[a-z0-9+.-]*:/i.test(temporal)) {
       // COMPAT: an invalid `temporal-redirect` URL disables all annotations of this family (redirect.go, isValidURL).
@@ -127,7 +132,7 @@ export const redirect: BuiltInFamily<RedirectAnnotations> = {
     if (value.relative && !settings['relative-redirects'])
       placed.push(at('response', directive('absolute_redirect', 'off')))
     if (value.target !== undefined)
-      // With dynamic routing, `perRoute` stores the URL in the routing table, so that changing it needs no reload.
+      // If Lua does the routing, `perRoute` passes the URL in `$route_redirect`, so that changing it needs no reload.
       placed.push(at('return', directive('return', value.code, perRoute('route_redirect', interpolated(value.target)))))
     return placed
   },

@@ -1,4 +1,4 @@
-// Defines the remaining keys of the main ConfigMap: TCP and UDP services, the administrator's snippets, the status
+// Defines the keys of the controller's ConfigMap for TCP and UDP services, the administrator's snippets, the status
 // page, ModSecurity, GeoIP2 and OpenTelemetry. registry.ts merges them with the other keys.
 
 import { coreRulesDifference } from '../../language/values/core-rules.ts'
@@ -49,6 +49,7 @@ export interface ExtraSettings {
   readonly 'otel-max-export-batch-size': number
 }
 
+// ingress-nginx writes the rules into nginx.conf between single quotes, so an unescaped quote would end them early.
 const modsecurityRules: ValueParser<string> = {
   expected: 'rules in which each single quote is escaped',
   multiline: true,
@@ -58,10 +59,14 @@ const modsecurityRules: ValueParser<string> = {
 const decimal = textOf(/^[0-9]*\.?[0-9]+$/, 'a number')
 
 /**
- * The definition of each key, mostly as `plain(parser, default, description)`. `harmless` marks a key that cannot
- * affect who is admitted. The others can, and `kubewire diff` either shows the effect (`simulated`) or cannot
- * (`notSimulated`). A `protective` key restricts access, so a running controller keeps its last good value. `needs`
- * is like `plain`, for a key that needs an optional nginx module.
+ * Defines each key as `plain(parser, default, description)`, or as `needs(module, parser, default, description)` if it
+ * has no effect without an optional nginx module. The wrappers around a definition mean:
+ *
+ * - `harmless`: a change cannot affect which requests are allowed.
+ * - `simulated`: it can, and the command `kubewire diff` shows the effect.
+ * - `notSimulated`: it can, but `kubewire diff` cannot show the effect.
+ * - `protective`: the key restricts access, so if its value becomes invalid, a running controller keeps the last valid
+ *   one instead of using the default.
  */
 export const extraSettings: SettingTable<ExtraSettings> = {
   'proxy-stream-timeout': harmless(plain(nginxTime, '600s', 'how long a TCP or UDP session may idle')),
@@ -84,6 +89,7 @@ export const extraSettings: SettingTable<ExtraSettings> = {
   'enable-owasp-modsecurity-crs': notSimulated(
     protective({
       ...needs('modsecurity', flag, false, 'adds the core rules; needs modsecurity-crs'),
+      // The text with which `kubewire audit` reports how this key differs from ingress-nginx.
       difference: coreRulesDifference,
     }),
   ),

@@ -1,5 +1,8 @@
 // The options for Gateway API support, and helpers that apply them. Used wherever Gateways are translated or their
 // status is written.
+//
+// A Gateway either *shares the address of the Ingresses*, which means that clients reach it through the controller's
+// own Service, or has an address of its own. *Offline* tools analyse manifests without a cluster.
 
 import { type ClusterSnapshot, type ConfigMap, type KubeObject, keyOf } from '@kubewire/kube-model'
 import type { Gateway } from '@kubewire/kube-model/gateway'
@@ -14,15 +17,15 @@ export interface GatewayOptions {
   /** The `namespace/name` of the ConfigMap that records which nginx port serves which Gateway. */
   readonly portsConfigMap?: string
   /**
-   * For offline analysis: further GatewayClasses (or `*`) to treat as this controller's. If set, every Gateway is
-   * assumed to have an address.
+   * For offline analysis: further GatewayClasses (or `*`) to treat as this controller's. If set, every Gateway that is
+   * not listed in `shared` is assumed to have an address of its own.
    */
   readonly assumedClasses?: readonly string[]
   /** For offline analysis: treats an HTTPS listener as working even if its Secret is not among the manifests. */
   readonly assumesCertificates?: boolean
   /**
-   * nginx's error message for each Secret, ConfigMap or route regex that it rejected. The key is the `versionKey` of a
-   * Secret or ConfigMap, or the anchored regex that `wholeMatch` returns.
+   * nginx's error message for each Secret, ConfigMap or route regex that it rejected. The key is
+   * `namespace/name@resourceVersion` for a Secret or ConfigMap. For a regex, it is the anchored form: `^(?:regex)$`.
    */
   readonly rejected?: { readonly [version: string]: string }
 }
@@ -43,7 +46,11 @@ export const offlineGatewayOptions: GatewayOptions = {
  */
 export const gatewayPortRange = { first: 20_000, last: 29_999 } as const
 
-/** Reports whether a Gateway is served on the address of the Ingresses, rather than on an address of its own. */
+/**
+ * Reports whether a Gateway is served on the address of the Ingresses. If `shared` has entries, they alone decide.
+ * Otherwise no Gateway shares if `serviceType` or `assumedClasses` is set, because each then has its own address. With
+ * none of these options, a Gateway shares unless it requests an address or configures its own load balancer.
+ */
 export function sharesAddress({ shared = [], serviceType, assumedClasses }: GatewayOptions, gateway: Gateway): boolean {
   if (shared.length > 0) {
     const matchingEntries = ['*', `${gateway.metadata?.namespace}/*`, keyOf(gateway)]
@@ -58,7 +65,7 @@ export function sharesAddress({ shared = [], serviceType, assumedClasses }: Gate
   return !requestsAddress && !hasInfrastructure
 }
 
-/** Returns the ConfigMap in which the leader records the ports of Gateways, if it exists. */
+/** Returns the ConfigMap in which the leading controller replica records the ports of Gateways, if it exists. */
 export function portsConfigMapOf(
   snapshot: ClusterSnapshot,
   { portsConfigMap = '' }: GatewayOptions,

@@ -11,7 +11,12 @@ import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './dr
 import type { SlicesOf } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
-/** Adds the custom default backends to `backends`, and updates the locations in `servers` to refer to them. */
+/**
+ * Adds the custom default backends to `backends`, and updates the locations in `servers` to refer to them.
+ *
+ * The `features` of an Ingress or location are its parsed annotations. Their `errorHandling` part has the `service`
+ * that `default-backend` names, and the status `codes` of `custom-http-errors`.
+ */
 export function attachDefaultBackends(
   ingresses: readonly ParsedIngress[],
   servers: ReadonlyMap<string, ServerDraft>,
@@ -42,8 +47,8 @@ function withCustomDefaultBackend(
   // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
   // getBackendServers).
   if (location.backend === defaultBackendName) return location
-  // With `isStandby`, Lua decides for each request whether to fall back to this backend, so it is always added.
-  // Otherwise it is added only if it has endpoints, and is needed as a replacement or for error pages.
+  // If Lua decides for each request whether to fall back to the custom backend (`isStandby`), that backend is always
+  // added. Otherwise it must have endpoints, and either replace a main backend that has none or serve error pages.
   const isStandby = hasStandbyBackends(context.options)
   const isReplaced = !isStandby && main.endpoints.length === 0
   const hasErrorPages = (handling.codes ?? []).length > 0
@@ -68,7 +73,7 @@ function withCustomDefaultBackend(
       isCanaryOnly: false,
     })
   }
-  // `features` has the location's parsed annotations. Rendering reads the name of the new backend from there.
+  // The code that renders the location reads the name of the new backend from `features`.
   const features = {
     ...location.features,
     [errorHandling.name]: { ...handling, backend: name, ...(isStandby && { isStandby }) },
@@ -92,7 +97,8 @@ function customDefaultBackendName(
     const isSameService = existing.service?.namespace === namespace && existing.service.name === service
     return isSameService ? name : suffixed
   }
-  // Backends that collided on the name have been renamed to `NAME~NAMESPACE~SERVICE`.
+  // Regular backends that collided on this name were renamed earlier, to `NAME~NAMESPACE~SERVICE`. The name is then
+  // absent from `backends`, but still ambiguous.
   const wasAmbiguous = [...backends.keys()].some((key) => key.startsWith(`${name}~`))
   return wasAmbiguous ? suffixed : name
 }

@@ -1,6 +1,6 @@
-// Reads the ConfigMaps of `--tcp-services-configmap` and `--udp-services-configmap`, whose entries have the form `port:
-// namespace/service:port[:PROXY[:PROXY]]`. The first `PROXY` accepts the PROXY protocol, and the second sends it.
-// Called when the cluster is translated.
+// Reads the TCP and UDP ports to expose from the ConfigMaps of `--tcp-services-configmap` and
+// `--udp-services-configmap`. An entry has the form `port: namespace/service:port[:PROXY[:PROXY]]`. For TCP, the first
+// `PROXY` accepts the PROXY protocol from clients, and the second sends it to the Service.
 // Source: ingress-nginx 1.15 controller.go getStreamServices.
 
 import { type ObjectRef, type Problem, quoteFound, sortedEntries } from '@kubewire/kube-model'
@@ -77,8 +77,8 @@ function readEntry(
 }
 
 /**
- * Adds the endpoints to an entry, or returns a message if its Service is unusable. A running controller keeps the port
- * open even then, because closing it would end every UDP session.
+ * Adds the endpoints to an entry. If its Service is unusable, returns a message. In a running controller it then also
+ * returns the entry, without endpoints, because closing the port would end every UDP session.
  */
 function withBackend(entry: StreamService, context: ReadContext, slicesOf: SlicesOf): EntryResult {
   const { protocol, servicePort, service: ref } = entry
@@ -97,7 +97,8 @@ function withBackend(entry: StreamService, context: ReadContext, slicesOf: Slice
   if (matchingPort === undefined) return unusable(`has no ${protocol} port ${quoteFound(servicePort)}`)
   const backend = streamBackend(service, matchingPort, protocol, slicesOf, context)
   const isExternal = service.spec?.type === 'ExternalName'
-  // In a running controller endpoints come and go, so only an ExternalName Service is reported for having none.
+  // Offline tools report any Service without endpoints. A running controller, in which Pods come and go, reports only
+  // an ExternalName Service, which does not depend on Pods.
   const needsEndpoints = host === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
   const withEndpoints = { ...entry, endpoints: backend.endpoints }
