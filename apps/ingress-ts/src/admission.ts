@@ -1,5 +1,6 @@
-// The validating admission webhook, which `serve` starts if `--validating-webhook` is set. This file handles HTTPS and
-// the AdmissionReview format; nginx-gen decides whether an Ingress, HTTPRoute or GRPCRoute is admitted.
+// The validating admission webhook, which the controller starts if `--validating-webhook` is set. This file handles
+// HTTPS and the AdmissionReview format; `@kubewire/nginx-gen` decides whether an Ingress, HTTPRoute or GRPCRoute is
+// admitted.
 // Source: ingress-nginx 1.15 internal/admission/controller.
 
 import { readFile } from 'node:fs/promises'
@@ -28,13 +29,13 @@ export interface AdmissionParts {
   /** Returns the cluster state to check the Ingress against. It may omit the Ingresses that cannot conflict with it. */
   readonly snapshot: (ingress: Ingress) => ClusterSnapshot
   /**
-   * Returns the reason why `--host-ownership` rejects the Ingress or route, such as a host name that another namespace
-   * owns, or `undefined` if it does not.
+   * Returns the reason why `--host-ownership` rejects `claimant`, an Ingress or route with the host names that it asks
+   * for. For example, another namespace may own one of them. Returns `undefined` if the object may use them all.
    */
   readonly ownershipError: (claimant: Claimant) => string | undefined
   /**
-   * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the check
-   * must be repeated.
+   * Secrets are fetched on demand, so a check may refer to some that are not cached yet. This waits for them, and
+   * resolves to true if there were any, in which case the check must be repeated.
    */
   readonly settle: () => Promise<boolean>
   readonly options: Partial<ControllerOptions>
@@ -97,7 +98,7 @@ async function answerReview(body: string, parts: AdmissionParts): Promise<Endpoi
   const isRoute = kind?.kind === 'HTTPRoute' || kind?.kind === 'GRPCRoute'
   if (isRoute && kind.group === gatewayGroup) {
     const route = { ...(object as GatewayRoute), kind: kind.kind }
-    // The empty Ingress is a placeholder, because a route is not checked against a particular Ingress.
+    // The argument of `snapshot` only selects which Ingresses to include. There is none here, so pass an empty one.
     return reply(review, uid, admitRoute(parts.snapshot({}), route, parts.options, parts.ownershipError))
   }
   if (kind?.kind !== 'Ingress' || kind.group !== 'networking.k8s.io') {

@@ -4,8 +4,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 
 /**
- * Returns the webhook's `caBundle` for the data of a TLS Secret: `ca.crt`, or else `tls.crt`. Returns `undefined` if
- * `tls.crt` is invalid, has expired or does not cover `host`.
+ * Returns the `caBundle` with which the API server verifies the webhook, given the `data` of the webhook's TLS Secret.
+ * It is `ca.crt`, or `tls.crt` if `ca.crt` is missing or empty. Both the input values and the result are base64.
+ * Returns `undefined` if `tls.crt` cannot be parsed, has expired or does not cover `host`.
  */
 export function caBundleFor(
   data: { readonly [key: string]: string } | undefined,
@@ -25,7 +26,7 @@ export function caBundleFor(
   }
 }
 
-/** Throws if the key does not match the certificate, which happens while only one of the two files has been renewed. */
+/** Throws if the PEM key does not match the PEM certificate, as when a renewal has replaced only one of them so far. */
 export function checkPair({ cert, key }: { readonly cert: string; readonly key: string }): void {
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
     throw new Error('the key does not match the certificate')

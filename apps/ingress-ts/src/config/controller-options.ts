@@ -1,5 +1,6 @@
-// Derives the options of nginx-gen and of the request metrics from the command-line flags and from this machine (CPUs,
-// limits, addresses, nginx modules). Used at startup.
+// Derives the controller's startup settings from the command-line flags and from this machine (CPUs, limits, addresses,
+// nginx modules): the options and paths for nginx-gen, which generates nginx.conf, the request metrics, and nginx's
+// temporary directory.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -45,24 +46,26 @@ export function controllerOptions(
     ...toControllerOptions(flags),
     hasIngressClasses,
     zone,
-    // Store settings such as timeouts and CORS in the routing table instead of nginx.conf, so that they change without
-    // a reload.
+    // Store settings such as timeouts and CORS in nginx's shared memory, where Lua reads them, instead of in
+    // nginx.conf. They can then change without a reload.
     routeData: true,
     keyMatches: createKeyMatcher({ X509Certificate, createPrivateKey }),
-    // `availableParallelism` is avoided, because from Node 22 on it rounds the CPU quota down.
+    // The cgroup's CPU quota, rounded up and capped at the CPUs that this process may run on; `undefined` without a
+    // quota. `os.availableParallelism()` is avoided, because from Node 22 on it rounds the quota down.
     cpus: grantedCpus(readCpuQuota(), allowedCpus(readText('/proc/self/status')) ?? cpus().length),
     host: {
+      // The addresses and the webhook port are used to keep Ingresses from sending requests to the controller itself.
       addresses: Object.values(networkInterfaces()).flatMap((list = []) =>
         list.flatMap(({ address }) => parseIp(address)?.text ?? []),
       ),
       webhookPort: Number(/:(\d+)$/.exec(flags['validating-webhook'])?.[1]) || undefined,
-      // This controller answers nginx's DNS queries for the host names that tenants supply (serve-names.ts).
+      // The controller acts as nginx's DNS server for user-supplied host names, such as that of an `auth-url`.
       hasResolver: true,
       sessionsDirectory,
     },
     openFiles: openFilesOf(readText('/proc/self/limits')),
     modules: installedModules(flags['nginx-modules-directory'], maxmindEditions(flags)),
-    // 511 is nginx's default backlog.
+    // Use the longest listen backlog that the kernel allows, but no less than nginx's default of 511.
     backlog: Math.max(Number(readText('/proc/sys/net/core/somaxconn')), 511),
     ipv6: existsSync('/proc/net/if_inet6'),
   }
@@ -81,7 +84,8 @@ function readCpuQuota(): string {
 }
 
 /**
- * Returns the paths and other host-specific values that appear in nginx.conf. Also creates the link to standard output.
+ * Returns the paths and other host-specific values that appear in nginx.conf. Also creates the symlink `logs/stdout` in
+ * the run directory, through which nginx can log to the controller's standard output.
  */
 export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: string): Partial<ConfigPaths> {
   const stdout = linkStandardOutput(files.runDir)
@@ -95,7 +99,8 @@ export function configPaths(flags: IngressFlags, files: NginxFiles, luaDir: stri
     streamDir: files.streamDir,
     stdout,
     // COMPAT: in the ingress-nginx image, the files in /var/log/nginx are links to stdout and stderr. A volume mounted
-    // there hides the links, so nginx writes real files that a sidecar can read.
+    // there hides the links, so nginx writes real files that a sidecar can read. To match that, keep the default log
+    // paths if such a volume is mounted, and log to stdout and stderr otherwise.
     ...(hasLogVolume ? {} : { accessLog: stdout, errorLog: 'stderr' }),
     resolvers: resolversOf(readText('/etc/resolv.conf')),
     // nginx can switch to another user only if it is started as root.
@@ -124,15 +129,15 @@ export function requestMetricsOf(
 }
 
 /**
- * Returns the preferred directory for buffered bodies, or `undefined` to use the run directory. `isTakeover` is true if
- * this controller takes over an nginx that is already running.
+ * Returns the preferred directory for buffered bodies and cached authentication responses, or `undefined` to use
+ * `temp/` in `--run-directory`. `isTakeover` is true if a previous controller process left its nginx running.
  */
 export function wantedTempDirectory(flags: IngressFlags, isTakeover: boolean): string | undefined {
   const runDir = flags['run-directory']
-  // Keep the directory of an nginx that is being taken over, because nginx rejects a reload that moves a cache.
+  // If the running nginx has its cache in the run directory, stay there: nginx rejects a reload that moves a cache.
   const hasCacheInRunDir = (): boolean => readText(join(runDir, 'nginx.conf')).includes(join(runDir, 'temp/auth-cache'))
   if (isTakeover && hasCacheInRunDir()) return undefined
   if (flags['temp-directory']) return flags['temp-directory']
-  // The default temporary directory applies only together with the default run directory.
+  // Use /tmp/nginx only with the default run directory. A custom run directory contains its own temporary files.
   return runDir === ingressFlags['run-directory'].default ? defaultConfigPaths.tempDir : undefined
 }

@@ -1,5 +1,5 @@
-// The HTTP server on `--healthz-port`, which `serve` starts. It serves the health check, `/metrics`, `/syncz` (sync
-// progress) and `/build`.
+// The controller's HTTP server on `--healthz-port`. It serves the health check, `/metrics`, `/build` and `/syncz`,
+// which shows how far nginx has caught up with the cluster.
 
 import { type EndpointHandler, type Endpoints, type Log, type Metrics, serveEndpoints } from '@kubewire/daemon-kit'
 import type { DataPush } from '../nginx/data-push.ts'
@@ -13,12 +13,16 @@ export interface HealthParts {
   readonly healthPath: string
   readonly metrics: Metrics
   readonly beforeScrape: () => void
+  /** The nginx that serves HTTP and HTTPS. */
   readonly nginx: NginxProcess
+  /** The client of that nginx's control socket, over which the controller sends it the backends. */
   readonly push: DataPush
+  /** Manages a second nginx, which runs only if TCP or UDP ports need it. */
   readonly streams: Pick<StreamSync, 'whyNotServing'>
   readonly isShuttingDown: () => boolean
   /**
-   * Returns the body of `/syncz`: the resource versions that nginx has applied, and the numbers of syncs and reloads.
+   * Returns the body of `/syncz`: the resource versions that nginx has applied, and the numbers of syncs (rounds of
+   * applying cluster changes to nginx) and reloads.
    */
   readonly progress: () => unknown
   readonly log: Log
@@ -50,9 +54,10 @@ export function serveHealth(parts: HealthParts): Promise<Endpoints> {
 
 // Returns the reason why the health check fails, or `undefined` if it passes.
 //
-// COMPAT: healthy means that the controller is not shutting down, nginx is running, and the backends have been pushed
+// COMPAT: healthy means that the controller is not shutting down, nginx is running, and nginx has received the backends
 // at least once (ingress-nginx 1.15 checker.go). In addition, nginx must have a free connection, or it would answer
-// every request with 500. If the second nginx, for TCP and UDP ports, is needed, it must be serving too.
+// every request with 500. `push.whyNotServing` checks the backends and the free connection. If the TCP/UDP nginx is
+// needed, it must be serving too.
 export async function whyUnhealthy(parts: HealthParts): Promise<string | undefined> {
   if (parts.isShuttingDown()) return 'the ingress controller is shutting down'
   if (parts.nginx.pid === undefined) return 'nginx is not running'

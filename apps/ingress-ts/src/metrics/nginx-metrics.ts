@@ -1,5 +1,5 @@
-// The `nginx_process_*` metrics, summed over the HTTP nginx and the TCP/UDP nginx. They are read at each scrape, from
-// nginx's `stub_status` page and from /proc. `startSessions` registers them.
+// The `nginx_ingress_controller_nginx_process_*` metrics. The controller runs one nginx for HTTP and, if needed, a
+// second for TCP and UDP; the metrics cover both. They are read at each scrape, from `stub_status` and from /proc.
 // Source of names: ingress-nginx 1.15.1 internal/ingress/metric/collectors/nginx_status.go and process.go.
 
 import { readdirSync } from 'node:fs'
@@ -13,7 +13,7 @@ export interface NginxSources {
   /** Returns the text of the status page. If nginx is not running, it rejects or returns an empty string. */
   readonly status: () => Promise<string>
   readonly masterPid: () => number | undefined
-  /** Subtracts the connections of crashed workers from the gauges. */
+  /** nginx keeps counting the connections of a crashed worker as open. This subtracts them from the gauges. */
   readonly leak?: LeakCorrection
 }
 
@@ -116,7 +116,8 @@ function singleFlight(read: () => Promise<void>): () => Promise<void> {
 
 /**
  * Creates a function that sums the status pages of the nginx instances, which must be passed in a fixed order. The
- * summed counters never decrease, even if an instance exits or restarts.
+ * summed counters never decrease, even if an instance exits or restarts. An instance that did not respond is passed as
+ * `undefined`. If none responded, the result is `undefined` too.
  */
 export function createStatusSum(): (statuses: readonly (Status | undefined)[]) => Status | undefined {
   const totals = { accepted: 0, handled: 0, requests: 0 }
@@ -168,6 +169,7 @@ interface ProcessUsage {
 
 /** The unit of the times in /proc/PID/stat (USER_HZ). */
 const ticksPerSecond = 100
+/** The assumed page size. /proc/PID/stat gives resident memory in pages. */
 const pageBytes = 4096
 
 // Sums the resource usage of the master processes and their children, from /proc (proc(5): stat, io).

@@ -1,7 +1,7 @@
-// A caching resolver for the host names of ExternalName Services, mirrors, auth URLs and TCP/UDP targets. The sync
-// controller has it refresh some names continuously (`follow`), and nginx queries others on demand through
-// serve-names.ts. Each name has at most one lookup in flight, is cached for its TTL, and keeps its last addresses while
-// the name servers fail.
+// A caching DNS resolver for the host names of ExternalName Services, mirrors, auth URLs and TCP/UDP targets. It has
+// two modes: names passed to `follow` are refreshed in the background, and names that nginx asks the controller for are
+// looked up on demand (`query`). A cache entry has at most one lookup in flight, lasts for its TTL (limited to between
+// 1 s and 5 min), and keeps its last addresses while the name servers fail.
 
 import { type Clock, systemClock } from '@kubewire/daemon-kit'
 import type { DestinationQuery } from '@kubewire/nginx-gen/internal'
@@ -18,14 +18,14 @@ export interface NameResolver {
   /** Returns the last known addresses of a name passed to `follow`, without starting a lookup. */
   resolve(name: string): readonly string[]
   /**
-   * Sets the names to refresh whenever their TTL expires. Resolves when the new names have been looked up, or after two
-   * seconds.
+   * Replaces the set of names to refresh whenever their TTL expires. Resolves when the newly added names have been
+   * looked up, but after two seconds at the latest.
    */
   follow(names: Iterable<string>): Promise<void>
   /**
-   * Resolves a name that nginx has queried. The query has the `host`, what it is for (`use`), and the `namespace` of
-   * the object that names it. Returns `undefined` if there are no cached addresses and that namespace has too many
-   * lookups in flight.
+   * Resolves a name that nginx has queried. The query has the `host`, its `use` (`endpoint`, `mirror` or `auth`), and
+   * the `namespace` of the object that names it. Expired addresses are returned if a refresh is slow or cannot start.
+   * Returns `undefined` if a lookup is needed, that namespace has too many in flight, and no addresses are cached.
    */
   query(query: DestinationQuery): Promise<ResolvedName | undefined>
   close(): void
@@ -122,8 +122,8 @@ export function createNameResolver(
     query: async ({ host, use, namespace }) => {
       const cache = caches.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
       caches.set(namespace, cache)
-      // If the search list came first, a Service in a namespace such as `com` could impersonate the host of an auth
-      // URL.
+      // If the search list came first, the auth host `example.com` would be tried as `example.com.svc.cluster.local`,
+      // so a Service `example` in a namespace `com` could impersonate it.
       const isAbsoluteFirst = use === 'auth'
       // The two search orders can give different addresses, so they are cached separately.
       const entry = getOrCreateEntry(cache.entries, `${isAbsoluteFirst} ${host}`)
@@ -155,8 +155,8 @@ function newEntry(): Entry {
 }
 
 /**
- * Returns the entry for `key`, creating it if needed, and marks it most recently used. Evicts the oldest entry if the
- * cache is full.
+ * Returns the entry for `key`, creating it if needed, and marks it most recently used by moving it to the end of the
+ * map. Evicts the least recently used entry if the cache is over its limit.
  */
 function getOrCreateEntry(entries: Map<string, Entry>, key: string): Entry {
   const entry = entries.get(key) ?? newEntry()

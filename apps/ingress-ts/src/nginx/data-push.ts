@@ -1,6 +1,6 @@
-// The HTTP client for nginx's control socket, which lua/kubewire/control.lua serves. The sync controller pushes
-// backends, certificates and routes through it into nginx's shared memory, which needs no reload. The health check and
-// the metrics read nginx's status through it.
+// The HTTP client for the control socket, a Unix socket that Lua code in nginx serves (lua/kubewire/control.lua). The
+// controller uses it to "push" backends, certificates and routes into nginx's shared memory, which needs no reload. The
+// health check and the metrics read nginx's status through it.
 //
 // A restarted controller takes over the nginx that is already running. nginx accepts pushes only from its "owner", the
 // controller process that took over last.
@@ -23,15 +23,17 @@ export class PushError extends Error {
 export const takenOverStatus = 409
 
 /**
- * The client of the control socket. Calls reject with `PushError` if nginx does not respond, or responds with an error.
+ * The client of the control socket. Calls reject with `PushError` if nginx does not respond. They also do so on an
+ * error status, except for `whyNotServing` and for pushes whose failure goes to a `PushListener`.
  */
 export interface DataPush {
   /** Makes this controller the owner of nginx. From then on, nginx rejects pushes from earlier controllers. */
   takeOver(): Promise<void>
   /** Reports whether this controller is still the owner. Before `takeOver`, the result is always true. */
   isOwner(): Promise<boolean>
-  /** Replaces all dynamic data in nginx. The routes are replaced only if they are given. */
+  /** Replaces all backends and certificates in nginx, and all routes if they are given. */
   pushAll(data: Omit<DynamicData, 'routes'> & Partial<DynamicData>): Promise<void>
+  /** Updates only the entries that `change` lists. A `null` value deletes its entry. */
   pushChange(change: DataChange): Promise<void>
   /** Has nginx compile these regular expressions, and returns the error for each one that fails. */
   refusedPatterns(patterns: readonly string[]): Promise<ReadonlyMap<string, string>>
@@ -53,7 +55,7 @@ export interface ControlSocket {
 
 /**
  * Called with the error when nginx rejects a push, and with `undefined` when it accepts a full push. `kind` is
- * `servers` (certificates), `backends` or `routes`.
+ * `backends`, `routes` or `servers`, which covers the certificates and the map from host name to certificate.
  */
 export type PushListener = (kind: string, error: PushError | undefined) => void
 
@@ -92,7 +94,8 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
       ownerId = Number(await post('/owner', {}))
     },
     isOwner: async () => ownerId === undefined || Number(await get('/owner')) === ownerId,
-    // A route must never refer to a missing backend, so backends are added before the routes and removed after them.
+    // A route must never refer to a missing backend, so both kinds of push add backends before the routes and remove
+    // them afterwards. Here, the backends are first pushed without `whole`, which keeps the old ones.
     pushAll: async ({ backends, servers, certificates, routes }) => {
       await pushData('servers', { whole: true, servers, certificates })
       if (routes !== undefined) {
@@ -124,6 +127,7 @@ export function createDataPush(socket: ControlSocket, onResult?: PushListener): 
     generation: async () => (existsSync(socket.path) ? Number(await get('/generation')) : 0),
     whyNotServing: async () => {
       const { status } = await sendRequest(socket, 'GET', '/is-dynamic-lb-initialized', '')
+      // nginx answers 503 before the first full push of backends, and 507 if the worker is out of connections.
       if (status === 507) return 'an nginx worker has no free connection (max-worker-connections)'
       return status === 200 ? undefined : 'dynamic load balancer not started'
     },

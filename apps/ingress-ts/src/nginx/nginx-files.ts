@@ -1,15 +1,15 @@
-// Creates nginx's run directory (`--run-directory`) at startup, and writes the files in it for the sync controller.
+// Creates nginx's run directory (`--run-directory`) at startup, and writes the files in it. It contains:
 //
 // - nginx.conf, nginx.pid
 // - lua-HASH: a link to the Lua code (link-lua.ts)
-// - control/: the control socket and its token, mode 0700
+// - control/: the socket over which the controller updates nginx without a reload, and its token; mode 0700
 // - files/: password files and CA certificates, named by a hash of their content
 // - temp/: buffered bodies
 // - stream/: the Unix sockets of SSL passthrough
 // - logs/, html/: nginx's default log directory and document root
 // - metrics.sock, sessions.sock: the controller's sockets for nginx's workers
 // - sessions/: a file for each worker, about its open requests and streams (sessions/worker-files.ts)
-// - streams/: the run directory of the TCP/UDP nginx (stream-files.ts)
+// - streams/: the run directory of a second nginx, which serves the TCP and UDP ports (stream-files.ts)
 
 import { randomBytes } from 'node:crypto'
 import {
@@ -51,9 +51,9 @@ export interface NginxFiles {
    * `streams/`, which belongs to the TCP/UDP nginx.
    */
   readonly streamDir: string
-  /** The directory where the workers of both nginx instances record their sessions. */
+  /** The directory for the files of both nginx instances' workers about their sessions (open requests and streams). */
   readonly sessionsDir: string
-  /** The initial data for shared dictionaries that a reload creates or resizes (lua/kubewire/control.lua). */
+  /** The backends and certificates with which nginx fills a `lua_shared_dict` that a reload creates or resizes. */
   readonly seedFile: string
   /** The routing table for the configuration that nginx is about to load (lua/kubewire/route_tables.lua). */
   readonly routesFile: string
@@ -66,6 +66,7 @@ export interface NginxFiles {
   writeFiles(files: readonly NamedFile[]): Promise<void>
   /** Removes everything in `files/` except the given names. */
   removeFilesExcept(names: ReadonlySet<string>): void
+  /** Writes a configuration for `nginx -t` to `file`, which defaults to `candidateFile`. */
   writeCandidate(text: string, file?: string): Promise<void>
   writeConfig(text: string): Promise<void>
   /**
@@ -80,7 +81,8 @@ export interface NginxFiles {
  *
  * @param workerUser - the user of nginx's workers, which read `files/` and write `temp/`; used only when running as
  * root
- * @param wantedTemp - used instead of `temp/` if it is writable
+ * @param wantedTemp - a directory to use instead of `temp/`, if it is writable and owned by root or this user; the
+ * default, `'temp'`, selects `temp/` in the run directory
  */
 export async function createNginxFiles(runDir: string, workerUser: string, wantedTemp = 'temp'): Promise<NginxFiles> {
   // Only root can give files to the workers' user. Otherwise the workers run as this process's user.
@@ -97,8 +99,8 @@ export async function createNginxFiles(runDir: string, workerUser: string, wante
     return path
   }
   makeRunDirectory(runDir)
-  // Workers must traverse the directory to reach `files/`, `temp/` and the metrics socket. A Pod's volume has another
-  // owner, so its mode cannot be changed, but it is already accessible.
+  // Workers must traverse the run directory to reach `files/`, `temp/` and the metrics socket. Its mode is set only if
+  // this user owns it. A mounted Pod volume may have another owner, but is already accessible.
   if (statSync(runDir).uid === process.geteuid?.()) chmodSync(runDir, 0o755)
   const control = makeDirectory('control', 0o700)
   const rootAndWorkerGroup = worker && { uid: 0, gid: worker.gid }
@@ -110,8 +112,8 @@ export async function createNginxFiles(runDir: string, workerUser: string, wante
   const routesFile = join(control, 'routes')
   for (const file of [seedFile, routesFile]) rmSync(file, { force: true })
   makeDirectory('logs', 0o755)
-  // COMPAT: nginx's default root contains an index file, so a snippet's `location = /` without a handler redirects
-  // internally to /index.html.
+  // COMPAT: nginx's default document root contains an index file, so a `location = /` without a handler, as a snippet
+  // annotation may define, redirects internally to /index.html. An empty file preserves that behavior.
   writeFileSync(join(makeDirectory('html', 0o755), 'index.html'), '', { mode: 0o644 })
   const controlSocket = join(control, 'control.sock')
   const configFile = join(runDir, 'nginx.conf')

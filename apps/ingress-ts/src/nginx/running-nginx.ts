@@ -1,5 +1,6 @@
-// Inspects nginx processes through /proc. At startup, `serve` uses it to find an nginx that a previous controller left
-// running, which is then taken over instead of restarted. It also lists a master's workers and detects failed reloads.
+// Inspects nginx processes through /proc. At startup, the controller uses it to find an nginx that a previous
+// controller left running, which is then taken over instead of restarted. The other functions wait for or kill a
+// master, list its workers and detect failed reloads.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +11,7 @@ import { runningConfigId, withoutConfigId } from './config-id.ts'
 /** An nginx master process that uses the controller's run directory. */
 export interface RunningNginx {
   readonly pid: number
-  /** The configuration that its workers run, or `undefined` if nginx.conf may differ from it. */
+  /** The text of nginx.conf, or `undefined` if the workers may be running a different configuration. */
   readonly config: string | undefined
   /** Whether it is shutting down, and so no longer listens. */
   readonly isQuitting: boolean
@@ -33,11 +34,12 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
  * command line is empty. The real exit status is unavailable, so this resolves to a fixed text for the log.
  */
 export async function waitForExit(pid: number): Promise<string> {
+  // `undefined` means that the controller is short of file descriptors or memory, so keep polling.
   while (undefinedOnError(() => readOrEmpty(`/proc/${pid}/cmdline`)) !== '') await systemClock.sleep(200)
   return 'not there any more'
 }
 
-/** Kills a master and its workers. */
+/** Kills a master and its workers, which are in the process group that the master leads. */
 export function killGroup(pid: number): void {
   try {
     process.kill(-pid, 'SIGKILL')
@@ -67,7 +69,10 @@ export function hasWorker(master: number): boolean | undefined {
 
 /**
  * Returns a function that reports whether the master has abandoned a reload: it is waiting for signals again, and has
- * forked no new child. Call this before sending SIGHUP. The function always returns false if the kernel hides `wchan`.
+ * forked no new child. Call `watchReload` before sending SIGHUP, so that it records the existing children.
+ *
+ * /proc/PID/wchan names the kernel function in which a process sleeps, which is a `sigsuspend` for an idle master. The
+ * returned function always reports false if the kernel hides `wchan`.
  */
 export function watchReload(master: number): () => boolean {
   const before = undefinedOnError(() => childrenOf(master))
@@ -78,8 +83,9 @@ export function watchReload(master: number): () => boolean {
 }
 
 /**
- * Returns the text of nginx.conf if the workers are running it. The controller writes an ID into each configuration,
- * which the workers report. A file without an ID counts as running if all child processes started after it was written.
+ * Returns the text of nginx.conf, without its ID, if the workers are running it. The controller writes a random ID into
+ * each configuration, and the workers report theirs over a Unix socket. Older controller releases write no ID; such a
+ * file counts as running if all child processes started after it was written.
  */
 async function configOf(master: number, runDir: string): Promise<string | undefined> {
   const file = join(runDir, 'nginx.conf')

@@ -1,5 +1,7 @@
-// Starts and reloads the TCP/UDP nginx for stream-sync.ts. It is a second nginx instance, so that reloads for HTTP
-// changes do not end TCP and UDP sessions.
+// Starts and reloads the nginx that serves the TCP and UDP ports. It is a second nginx instance, so that reloads for
+// HTTP changes do not end TCP and UDP sessions.
+//
+// To confirm a reload, each configuration is given a random ID, which the workers report over a Unix socket.
 
 import { writeAtomic } from '@kubewire/daemon-kit'
 import { type BusyPorts, listensOf } from './busy-ports.ts'
@@ -29,7 +31,10 @@ export interface StreamNginx extends Pick<NginxProcess, 'pid' | 'hasOldWorkers' 
  */
 const loadLimitMs = 10_000
 
-/** Creates the handle without starting nginx. `runningNginx` is an already running instance to take over. */
+/**
+ * Creates the handle without starting nginx. `runningNginx` is an already running instance to take over. After a failed
+ * load, the ports that cannot be bound are added to `busyPorts`, so that the next configuration omits them.
+ */
 export function createStreamNginx(
   options: Omit<NginxOptions, 'runDir'>,
   files: StreamFiles,
@@ -66,13 +71,13 @@ export function createStreamNginx(
         await nginx.start(configFile)
       } else nginx.reload()
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
-        // Look for ports that another process uses. nginx's own ports would look busy too, so the search needs the
-        // running configuration, and is skipped if that is unknown.
+        // Look for ports that another process uses. nginx's own ports would look busy too, so the search excludes those
+        // of the running configuration: none (`''`) if nginx has exited. If it is unknown, the search is skipped.
         const running = nginx.pid === undefined ? '' : confirmed
         if (running !== undefined) await busyPorts.find(text, running)
-        // If a busy port caused the failure, nginx still runs the previous configuration, so restore `loaded`. The next
-        // configuration omits that port and may equal the previous one. It must then not cause a reload, which would
-        // end the UDP sessions.
+        // If a busy port caused the failure, nginx should still run the previous configuration, so restore `loaded`
+        // unless a worker reports a newer ID. The next configuration omits that port and may equal `loaded`, in which
+        // case the caller can skip a reload that would end the UDP sessions.
         const hasBusyPort = listensOf(text).some(({ port }) => busyPorts.has(port))
         if (hasBusyPort && !unconfirmedIds.has(await runningConfigId(runDir))) loaded = confirmed
         throw error

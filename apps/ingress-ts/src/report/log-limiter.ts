@@ -1,6 +1,6 @@
-// Rate-limits the log of problem-reporter.ts, so that an outage that affects thousands of objects does not flood it. In
-// each group of messages, the first 20 per minute are logged individually, and the rest are summarized every 10
-// seconds.
+// Rate-limits the log lines about problems in cluster objects, so that an outage that affects thousands of objects does
+// not flood the log. The caller assigns similar messages to a group. In each group, the first 20 per minute are logged
+// individually, and the rest are summarized at most once every 10 seconds.
 
 import type { Log } from '@kubewire/daemon-kit'
 
@@ -8,9 +8,13 @@ type Level = 'info' | 'warn' | 'error'
 
 /** Counts the log lines of each group. A group's name is also the message of its summary. */
 export interface LogLimiter {
-  /** Reports whether the object may be logged individually. If not, counts it for the next summary. */
+  /**
+   * Reports whether the caller may log a line about the object named `object`. If not, the object is counted in the
+   * next summary, and the caller logs the line only at debug level (`--v=3`). A group's summaries use the `level` of
+   * its first call.
+   */
   admits(group: string, level: Level, object: string): boolean
-  /** Logs the summaries that are due. */
+  /** Logs the summaries that are due. The limiter has no timer, so the caller must call this regularly. */
   flush(): void
 }
 

@@ -1,5 +1,6 @@
-// Handles updates of dynamic data (backends, certificates, routes) that nginx rejects on its control socket. A failure
-// is reported in the log, a metric and an Event, and the push is retried every five seconds until it succeeds.
+// Handles "pushes" that nginx rejects. A push updates backends, certificates or routes in nginx's shared memory without
+// a reload. A rejection is reported in the log, a metric and an Event on the controller's Pod, and schedules a retry in
+// five seconds unless one is already pending.
 
 import type { Log } from '@kubewire/daemon-kit'
 import type { ControllerMetrics } from '../metrics/metrics.ts'
@@ -8,7 +9,10 @@ import type { EventWriter } from './events.ts'
 
 const retryMs = 5000
 
-/** Creates the listener for `createDataPush`. `retry` must cause a full push. */
+/**
+ * Creates the listener that receives the results of pushes; `error` is `undefined` on success. `retry` must push all
+ * data again, because only a full push repairs an earlier failure.
+ */
 export function trackPushFailures(
   parts: {
     readonly log: Log
@@ -22,6 +26,7 @@ export function trackPushFailures(
   return (kind, error) => {
     parts.controllerMetrics.pushed(kind, error === undefined)
     if (error === undefined) return
+    // `servers` is the name of the push that carries the certificates and the host names that use them.
     const message = `failed to update ${kind === 'servers' ? 'certificates' : kind} in nginx, retrying; if memory is short, raise lua-shared-dicts: ${error.message}`
     parts.log.error(message)
     parts.events.record({

@@ -1,7 +1,6 @@
 // The Unix socket on which nginx's workers re-authorize their open sessions, such as WebSockets, gRPC streams and TCP
 // connections. A worker submits its sessions, and the controller replies which of them the current configuration would
 // deny, so that revoking access also ends existing sessions. The request and the response are one line of JSON each.
-// `startSessions` starts the server.
 
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'
@@ -18,12 +17,13 @@ import { isRunning } from './worker-files.ts'
 /** The dependencies of `serveSessions`. */
 export interface SessionParts {
   /**
-   * Returns the rules to check sessions against. Returns `undefined` before the first sync, when every session would
-   * appear to have lost its Ingress.
+   * Returns the access rules to check sessions against. Returns `undefined` until the controller has first applied the
+   * cluster state to nginx, because until then every session would appear to have lost its Ingress.
    */
   readonly rules: () => SessionRules | undefined
   /** Returns the additional instructions for a worker, such as to end all its sessions. */
   readonly instructionsFor: (pid: number) => WorkerInstructions
+  /** Reports denied and ended sessions to the operator. */
   readonly report: SessionReport
   readonly log: Log
 }
@@ -31,7 +31,7 @@ export interface SessionParts {
 /** The size limit of a request, which contains at most 1,000 sessions. */
 const maxRequestBytes = 64 * 2 ** 20
 const requestTimeoutMs = 5000
-/** How long one request may block the event loop. The worker resubmits the sessions that were not checked in time. */
+/** No more of a request's sessions are checked after this time, to free the event loop. The worker resubmits them. */
 const timeSliceMs = 25
 /** How often the state of workers that have exited is discarded. */
 const sweepIntervalMs = 2000
@@ -41,6 +41,7 @@ export async function serveSessions(
   path: string,
   { rules, instructionsFor, report, log }: SessionParts,
 ): Promise<Server> {
+  // Decides on the submitted sessions, and keeps state for each worker until `forget` is called.
   const answers = new WorkerAnswers()
   const pids = new Set<number>()
   const answerLine = (line: string): string => {
@@ -52,6 +53,7 @@ export async function serveSessions(
     // An empty response makes the worker keep its previous decisions and try again.
     if (current === undefined) return ''
     const endMs = performance.now() + timeSliceMs
+    // `answered.answer` is for the worker. The other fields, such as the newly denied sessions, are for the report.
     const answered = answers.answer(request, instructionsFor(request.pid), current, () => performance.now() < endMs)
     report.noteResponse(answered)
     return `${JSON.stringify(answered.answer)}\n`

@@ -22,7 +22,7 @@ const checkedPorts = [
   'profiler-port',
 ] as const
 
-/** Returns an error message for each port flag whose port cannot be bound. */
+/** Returns an error message for each checked port that cannot be bound, unless only the permission is missing. */
 export async function checkPorts(flags: IngressFlags, probe: PortProbe = tryPort): Promise<readonly string[]> {
   const names = flags['enable-ssl-passthrough']
     ? ([...checkedPorts, 'ssl-passthrough-proxy-port'] as const)
@@ -54,14 +54,15 @@ const serverTries = 10
 interface CheckOptions {
   readonly clock?: Clock
   readonly random?: () => number
-  /** Aborts the retries. `checkCluster` then returns without an error. */
+  /** Aborts the wait for the API server. `checkCluster` then skips the remaining checks, and does not throw. */
   readonly signal?: AbortSignal
 }
 
 /**
  * Waits until the API server responds, then checks that the Services and the namespace named by flags exist.
  *
- * @throws StartError if the server is unreachable or too old, or a named object cannot be read
+ * @throws StartError if the server is unreachable or too old, a Service is not given as `namespace/name`, or a named
+ * object cannot be read
  */
 export async function checkCluster(
   cluster: Cluster,
@@ -93,7 +94,10 @@ export async function checkCluster(
     await mustExist(cluster, resourcePath(Namespaces, { name: namespace }), `Namespace ${namespace}`, 'watch-namespace')
 }
 
-/** Returns `undefined` if the API server responds at all, even with an HTTP error. Throws if it is too old. */
+/**
+ * Returns the error message if the API server cannot be reached, or `undefined` if it responds at all, even with an
+ * HTTP error. Throws if it is too old.
+ */
 function whyUnreachable(cluster: Cluster): Promise<string | undefined> {
   return cluster.request<ServerVersion>({ method: 'GET', path: '/version' }).then(
     (version) => {
@@ -138,8 +142,8 @@ export function ownPod(env: {
 const zoneLabel = 'topology.kubernetes.io/zone'
 
 /**
- * Returns the zone of the Pod's Node, for topology-aware routing. Logs a warning and returns `undefined` if the Pod or
- * Node cannot be read.
+ * Returns the zone of the Pod's Node, for topology-aware routing. Returns `undefined` if the Pod has no Node or the
+ * Node has no zone label. If either cannot be read, it logs a warning and also returns `undefined`.
  */
 export async function zoneOfPod(
   cluster: Cluster,
@@ -158,7 +162,8 @@ export async function zoneOfPod(
   }
 }
 
-// Reports whether the error is an HTTP response. Any response proves that the API server is reachable.
+// Reports whether the error is an HTTP response, which proves that the API server is reachable. Despite its name,
+// `WatchError` is the error of any failed `cluster.request`, not only of a watch.
 function isHttpResponse(error: unknown): boolean {
   return error instanceof WatchError && error.status?.code !== undefined
 }

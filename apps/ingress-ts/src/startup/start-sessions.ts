@@ -1,8 +1,11 @@
-// Starts the supervision of nginx's workers, for `serve`. It limits the memory of old workers that keep running after a
-// reload, and ends sessions (open requests and streams) whose access was revoked. It also registers the nginx process
-// metrics, which must be corrected after a worker crashes.
+// Starts the supervision of the workers of both nginx instances: the one for HTTP, and the one for TCP and UDP
+// (`streams`). It has three parts:
 //
-// Workers poll the controller to re-authorize their sessions. A revoked session is ended after a grace period.
+// - Old workers, which keep serving their sessions (open requests and connections) after a reload, are stopped if they
+//   exceed a limit, such as on memory.
+// - Workers poll the controller to re-authorize their sessions. A session that the current configuration would deny is
+//   revoked, and ended after a grace period (`worker-shutdown-timeout`, or else 240 s).
+// - The nginx process metrics are registered here, because they must be corrected after a worker crashes.
 
 import { join } from 'node:path'
 import { graceMs, type Pipeline, type WorkerInstructions } from '@kubewire/nginx-gen/internal'
@@ -16,11 +19,11 @@ import { createSessionReport } from '../sessions/session-report.ts'
 import { reauthorizesSessions, takeCrashedWorkers } from '../sessions/worker-files.ts'
 import type { Applying } from './start-applying.ts'
 
-/** The operations that `/dbg` can trigger. */
+/** The operation behind `/dbg end-sessions`, a debugging command that an operator runs in the controller's Pod. */
 export interface Sessions {
   /**
-   * Closes the HTTP/2 connections that carry a stream whose access was revoked and whose grace period is over. Such a
-   * connection otherwise stays open while it carries other requests. Returns the command's output.
+   * Has the workers close the HTTP/2 connections that carry a "stuck" stream: one that is revoked and past its grace
+   * period, but stays open because other requests share its connection. Returns the command's output.
    */
   endStuck(): string
 }
@@ -65,8 +68,8 @@ export async function startSessions(
     const masters = [nginx.pid, streams.nginx.pid].filter((pid) => pid !== undefined)
     const remainingOldWorkers = oldWorkers.check(masters, settings?.['worker-shutdown-timeout'] ?? '0')
     for (const { pid, ageMs } of remainingOldWorkers) {
-      // Warn about an old worker that has outlived the grace period and cannot re-authorize its sessions, such as one
-      // without Lua.
+      // A worker that cannot re-authorize its sessions, such as one without Lua, may keep revoked ones open. After the
+      // grace period, tell the operator how to kill it, unless the ConfigMap disables the ending of revoked sessions.
       if (!settings?.['end-refused-sessions']) continue
       if (ageMs < graceMs(settings) || reauthorizesSessions(files.sessionsDir, pid)) continue
       const text = `the old nginx worker ${pid} cannot tell which of its sessions would now be refused. This ends all of them`
@@ -77,6 +80,7 @@ export async function startSessions(
   shutdown.signal.addEventListener('abort', () => clearInterval(timer))
 
   let hasSynced = false
+  // `accepted` reports that nginx has applied the cluster state. `reloaded` means that workers have just become old.
   reports$.subscribe(({ kind }) => {
     hasSynced ||= kind === 'accepted'
     if (kind === 'reloaded') checkWorkers()

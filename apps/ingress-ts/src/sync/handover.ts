@@ -1,10 +1,10 @@
-// Loads a new configuration into the HTTP nginx by starting or reloading it, for controller.ts. The routing table is
-// handed over in a file that nginx reads together with nginx.conf. nginx-gen's `handoverSteps` chooses the steps and
-// their order; this file carries them out.
+// Loads a new configuration into the nginx that serves HTTP, by starting or reloading it. `handoverSteps` chooses the
+// steps and their order; this file carries them out. It also exports `retryPush`.
 //
 // nginx keeps its dynamic data (backends, certificates and routes) in Lua shared dictionaries, which the controller
-// "pushes" to over a control socket. nginx accepts pushes only from its "owner", the controller process that took over
-// last.
+// updates over a control socket without a reload. Such an update is a "push". nginx can outlive a controller process,
+// and accepts pushes only from its "owner", the process that took over last. At a start or reload, the routes are
+// instead handed over in the routes file, which nginx reads together with nginx.conf.
 
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -31,8 +31,8 @@ export interface NginxParts {
  */
 const oldWorkersMs = 500
 /**
- * Returns the timeout for loading a configuration: 30 s, plus 3 s for each full second that `nginx -t` took. It is
- * needed because nginx does not notify the controller of a failed reload.
+ * Returns the timeout for loading a configuration: 30 s, plus 3 s for each full second that `nginx -t` took. A timeout
+ * is needed because nginx does not notify the controller of a failed reload.
  */
 const loadLimitMs = (testMs: number): number => 30_000 + 3000 * Math.floor(testMs / 1000)
 
@@ -57,8 +57,9 @@ export function createHandover(
   let previousFileNames: ReadonlySet<string> = new Set()
   let reloadInProgress: PendingReload | undefined
   /**
-   * The text of the nginx.conf that the running nginx has loaded, read before the file is overwritten. It is kept after
-   * a failed reload, because the file then holds a configuration that nginx did not load.
+   * The text of the nginx.conf that the running nginx has loaded, read before the file is overwritten. A successful
+   * load clears it, so that the next one reads the file again. A failed reload keeps it, because the file then contains
+   * a configuration that nginx did not load.
    */
   let runningConfigText: string | undefined
   // Writes nginx.conf with a new ID, starts or reloads nginx, and waits until a worker responds with that ID.
@@ -84,7 +85,8 @@ export function createHandover(
         writeFileSync(files.routesFile, (pending.unwrittenLines ?? []).join(''), { mode: 0o600 })
         pending.unwrittenLines = undefined
       },
-      // Runs only if the reload recreates some of nginx's shared dictionaries. nginx fills them from the seed file.
+      // Runs only if the reload recreates some of nginx's shared dictionaries, which would leave them empty. nginx
+      // fills them from the seed file, including `generation`, its count of starts and reloads.
       seed: async () =>
         writeFileSync(files.seedFile, JSON.stringify({ ...data, generation: await push.generation() }), {
           mode: 0o600,
@@ -153,7 +155,7 @@ function createDrain({ push, flags, log }: NginxParts): () => Promise<void> {
       // During the previous reload's drain, all clients may be reconnecting, so a low connection count proves nothing.
       const isDraining = systemClock.nowMs() < drainEndMs
       if (!isDraining && !hasClients(await push.status())) return
-      // Add a second, because the old workers keep serving while the new ones start.
+      // Drain for one second longer than the wait below, because the old workers keep serving while the new ones start.
       await push.drain(drainMs + 1000)
       drainEndMs = systemClock.nowMs() + drainMs + 1000
       await systemClock.sleep(drainMs)
