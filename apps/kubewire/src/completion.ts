@@ -30,6 +30,8 @@ export async function printCompletion(shell: string | undefined, entries: readon
     '  local current="${COMP_WORDS[COMP_CWORD]}" words=""',
     '  if [[ $current == -* ]]; then',
     '    case "${COMP_WORDS[1]} ${COMP_WORDS[2]}" in',
+    // One pattern per command: `"dns diff"*` for two words, or `"lint "*` for one. The space keeps a single word from
+    // matching a longer one.
     ...[...flags].map(([name, words]) => `      "${name}${name.includes(' ') ? '' : ' '}"*) words="${words}" ;;`),
     '    esac',
     '  elif [[ $COMP_CWORD -eq 1 ]]; then',

@@ -26,8 +26,9 @@ export interface CaseArea {
     CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
   >
   /**
-   * Returns one result per assertion (a "probe"). Only the `connections` area uses `manifests` and `environment`. For
-   * the other areas, the caller has already merged them into `file`.
+   * Returns one result per assertion (a "probe"). `manifests` has the objects that the file refers to, and
+   * `environment` is the deployment in kubewire.yaml that it names. Only the `connections` area uses these two. For the
+   * other areas, the caller has already merged them into `file`.
    */
   readonly run: (file: CaseFile, manifests?: Input, environment?: Environment) => Promise<readonly ProbeResult[]>
 }
@@ -58,7 +59,7 @@ export const caseAreas: readonly CaseArea[] = [
 
 async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
   const data = parse(proxySchema, file.data)
-  // These two keys assert on the text that kube-proxy sends to iptables-restore.
+  // `restoreContains` and `restoreLacks` assert on the text that a running kube-proxy sends to iptables-restore.
   const skippedProbes = (data.steps ?? []).flatMap((step, at) =>
     hasContent([step.restoreContains, step.restoreLacks])
       ? skipped(`steps[${at}] restoreContains and restoreLacks`, 'need a running kube-proxy')

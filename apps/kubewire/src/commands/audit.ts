@@ -45,7 +45,8 @@ export const command: CliCommand = defineCommand({
     const format = values.output
     if (format !== 'markdown' && format !== 'json') throw new UsageError('expected -o markdown or json')
     const targetMode = modeOverrideOf(values) ?? 'nftables'
-    // `-f` may name manifests as well as kube-proxy's configuration files, whose `object.name` is their path.
+    // `-f` may name both manifests and kube-proxy configuration files. Read the configuration files first, and remove
+    // them from `-f`. In each result, `object.name` is the path of the file that it came from.
     const proxyConfigurations = await readConfigurationFiles(values.filename, output)
     const manifestValues = {
       ...values,
@@ -69,7 +70,7 @@ export const command: CliCommand = defineCommand({
         ingress.notAudited.map((line) => `not audited: ${line}`),
       )
     } else {
-      // An empty ingress part is omitted if the input is about kube-proxy.
+      // Omit an empty ingress-nginx part if the input has only kube-proxy configuration files, or uses IPVS mode.
       const isIngressEmpty = ingress.entries.length === 0 && ingress.notAudited.length === 0
       const isAboutProxy = hasOnlyConfigurationFiles || ipvs.entries.length > 0
       const parts = [

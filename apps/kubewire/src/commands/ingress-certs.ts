@@ -11,7 +11,8 @@ import { defineModelCommand } from './ingress-model-command.ts'
 interface CertificateRow {
   readonly host: string
   /**
-   * Absent if the host serves the certificate that the controller generates when no default certificate is configured.
+   * The Secret with the host's certificate, or else the Secret with the controller's default certificate. Absent if
+   * there is neither, in which case the host serves a certificate that the controller generates.
    */
   readonly secret?: string
   readonly names: readonly string[]
@@ -38,11 +39,11 @@ export const command: CliCommand = defineModelCommand({
   json: certificatesOf,
 })
 
-function certificatesOf({ tls }: Model, wanted: string | undefined): readonly CertificateRow[] {
-  const hosts = Object.keys(tls.hosts).filter((host) => wanted === undefined || host === wanted)
-  if (wanted !== undefined && hosts.length === 0) {
+function certificatesOf({ tls }: Model, wantedHost: string | undefined): readonly CertificateRow[] {
+  const hosts = Object.keys(tls.hosts).filter((host) => wantedHost === undefined || host === wantedHost)
+  if (wantedHost !== undefined && hosts.length === 0) {
     const known = Object.keys(tls.hosts).sort().join(', ') || 'there are none'
-    throw new UsageError(`expected a host with TLS (${known}), found ${JSON.stringify(wanted)}`)
+    throw new UsageError(`expected a host with TLS (${known}), found ${JSON.stringify(wantedHost)}`)
   }
   return hosts.sort().map((host): CertificateRow => {
     const id = tls.hosts[host]

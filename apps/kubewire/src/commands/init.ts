@@ -92,6 +92,7 @@ function initConfig(context: InitContext): void {
   const { values, output, directory, configPath, render } = context
   rejectExistingConfig(context)
   const rendered = renderWithAdvice(proposeConfig(directory, render), context)
+  // The second argument lists the environments to comment out. Only `--ci` does that.
   const text = printConfig(
     rendered.map(({ environment }) => environment),
     [],
@@ -107,11 +108,12 @@ function initConfig(context: InitContext): void {
  * `kubewire init --ci`: writes kubewire.yaml and the CI files. An existing kubewire.yaml is used instead of the
  * proposal.
  *
- * @param gitPackage - the repository of `--install-from`, if that flag is given
+ * @param gitPackage - the git repository from which the workflow builds kubewire, if `--install-from` is given
  */
 async function initCi(context: InitContext, gitPackage: Parameters<typeof ciFiles>[2]): Promise<void> {
   const { output, directory, configPath, render } = context
   const existingConfig = configAt(directory)
+  // The file may exist without being a configuration, because a Kubernetes manifest can be called kubewire.yaml too.
   if (existingConfig === undefined) rejectExistingConfig(context)
   const proposal = proposeConfig(directory, render)
   const config = existingConfig ?? proposal
@@ -139,7 +141,7 @@ function runAccept({ values, given, output, directory, configPath, render }: Ini
   if (values.ci || values.accept === '') throw new UsageError('expected --accept TARGET_BRANCH, without --ci')
   if (config === undefined) throw new UsageError(`--accept needs ${configPath}; run kubewire init --ci first`)
   const rendered = environmentsOf(config).map((environment) => tryRendering(environment, render))
-  // run-cli.ts leaves this flag `undefined` unless it was given, and a boolean is needed here.
+  // Despite its type, the value of this flag is `undefined` unless the user gave it, so convert it to a boolean.
   const allowsDownloads = given.has('allow-downloads') && values['allow-downloads']
   return acceptChanges(config, rendered, { ...values, 'allow-downloads': allowsDownloads }, output)
 }
@@ -183,8 +185,8 @@ function proposeConfig(directory: string, render: Render): Config {
   })
   const entries = environmentsOf(configOf(proposeEnvironments(directory, render))).map((environment) => {
     const { name, sources } = environment
-    const hasSnippets = lacksSnippetSettings(tryRendering(environment, render))
-    return [name, { sources, ...(hasSnippets && { controller: { config: snippetSettings } }) }] as const
+    const needsSettings = lacksSnippetSettings(tryRendering(environment, render))
+    return [name, { sources, ...(needsSettings && { controller: { config: snippetSettings } }) }] as const
   })
   return configOf(Object.fromEntries(entries))
 }
@@ -254,6 +256,7 @@ function tryRendering(environment: Environment, render: Render): Rendered & { re
     // `checkedWhole` throws if the result is incomplete, such as when a chart could not be rendered.
     const input = checkedWhole(environment, render(environment))
     const { objects, skipped = [] } = input
+    // A file that is not a manifest had nothing to render, so it is not counted.
     const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest').length
     const line = `environment ${environment.name}: ${objects.length} objects${unrendered > 0 ? `; not rendered: ${unrendered}` : ''}`
     return { environment, input, lines: [line, ...adviceOnVariables(environment, input)] }

@@ -3,9 +3,9 @@
 // the new side is that cluster with the files applied.
 //
 // An environment is a named set of manifests, such as `staging`. Whatever kubewire cannot evaluate is listed under
-// `notCompared`. An entry there that differs between the sides is an "uncompared change", and fails the diff, unless
-// only "harmless" values differ: those that match a pattern in `diff.harmlessValues` of kubewire.yaml, such as
-// `image.tag`.
+// `notCompared`. If such an entry differs between the sides, it is an "uncompared change", and fails the diff. Users
+// can exempt a value, such as `image.tag`, with a pattern in `diff.harmlessValues` of kubewire.yaml. An edit of such a
+// value is called "harmless".
 
 import { type DiffResult, type EffectChange, type Input, type NetworkDiff, printChanges } from '@kubewire/analysis'
 import { isUnreadable, titledListLines } from '@kubewire/analysis/internal'
@@ -72,7 +72,7 @@ export async function compareSides<
     throw new UsageError('expected -o text, markdown or json')
   const sides = await readSides(args, values, output)
   const { pairs } = sides
-  // The edits that no environment renders, such as those of files that none reads.
+  // Some edits show in no environment's objects, such as an edit of a file that no environment reads.
   const {
     differing: unrenderedEdits = [],
     harmless: harmlessEdits = [],
@@ -92,6 +92,7 @@ export async function compareSides<
       occurrences[0]?.name === undefined ? line : `in ${occurrences.map(({ name }) => name).join(', ')}: ${line}`,
     )
   }
+  // A diff's `problems` are about input that could not be read, on either side.
   const problems = results.flatMap(({ result }) => result.problems)
   // If only the old side has unreadable files, the change repairs them. They are then reported as not compared, rather
   // than as errors.

@@ -15,8 +15,11 @@ import type { ClusterValues } from './cluster-flags.ts'
 
 /** The flags that say where objects come from. */
 export interface OriginValues extends FileValues, Partial<ClusterValues> {
+  /** The name of an environment, or `''` if none was chosen. */
   readonly env: string
+  /** Whether to make real connections in a running cluster. */
   readonly probe?: boolean
+  /** A file with saved rules, such as the output of iptables-save. */
   readonly rules?: string
 }
 
@@ -26,11 +29,13 @@ export interface OriginValues extends FileValues, Partial<ClusterValues> {
  *
  * With `takesAll` and without `--env`, all environments are returned rather than one.
  *
- * @throws ArgumentError when a flag cannot apply, or one of several environments must be chosen
+ * @throws ArgumentError (or its subclass UsageError) when a flag cannot apply to the input, or when `--env` is needed
+ *   to choose among several environments
  */
 export function chosenEnvironments(values: OriginValues, { takesAll = false } = {}): readonly Environment[] {
   const { env } = values
   const config = selectsOtherInput(values) ? undefined : findConfig(values.filename[0])
+  // Reject `--values`, `--set` and `--release` unless `-f` names a Helm chart. kubewire.yaml sets its own values.
   checkChartValues(values, config ? [] : values.filename)
   if (config !== undefined) return takesAll && env === '' ? environmentsOf(config) : [chooseEnvironment(config, env)]
   if (env !== '') throw new UsageError('--env needs a kubewire.yaml, and no other files or cluster; see kubewire init')
@@ -58,8 +63,10 @@ function findConfig(path: string | undefined): ReturnType<typeof configAt> {
 }
 
 /**
- * Returns the flag values with the environment's sources as input. Its `complete` setting and Pod CIDRs apply unless
- * their flags were given.
+ * Returns the flag values with the environment's charts and manifests as input. The environment also supplies
+ * `--complete` (the files are the whole cluster) and `--cluster-cidr`, unless the user set those flags.
+ *
+ * @param given - the names of the flags that the user set
  */
 export function inEnvironment<T extends object>(
   values: T,

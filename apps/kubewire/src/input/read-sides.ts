@@ -1,10 +1,12 @@
 // Reads the two sides (OLD and NEW) of a diff command, each rendered from its own files. With a kubewire.yaml, there is
 // one pair of inputs for each environment whose files differ. Without it, there is a single pair.
 //
-// An environment is a named set of charts, kustomizations and manifests. If only the new side can be rendered, the
-// change is a "repair", which is reported as not compared instead of as an error. A side without a kubewire.yaml
-// "borrows" the environments of the other side's file, or of the work tree's. The file of accepted changes lists
-// findings that are intended, and so do not fail the diff. A file's `id` is its path from the repository root.
+// - An environment is a named set of charts, kustomizations and manifests.
+// - A "repair" is a change after which the files render, although the old side's do not. It is reported as not
+//   compared instead of as an error.
+// - A side without a kubewire.yaml "borrows" the environments of the other side's file, or of the git work tree's.
+// - The file of accepted changes lists findings that are intended, and so do not fail the diff.
+// - A file's `id` is its path from the repository root.
 
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -146,6 +148,7 @@ function configsOfWorkTree(sides: readonly DiffSide[], output: Output): readonly
     ...titledListLines('its sources that neither side has', absent),
   ])
   return sides.map(({ path }) => {
+    // `borrowedConfig` keeps only environments and exclusions, so add the other settings, such as `diff`, again.
     const borrowed = borrowedConfig(current, path)
     return { ...borrowed, settings: { ...current.settings, ...borrowed.settings } }
   })
@@ -159,6 +162,7 @@ function checkValuesFiles(valuesFiles: readonly string[], sides: readonly DiffSi
   const missingValuesFile = valuesFiles.find((file) => sides.every(({ versionOf }) => versionOf(file) === undefined))
   if (missingValuesFile !== undefined)
     throw new InputError(`the values file ${missingValuesFile} is in neither revision`)
+  // If the path is unchanged for both sides, as for a file that git does not track, they read the very same file.
   const commonValuesFiles = valuesFiles.filter(
     (file) => sides.length > 1 && sides.every(({ versionOf }) => versionOf(file) === file),
   )
@@ -401,13 +405,14 @@ function describeRepair(oldSide: DiffSide, error: unknown): string {
   return `what only the new side renders: ${oldSide.displayPaths(error.message)}`
 }
 
+/** Returns every field of the input as an edit, by comparing it with an empty input. */
 const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
 
 type ValueDigests = Parameters<typeof changedValues>[0]
 
 /**
  * Returns a digest of each value in each side's kubewire.yaml. They are compared too, because an edit of sources or
- * exclusions could hide a change. A newly added file without exclusions is not compared.
+ * exclusions could hide a change. A kubewire.yaml that the change adds is compared only if it has exclusions.
  */
 function settingsDigests(oldSide: ConfiguredSide, newSide: ConfiguredSide): readonly [ValueDigests, ValueDigests] {
   if (oldSide.isBorrowed && !newSide.config.settings.exclude?.length) return [[], []]
@@ -420,6 +425,7 @@ function settingsDigests(oldSide: ConfiguredSide, newSide: ConfiguredSide): read
 async function liveInputs(files: readonly Input[], values: ClusterValues, output: Output): Promise<readonly Input[]> {
   const { readClusterInput } = await import('./read-cluster.ts')
   const planned = files.flatMap(({ objects }) => objects)
+  // `isReadKind` selects the kinds of objects that kubewire analyses.
   const { objects: live, wasAskedFor } = await readClusterInput(values, output, {
     planned: planned.filter(isReadKind),
     readsWorkloads: true,

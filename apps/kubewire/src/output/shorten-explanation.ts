@@ -1,5 +1,6 @@
 // Removes repetition from a trace for the text output of the `explain` commands. `-v` and JSON output show the full
-// trace.
+// trace. A trace is a tree of steps, each an `Explanation`: `where` names a place, such as a DNS plugin or an iptables
+// chain, `what` says what happened there, and `steps` are the children.
 
 import type { Explanation } from '@kubewire/kube-model'
 
@@ -14,7 +15,7 @@ export function shortenExplanation(explanation: Explanation): Explanation {
   return { ...explanation, steps: omitRepeatedAnswers(explanation, shortenBranches(steps)) }
 }
 
-/** Merges a plugin step with its only child if both have the same result. Otherwise returns `undefined`. */
+/** Merges a plugin step with its only child if both have the same `what`. Otherwise returns `undefined`. */
 function mergeWithChild(
   { where, what, kind, name }: Explanation,
   steps: readonly Explanation[],
@@ -26,16 +27,17 @@ function mergeWithChild(
 }
 
 // A plugin's answer with more characters than this is not repeated if the parent step already shows it.
-const longAnswer = 60
+const maxRepeatedLength = 60
 
 function omitRepeatedAnswers({ what }: Explanation, steps: readonly Explanation[]): readonly Explanation[] {
   return steps.map((step) =>
-    step.kind === 'plugin' && step.what.length > longAnswer && what.endsWith(step.what)
+    step.kind === 'plugin' && step.what.length > maxRepeatedLength && what.endsWith(step.what)
       ? { ...step, what: 'gives this answer' }
       : step,
   )
 }
 
+/** If the steps are random alternatives, keeps the first one with children, and reduces the others to their results. */
 function shortenBranches(steps: readonly Explanation[]): readonly Explanation[] {
   const withChildren = steps.filter(({ steps: children = [] }) => children.length > 0)
   const hasRandomBranch = withChildren.some(({ probability = 1 }) => probability < 1)

@@ -1,7 +1,8 @@
-// Writes and updates the text of the scenario files that `kubewire init` generates. Each generated assertion is one
-// line that ends in a checksum of its content. An assertion without a matching checksum was written or edited by a
-// user, and is never changed. A scenario file has the assertions that `kubewire test` checks for one environment of
-// kubewire.yaml.
+// Writes and updates the text of the scenario files that `kubewire init` generates. A scenario file has the assertions
+// that `kubewire test` checks for one environment of kubewire.yaml, such as `prod`.
+//
+// Each generated assertion is one line that ends in a checksum of its content. An assertion without a matching checksum
+// was written or edited by a user, and is never changed.
 
 import { createHash } from 'node:crypto'
 import { digestOf } from '@kubewire/analysis/internal'
@@ -12,7 +13,7 @@ export type GeneratedAssertions = { readonly [listKey in (typeof assertionKeys)[
 
 /** A scenario file after an update. */
 export interface UpdatedTests {
-  /** The new text, or `undefined` if nothing but the generated header would be left, so that no file is needed. */
+  /** The new text, or `undefined` if only the header and the `environment` key are left, so no file is needed. */
   readonly text: string | undefined
   /** The number of assertions that a user wrote or edited. */
   readonly kept: number

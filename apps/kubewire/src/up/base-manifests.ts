@@ -1,6 +1,9 @@
 // The objects that the daemons of `kubewire up` need and that an application's manifests usually lack: a Node, the DNS
 // Service with its Corefile, and an IngressClass with its controller. base-objects.ts adds those that the user's files
 // do not define.
+//
+// `kubewire up` runs a demo cluster on one machine. No kubelet or control plane assigns addresses there, so the objects
+// state them: 10.244.1.53 is the DNS server, 10.244.1.80 is nginx, and 203.0.113.10 is its load balancer address.
 
 /** The same objects as in examples/shop; a test compares them. */
 export const baseManifests: string = `apiVersion: v1

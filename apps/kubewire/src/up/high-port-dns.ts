@@ -1,4 +1,5 @@
-// Runs coredns-ts on an unprivileged loopback port, for the demo without root.
+// Runs coredns-ts, this project's CoreDNS, on an unprivileged loopback port. `kubewire up` uses it to run its demo
+// cluster without root.
 
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,6 +24,7 @@ export async function startHighPortDns(stateDirectory: string, api: DemoApi, por
     name: 'coredns-ts',
     path: bundlePath('coredns-ts'),
     args: ['-conf', corefile],
+    // The Corefile refers to this variable, in `kubeconfig {$KUBECONFIG}`.
     env: { KUBECONFIG: kubeconfig },
     readyUrl: `http://127.0.0.1:${port + 2}/ready`,
     logPath: join(stateDirectory, 'coredns-ts.log'),

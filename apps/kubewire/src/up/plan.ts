@@ -1,9 +1,9 @@
-// The names, networks, addresses and ports of the demo cluster of `kubewire up`. The node's network namespace has the
-// proxy rules, and a veth link to each of the other four:
+// The names, networks, addresses and ports of the demo cluster of `kubewire up`. The cluster consists of five network
+// namespaces. `node` has kube-proxy's rules, and a veth link to each of the other four, listed with the link's subnet:
 //
-// - outside (192.0.2.0/24): two external clients
+// - outside (192.0.2.0/24): an external client with two source addresses
 // - pods (10.244.255.0/30): the mock Pods
-// - client (10.244.255.4/30): the Pod `toolbox`
+// - client (10.244.255.4/30): the Pod `toolbox`, a client inside the cluster
 // - addons (10.244.255.8/30): the DNS server and nginx
 
 /** The names and paths of one demo. Demos with different names can run at the same time. */
@@ -15,7 +15,7 @@ export interface DemoPlan {
   readonly stateDirectory: string
 }
 
-/** The network namespaces. `addons` has the DNS server and the ingress controller, so that mock Pods can use any port. */
+/** The network namespaces. `addons` is separate from `pods`, so that a mock Pod can listen on port 53 or 80 too. */
 export type DemoNamespace = 'node' | 'pods' | 'addons' | 'client' | 'outside'
 
 /** Returns the plan for the demo called `name`, which consists of letters, digits and dashes. */

@@ -1,5 +1,6 @@
-// Manages the state directory of `kubewire up`, whose `pid` file marks a demo as running. A killed demo leaves its
-// network namespaces behind, and the next demo of the same name removes them.
+// Manages the state directory of `kubewire up`, which runs a demo cluster in network namespaces. The directory's `pid`
+// file names the process that runs the demo. A killed demo leaves the directory and its network namespaces behind, and
+// the next demo of the same name removes them.
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,7 +11,7 @@ import type { DemoPlan } from './plan.ts'
 /**
  * Removes any leftovers, and creates the state directory for this process.
  *
- * @returns whether an earlier demo had left its state behind
+ * @returns whether an earlier demo had left its `pid` file behind
  * @throws DemoError when a demo of the same name is running
  */
 export async function acquireStateDirectory(plan: DemoPlan): Promise<boolean> {

@@ -7,16 +7,18 @@ import type { ClusterSummary } from './summarize-cluster.ts'
 import type { ServiceSurvey } from './survey-service.ts'
 import type { TraceRequest } from './trace-request.ts'
 
-/**
- * A message from the page to the worker. `ask` requests a trace, and `check` the input's problems and lint findings.
- * The reply to `ask` is `answered`, or `refused` if the trace throws. It repeats the `sequenceNumber`, so that the page
- * can discard outdated replies.
- */
+/** A message from the page to the worker. */
 export type EngineRequest =
   /** Fetches the input from the server and creates a new analysis engine for it. */
   | { readonly kind: 'load' }
+  /**
+   * Traces a DNS query, connection or HTTP request through the cluster. The reply is `answered`, or `refused` if the
+   * trace throws. It repeats the `sequenceNumber`, so that the page can discard outdated replies.
+   */
   | { readonly kind: 'ask'; readonly sequenceNumber: number; readonly traceRequest: TraceRequest }
+  /** Requests the input's problems and lint findings. The reply is `checked`. */
   | { readonly kind: 'check' }
+  /** Requests one Kubernetes object as YAML. The reply is `object-read`. */
   | { readonly kind: 'read-object'; readonly ref: ObjectRef }
 
 /** A message from the worker to the page. */
@@ -27,6 +29,7 @@ export type EngineReply =
    * Service.
    */
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
+  /** Reports an error in the worker, other than that of a trace. */
   | { readonly kind: 'failed'; readonly message: string }
   | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }

@@ -1,5 +1,5 @@
 // The web UI's Findings view: lint findings, the most severe first, followed by collapsed lists of assumptions and
-// configuration problems.
+// configuration problems. An assumption is a value that the input lacks and kubewire fills in, such as a cluster IP.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { type Problem, printRef } from '@kubewire/kube-model'
@@ -20,6 +20,7 @@ export function createFindingsView(emit: (event: PageEvent) => void): FindingsVi
   const body = h('div', {})
   const element = h('section', { class: 'view findings-view', 'aria-label': 'Findings' }, h('h1', {}, 'Findings'), body)
   const open = (ref: ObjectRef): void => emit({ kind: 'object-wanted', ref })
+  // The findings on screen. `'nothing'` precedes the first draw, because `undefined` means that they are still awaited.
   let drawn: PageState['findings'] | 'nothing' = 'nothing'
   return {
     element,
@@ -31,6 +32,7 @@ export function createFindingsView(emit: (event: PageEvent) => void): FindingsVi
         return
       }
       body.replaceChildren(
+        // Pass no problems to `findingRows`, because they get their own lists below.
         ...drawRows(findingRows(findings, []), open),
         ...drawCollapsed('Assumptions', problems.filter(isAssumption)),
         ...drawCollapsed(
@@ -64,7 +66,10 @@ function drawRows(rows: readonly FindingRow[], open: (ref: ObjectRef) => void): 
   return [list, h('p', { class: 'quiet' }, `and ${rows.length - maxRows} more; kubewire lint prints them all`)]
 }
 
-/** Draws one finding as a list item. If `open` is given, the item has a button that opens the object. */
+/**
+ * Draws one finding as a list item. If `open` is given, the item has a button that opens the object. The row's
+ * `fallback` says what happens as a result, such as "the default of 60 s is used".
+ */
 export function drawFinding(row: FindingRow, open: ((ref: ObjectRef) => void) | undefined): HTMLElement {
   const { severity, message, fallback, object, path, code, fileLocation, suppression } = row
   return h(

@@ -1,5 +1,6 @@
 // The entry point of the web UI in the browser. It holds the page state and passes every event to `stepPage`, which
-// returns the next state and the effects to run. The visible view then redraws from that state.
+// returns the next state and the effects to run. The visible view then redraws from that state. A Web Worker
+// analyses the cluster's objects, and its replies are events too.
 
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import type { TraceKind } from '../engine/trace-request.ts'
@@ -45,6 +46,7 @@ worker.addEventListener('message', (event: MessageEvent<EngineReply>) => emit(ev
 worker.addEventListener('error', (event) =>
   emit({ kind: 'failed', message: `failed to start the analysis worker: ${event.message}` }),
 )
+// The URL fragment (the `address`) selects what the page shows, such as `#map`.
 window.addEventListener('hashchange', () => emit({ kind: 'moved', address: parseAddress(location.hash) }))
 
 send({ kind: 'load' })
@@ -70,6 +72,7 @@ function emit(event: PageEvent): void {
   if (previousView !== state.view) window.scrollTo(0, 0)
 }
 
+/** Runs an effect. `go` records the state in the URL fragment. The others are requests to the worker. */
 function run(effect: PageEffect): void {
   switch (effect.kind) {
     case 'ask':

@@ -7,14 +7,15 @@ import type { ChainVisit } from './chain-walk.ts'
 import { type Card, type CardLine, plainCard } from './path.ts'
 import { uniqueRefs } from './unique-refs.ts'
 
-/** A card whose column is not assigned yet. */
+/** A card whose column in the diagram (`layer`) is not assigned yet. */
 export type CardDraft = Omit<Card, 'layer'>
 
 /**
- * Returns the card of a visited chain, with the rules that applied and their neighbours.
+ * Returns the card of a visited chain, with the rules that applied to the packet highlighted. The visit's `rules` are
+ * their positions, and its `hook` is the built-in chain, such as PREROUTING, from which the packet reached this chain.
  *
  * @param jumpComment - the comment of the rule that jumped to the chain
- * @param stepAt - returns the trace step of a rule, given a location such as `nat PREROUTING rule 1`
+ * @param stepAt - returns what a rule did to the packet, given a location such as `nat PREROUTING rule 1`
  */
 export function chainCard(
   ruleset: Ruleset,

@@ -6,7 +6,7 @@ import type { AssumedPod } from '@kubewire/kube-model/infer'
 
 /** An index of one snapshot's objects by IP address. */
 export interface ObjectIndex {
-  /** Returns the objects that have this address: Services first, then Pods, then the owners of endpoints. */
+  /** Returns the objects that have this address: Services, Pods, and then each endpoint's Pod or else its Service. */
   ofAddress(address: string): readonly ObjectRef[]
   /**
    * Returns the texts for an endpoint in a diagram: the `title` and `label` of its card (`10.244.1.5`, `endpoint
@@ -19,7 +19,10 @@ export interface ObjectIndex {
   ): { readonly title: string; readonly label: string; readonly name: string }
 }
 
-/** Indexes the snapshot's Services, Pods and EndpointSlices. `pods` are the Pods assumed for workloads in manifests. */
+/**
+ * Indexes the snapshot's Services, Pods and EndpointSlices. Manifests usually have workloads but no Pods, so kubewire
+ * simulates their Pods and makes up addresses for them. `pods` includes those Pods.
+ */
 export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly AssumedPod[]): ObjectIndex {
   const byAddress = new Map<string, ObjectRef[]>()
   const add = (address: string | undefined, ref: ObjectRef): void => {
@@ -49,7 +52,7 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
       }
     }
   }
-  const assumed = new Map(
+  const podsByAssumedAddress = new Map(
     pods
       .filter((pod) => pod.isAddressAssumed)
       .flatMap((pod) => [
@@ -60,10 +63,11 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
   return {
     ofAddress: (address) => byAddress.get(address) ?? [],
     endpoint: (address, port) => {
-      const pod = assumed.get(address)
+      const pod = podsByAssumedAddress.get(address)
       const name = port === undefined ? address : joinHostPort(address, port)
       // Put the port in the label, because a long title is truncated.
       if (pod === undefined) return { title: address, label: `endpoint :${port}`, name }
+      // `origin` is a text such as `Deployment shop/tea`.
       const [kind, , workload = ''] = pod.origin.split(/[ /]/)
       return { title: workload, label: `${kind} :${port}`, name: `${pod.origin} on port ${port}` }
     },

@@ -1,5 +1,6 @@
-// Keeps the current input of `kubewire ui`. Files are read again when they change, and a cluster whenever the page
-// loads. If a read fails, the last good document is kept, with the error added.
+// Keeps the Kubernetes objects that `kubewire ui` serves to the browser, as one `ClusterDocument`. Files are read again
+// when they change, and a cluster whenever the page loads. If a read fails, the last good document is kept, with the
+// error added. Each read, even a failed one, increments the document's `generation`.
 
 import { type Observable, Subject, Subscription } from 'rxjs'
 import type { ClusterDocument } from '../cluster-document.ts'
@@ -7,7 +8,7 @@ import type { ClusterDocument } from '../cluster-document.ts'
 /** The input that the UI server serves. */
 export interface UiSource {
   read(): Promise<ClusterDocument>
-  /** Resolves with the document's version as soon as it exceeds `after`, or after `waitMs` at the latest. */
+  /** Resolves with the current `generation`: at once if it exceeds `after`, or else on a read, `close` or timeout. */
   changedSince(after: number, waitMs: number): Promise<number>
   close(): void
 }
@@ -18,7 +19,7 @@ export interface UiSourceOptions {
   readonly read: () => Promise<Omit<ClusterDocument, 'generation'>>
   /** Emits whenever the input has changed. It need not emit for the initial state. */
   readonly changes: Observable<unknown>
-  /** Whether to read again on every `read()`, for a source that does not report changes. */
+  /** Whether every `UiSource.read()` but the first reads the input again, for input that does not report changes. */
   readonly isAlwaysRead: boolean
 }
 
@@ -27,8 +28,8 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
   let document: ClusterDocument = { ...(await read()), generation: 1 }
   let reading: Promise<void> | undefined
   let isStale = false
-  // True until the first `read()`, which can use the document that was just read.
-  let isFresh = true
+  // The first `UiSource.read()` can use the document that was read above.
+  let isFirstRead = true
   const newGenerations = new Subject<number>()
   const readAgain = async (): Promise<void> => {
     const generation = document.generation + 1
@@ -54,8 +55,8 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
   const subscription: Subscription = changes.subscribe(() => void requestReread())
   return {
     read: async () => {
-      if (isAlwaysRead && !isFresh) await requestReread()
-      isFresh = false
+      if (isAlwaysRead && !isFirstRead) await requestReread()
+      isFirstRead = false
       return document
     },
     changedSince: (after, waitMs) => {

@@ -1,7 +1,8 @@
 // Builds the boxes and arrows of the web UI's map. A box is a group of Services or of clients. An arrow means that
-// NetworkPolicy allows a call, or that a Service has an entry point (a URL) from outside the cluster.
+// NetworkPolicy does not deny a call, or that a Service has an entry point (a URL) from outside the cluster.
 //
-// - A verdict is the outcome of a connection, such as `reaches`, `fails` or `login` (the client needs credentials).
+// - A verdict is the outcome of a connection: `reaches`, `partly` (only some connections do), `unknown`, `restricted`
+//   (only some source ranges may connect), `login` (the client needs credentials) or `fails`.
 // - A trace is the view that follows one connection hop by hop. A click on an arrow opens it.
 // - A folded namespace is collapsed into a single box.
 import type { Callers } from '@kubewire/analysis/internal'
@@ -55,7 +56,7 @@ interface Call {
   readonly service: Surveyed
   /** The box to draw for the client, unless it already belongs to another box. */
   readonly client: Box
-  /** The client's `printRef`, if the client is a single workload. */
+  /** The client as `printRef` formats it, such as `Deployment shop/tea`, if it is a single workload. */
   readonly workload?: string | undefined
   readonly verdict: EntryPointVerdict
   readonly connection: MapConnection | undefined

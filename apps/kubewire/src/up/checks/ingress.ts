@@ -1,7 +1,9 @@
-// The HTTP checks of `kubewire up` for examples/shop. An external client sends requests through the load balancer
-// address to the nginx that ingress-ts configures. `outside` is that client's network namespace. The Pods are mocks
-// that reply `NAME at ADDRESS got METHOD PATH host HOST …`, and `answeringEndpoints` reduces replies to their
-// addresses.
+// The HTTP checks that `kubewire up` runs against its demo cluster, whose objects are in examples/shop. An external
+// client, in the network namespace `outside`, sends requests to the ingress controller's load balancer address.
+//
+// The Pods are mocks that reply `NAME at ADDRESS got METHOD PATH host HOST …`. The arguments of `programCheck` are the
+// check's name, the network namespace, the command, the expected output, and options. With the options
+// `answeringEndpoints`, only the addresses in the replies are compared.
 
 import type { Ingress } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'
@@ -27,8 +29,8 @@ function certificatePath(context: DemoContext): string {
 const statusAndLocation = ['-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}'] as const
 
 /**
- * A check with `isInTour` is also printed as a command to try. One with `needsNode` needs the network namespaces and
- * kube-proxy-ts, and so cannot run without root.
+ * The checks. One with `isInTour` is also printed as a command to try. One with `needsNode` needs the network
+ * namespaces and kube-proxy-ts, and so cannot run without root.
  */
 export const ingressChecks: readonly DemoCheck[] = [
   {
