@@ -1,6 +1,8 @@
-// Runs the end-to-end assertions of a scenario file for `kubewire test`, with the analysis behind `kubewire explain`.
-// `connections` expects a verdict, cause or backend. `requireLogin` expects that a request without credentials is
-// rejected. `isolated` expects that no network path exists.
+// Runs the end-to-end assertions of a scenario file (a YAML test file of `kubewire test`). Requests are simulated, as
+// in `kubewire explain`. The file can have three lists of assertions:
+// - `connections` expects a verdict (such as `reaches` or `fails`), the object that causes it, or a backend Service.
+// - `requireLogin` expects that a request without credentials is rejected.
+// - `isolated` expects that no network path exists.
 
 import { type Diagnosis, explain, type Input, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth, routedServices } from '@kubewire/analysis/internal'
@@ -11,7 +13,10 @@ import type { ConnectionsCase } from './schemas/connections.ts'
 
 /**
  * Returns one result per assertion. The cluster consists of `manifests` and the objects under the file's `cluster` key.
+ * `complete` declares that these are the whole cluster, so an object that is not among them does not exist.
  *
+ * @param environment - the scenario's entry in kubewire.yaml, which supplies the ingress controller's options and the
+ *   default of `complete`
  * @throws ArgumentError when a connection is malformed, or its client is not among the objects
  */
 export async function runConnections(
@@ -56,7 +61,8 @@ export async function runConnections(
   }
   for (const [index, request] of requireLogin.map(requestOf).entries()) {
     const { login, diagnosis } = explainAuth(source, request, options)
-    // Without this prefix, the verdict `unknown` would read as if it were unknown whether a login is required.
+    // The verdict is about the whole path. Without the prefix, "expected a login, found" followed by an `unknown`
+    // verdict would hide that the login is known to be absent.
     const foundPrefix = login === 'absent' && diagnosis.verdict === 'unknown' ? 'none; the rest of the path is ' : ''
     record(`requireLogin[${index}]`, request, login === 'required', 'a login', diagnosis, foundPrefix)
   }
@@ -67,6 +73,7 @@ export async function runConnections(
   return results
 }
 
+/** Converts an assertion into the request to simulate. An empty `from` is a client outside the cluster. */
 function requestOf({
   from = '',
   to,

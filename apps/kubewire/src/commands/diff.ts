@@ -1,8 +1,10 @@
 // `kubewire diff` compares two directories, git revisions or a cluster, and reports what the change exposes, which
-// protections it removes and which connections it cuts. `init --accept` reuses the comparison.
+// protections it removes and which connections it cuts. `kubewire init --accept` reuses the comparison to record
+// intended findings in a "file of accepted changes", so that they do not fail the diff.
 //
-// OLD and NEW are the two "sides". They are compared once for each environment of kubewire.yaml. The report has one
-// section for each kind of finding. Edits whose effect cannot be determined are in the section `notCompared`.
+// OLD and NEW are the two "sides". They are compared once for each environment (a named set of manifests) of
+// kubewire.yaml. The report has one section for each kind of finding. Edits whose effect cannot be determined, such as
+// those of some Helm values, are "uncompared" and are in the section `notCompared`.
 
 import { diff, type NetworkDiff, printDiff } from '@kubewire/analysis'
 import { failingSections } from '@kubewire/analysis/internal'
@@ -50,10 +52,12 @@ export const command: CliCommand = defineCommand({
     const { values, given, output } = invocation
     const failOnFlag = given.has('fail-on') ? sectionsNamed(values['fail-on']) : undefined
     const { format, sides, result: found } = await compareAll(invocation)
-    // Mark the findings that the file of accepted changes lists. `unused` counts its new entries that match no finding.
+    // Only the entries that NEW adds to the file of accepted changes can accept a finding. `unused` counts those that
+    // match none.
     const { result, unused } = withAccepted(found, sides)
     const failOn = failOnFlag ?? sides.settings?.failOn
     output.data(printDiff(result, format, { failOn }))
+    // Problems are errors in reading the input, not findings of the comparison.
     if (result.problems.length > 0) return reportProblems(output, result.problems)
     const failing = failingSections(result, failOn)
     if (failOn !== undefined && failing.length > 0) output.note(`fails because of: ${failing.join(', ')}\n`)
@@ -122,8 +126,8 @@ function howToAccept({ name, old }: AcceptedFile, unused: number): readonly stri
 const maxSuggestions = 10
 
 /**
- * Returns the lines of a hint on how to declare these Helm values harmless. They list the `paths` as YAML items for
- * `diff.harmlessValues` in kubewire.yaml.
+ * Returns a hint on how to keep edits of uncompared Helm values from failing the diff. It lists their `paths`, such as
+ * `image.tag`, as YAML items for `diff.harmlessValues` in kubewire.yaml.
  */
 function howToAllow(paths: readonly string[]): readonly string[] {
   if (paths.length === 0) return []

@@ -1,5 +1,5 @@
-// `kubewire ingress compare` compares the nginx.conf of a running ingress-nginx with what ingress-ts would do for the
-// same objects.
+// `kubewire ingress compare` compares the nginx.conf of a running ingress-nginx with what ingress-ts, kubewire's
+// replacement for it, would do for the same Kubernetes objects.
 
 import { compareIngress } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
@@ -12,6 +12,7 @@ const flags = {
   ...inputFlags,
   ...clusterFlags,
   ...ingressFlags,
+  // The controller's other flags are accepted and ignored, so that users can paste its argument list.
   ...ignoredControllerFlags,
   config: { kind: 'string', default: '', help: 'a file (or -) with the nginx.conf of a running ingress-nginx' },
   ...comparisonFlags,
@@ -21,13 +22,17 @@ export const command: CliCommand = defineCommand({
   usage: '--config FILE (-f FILE | --context NAME) [flags]',
   flags,
   run: async ({ values, given, output }) => {
+    // Create the reporter first, so that an invalid `-o` format is rejected before the slow comparison.
     const report = comparisonReporter(values.output, output)
+    // `values.filename` (`-f`) is passed only to check that it and `--config` do not both name standard input.
     const config = await readDump('--config', values.config, values.filename, output)
     const input = await readInput(values, output)
     const result = compareIngress(input, {
       config,
+      // `given` has the names of the flags that the user set.
       flags: ingressOptionsOf(values, given),
       runningVersion: values['running-version'],
+      // `-n` and `-l` select only some Ingresses, so hosts that appear only in nginx.conf are then not compared.
       isPartial: values.namespace !== '' || values.selector !== '',
       progress: (text) => output.progress?.(text),
     })

@@ -88,13 +88,13 @@ async function runLint(
   const { results, renderErrors } = await lintEnvironments(environments, { values, given, output })
   const allFindings = results.flatMap((result) => result.findings)
   const problems = results.flatMap((result) => result.problems)
-  // The findings that the baseline applies to. Those suppressed by an annotation are excluded, and so are notes, except
-  // with `--fail-on note`.
-  const unsuppressed = allFindings.filter(
+  // Only these findings are matched with the baseline or can fail the run. A finding that an annotation suppresses is
+  // left out. A finding of severity `note` is left out unless the run fails on notes.
+  const relevantFindings = allFindings.filter(
     ({ suppression, severity }) =>
       suppression === undefined && (severity !== 'note' || failingSeverities.includes('note')),
   )
-  const baselined = knownFindings(values, unsuppressed, new Set(renderErrors.keys()), output)
+  const baselined = knownFindings(values, relevantFindings, new Set(renderErrors.keys()), output)
   // The report shows a finding of the baseline as suppressed, with no expiry date (`until`).
   const findings = allFindings.map((finding) =>
     baselined.has(finding)
@@ -115,9 +115,10 @@ async function runLint(
     ...[...renderErrors.values()].map((message) => `not checked: ${message}`),
   ])
   if (renderErrors.size > 0) return exitCode.unreadable
-  const hasFailingFinding = unsuppressed.some(
+  const hasFailingFinding = relevantFindings.some(
     (finding) => !baselined.has(finding) && failingSeverities.includes(finding.severity),
   )
+  // `isRejection` is true for an error, and for an unknown field, for which kubectl would reject the object.
   const fails = problems.some(isRejection) || hasFailingFinding
   return code === exitCode.fine && fails ? exitCode.findings : code
 }
@@ -132,7 +133,7 @@ function severitiesAtLeast(failOn: string): readonly string[] {
 
 interface LintRun {
   readonly results: readonly LintResult[]
-  /** The error message of each environment that failed to render, by environment name. */
+  /** The error message of each environment whose manifests could not be read or rendered, by environment name. */
   readonly renderErrors: ReadonlyMap<string | undefined, string>
 }
 
@@ -180,6 +181,8 @@ async function lintEnvironment(
   { values, given, output }: LintInvocation,
   environment: string | undefined,
 ): Promise<LintResult> {
+  // `isAccessPolicy` matches vendor policies that restrict access. Passing it keeps their kinds from being reported as
+  // ignored.
   const result = lint(await readInput(values, output, isAccessPolicy), {
     only: values.only,
     skip: values.skip,
@@ -206,15 +209,16 @@ async function lintEnvironment(
 function knownFindings(
   values: LintInvocation['values'],
   findings: readonly RuleFinding[],
-  unrendered: ReadonlySet<string | undefined>,
+  unreadEnvironments: ReadonlySet<string | undefined>,
   output: Output,
 ): ReadonlySet<RuleFinding> {
   const { baseline, env, only, skip } = values
   if (baseline === '') return new Set()
-  // Whether this run could have found a baseline entry. Only such an entry can count as gone.
+  // Whether this run checked the rule and the environment of a baseline entry. Only such an entry is stale if no
+  // finding matches it.
   const wasChecked = ({ rule, environment }: Pick<RuleFinding, 'rule' | 'environment'>): boolean =>
     (env === '' || env === environment) &&
-    !unrendered.has(environment) &&
+    !unreadEnvironments.has(environment) &&
     !skip.includes(rule) &&
     (only.length === 0 || only.includes(rule))
   if (values['update-baseline']) updateBaseline(baseline, findings, wasChecked)

@@ -1,4 +1,5 @@
-// `kubewire schema` prints the JSON Schema of scenario files, kubewire.yaml or lint baselines, for use in editors.
+// `kubewire schema` prints a JSON Schema for use in editors. It describes the test files of `kubewire test`
+// (`scenario`), kubewire.yaml (`config`), or the file of known findings of `kubewire lint` (`baseline`).
 import { printJson } from '@kubewire/analysis/internal'
 import { configSchema } from '@kubewire/manifests/internal'
 import { toJsonSchema } from '@valibot/to-json-schema'
@@ -9,6 +10,7 @@ import { exitCode, UsageError } from '../exit-code.ts'
 import { baselineSchema } from '../input/baseline.ts'
 
 const schemas = new Map<string, GenericSchema>([
+  // Each area is one type of test file, such as DNS queries or end-to-end connections.
   ['scenario', union(caseAreas.map(({ schema }) => schema))],
   ['config', configSchema],
   ['baseline', baselineSchema],
@@ -19,6 +21,7 @@ export const command: CliCommand = defineCommand({
   takesArguments: true,
   flags: {},
   run: async ({ args, output }) => {
+    // Joining the arguments makes the lookup fail if there is more than one.
     const schema = schemas.get(args.join(' '))
     if (schema === undefined) throw new UsageError(`expected ${[...schemas.keys()].join(' or ')}`)
     // Custom checks and transformations are skipped, because JSON Schema cannot express them.

@@ -40,15 +40,15 @@ function submodulesIn(listing = ''): readonly Submodule[] {
 }
 
 interface UnpackResult {
-  /** The submodules whose commits are not on this machine. */
+  /** The submodules that are not initialized, or whose commits could not be checked out. */
   readonly absentSubmodules: readonly Submodule[]
   /** git's message, if the checkout failed. */
   readonly failure?: string
 }
 
 /**
- * Checks out a commit and its submodules into `target`, using the temporary index file `index`. `git archive` is not
- * used because it would omit files marked `export-ignore`.
+ * Checks out a commit or tree, with its submodules, into `target`. It uses the temporary index file `index`, and leaves
+ * Git LFS files as pointers. `git archive` is not used because it would omit files marked `export-ignore`.
  */
 function unpack(repository: string, commit: string, target: string, index: string): UnpackResult {
   const run = (args: readonly string[]): SpawnSyncReturns<string> =>
@@ -73,7 +73,10 @@ function unpack(repository: string, commit: string, target: string, index: strin
   return { absentSubmodules }
 }
 
-/** Records the absent submodules below `directory` as skipped input. */
+/**
+ * Adds the absent submodules below `directory` to `input.skipped`, the list of what was not read. A submodule's commit
+ * serves as the digest of its content.
+ */
 function withSubmodules(input: Input, directory: string, absentSubmodules: readonly Submodule[]): Input {
   const skipped = absentSubmodules.map(
     ({ path, commit }): Skipped => ({ name: path, id: relative(directory, path), reason: 'submodule', digest: commit }),
@@ -88,8 +91,9 @@ export interface DiffSide {
   /** The corresponding path in the work tree. */
   readonly inWorkTree: string
   /**
-   * Maps a file of the work tree to this side's version of it, or to `undefined` if this side lacks it. A file that git
-   * does not track is used by both sides.
+   * Maps a file of the work tree to this side's version of it, or to `undefined` if the revision lacks it. A file that
+   * the revision lacks and git does not track is returned unchanged. A side given as a path returns every file
+   * unchanged.
    */
   versionOf(file: string): string | undefined
   /**
@@ -200,6 +204,7 @@ export function pullRequestSides(target: string): readonly [string, string] {
   }
 }
 
+/** Replaces the paths of the temporary checkout with `REVISION:PATH` in the parts of the input that users see. */
 function withDisplayPaths(input: Input, displayPaths: DiffSide['displayPaths']): Input {
   const { directories } = input
   return {

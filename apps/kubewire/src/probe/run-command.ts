@@ -24,6 +24,7 @@ const forwardErrorMs = 1500
  */
 export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<ProbeCommandResult> {
   const deadline = new AbortController()
+  // Every running program listens for the deadline. 0 removes the limit above which Node.js warns of a listener leak.
   setMaxListeners(0, deadline.signal)
   setTimeout(() => deadline.abort(), Math.max(timeoutMs - spentMs, minProbeMs)).unref()
   // Kill the child processes before exiting on a signal, because a port-forward never ends by itself.
@@ -36,8 +37,9 @@ export function commandRunner(spentMs = 0): (command: ProbeCommand) => Promise<P
 }
 
 /**
- * Runs kubectl or Node.js. `kubectl` has the arguments of the one, and `node` returns those of the other. If the
- * command has both, kubectl is a port-forward, and `node` is given its local port to connect to.
+ * Runs kubectl, Node.js or both. `kubectl` is the argument list of kubectl, and `node` is a function that returns the
+ * argument list of Node.js. If both are set, kubectl is a port-forward, and `node` is called with its local port. The
+ * result then has the standard output of Node.js and the standard error of kubectl.
  */
 async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal): Promise<ProbeCommandResult> {
   if (kubectl === undefined) return start(process.execPath, node?.() ?? [], deadline).ended
@@ -60,6 +62,7 @@ async function runCommand({ kubectl, node }: ProbeCommand, deadline: AbortSignal
   return { ...result, stderr: (await forward.ended).stderr }
 }
 
+/** Starts a program. `onOutput` receives all of its standard output so far, whenever it prints something. */
 function start(
   program: string,
   args: readonly string[],

@@ -1,5 +1,6 @@
-// Computes the scenario file that `kubewire init` generates for each environment, with assertions of what holds today.
-// Also checks whether `kubewire lint` would pass.
+// Plans the test files that `kubewire init` generates for `kubewire test`, without writing them. Each environment (a
+// named set of manifests in kubewire.yaml) gets one "scenario file", which asserts how its URLs behave today. This
+// module also checks whether `kubewire lint` would pass.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,7 +27,10 @@ export interface PlannedTests {
   readonly path: string
   /** The file's current text, if it exists. */
   readonly old: string | undefined
-  /** `undefined` if the file exists and cannot be updated. */
+  /**
+   * The update, or `undefined` if the existing file does not parse, is for another environment, or has a list that is
+   * not in YAML block style.
+   */
   readonly updated: UpdatedTests | undefined
 }
 
@@ -69,6 +73,7 @@ export async function planTests(
     files.push(plan(fileOf(name), name, assertions))
   }
   const declared = Object.keys(config.settings.environments).map(fileOf)
+  // Planning with empty lists removes the generated assertions from the files of undeclared environments.
   const orphans = (isDirectory(directory) ? readdirSync(directory) : [])
     .filter((file) => file.endsWith('.yaml') && !declared.includes(file))
     .map((file) => plan(file, environmentOf(file), { connections: [], requireLogin: [] }))
@@ -78,10 +83,11 @@ export async function planTests(
 
 /**
  * Reports whether `kubewire lint` would pass in every environment, with the `lint` settings of kubewire.yaml. If a
- * baseline is configured, findings are assumed to be in it.
+ * baseline (a file of known findings) is configured, all findings are assumed to be in it. Invalid input still fails.
  */
 export function passesLint({ settings }: Config, rendered: readonly Rendered[]): boolean {
   const { failOn = 'warning', skip = [], baseline } = settings.lint ?? {}
+  // `severities` starts with the most severe, so the slice is `failOn` and everything more severe.
   const failing: readonly string[] = baseline ? [] : severities.slice(0, severities.indexOf(failOn) + 1)
   return rendered.every(({ environment, input }) => {
     if (!isReadable(input)) return false

@@ -1,4 +1,5 @@
-// Adds the demo's infrastructure objects (base-manifests.ts) to its API server. A user's object of the same name takes
+// Adds the base objects to the API server of the demo cluster that `kubewire up` runs: a Node, the DNS Service with its
+// Corefile, and an IngressClass with its controller. A user's object of the same kind, namespace and name takes
 // precedence.
 
 import { type KubeObject, keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
@@ -9,8 +10,9 @@ import { DemoError } from './netns.ts'
 import { demoNetwork } from './plan.ts'
 
 /**
- * Creates the base objects that the server lacks. Throws a DemoError if a user's Service has the cluster IP of the
- * demo's DNS Service.
+ * Creates the base objects that the server lacks. The user's objects must already be on the server.
+ *
+ * @throws DemoError when the DNS Service has to be created, but another Service has its fixed cluster IP
  */
 export function addBaseObjects(server: MiniApiServer): void {
   const services = [...snapshotOf(server.list('Service')).services]

@@ -1,5 +1,6 @@
-// Starts coredns-ts, kube-proxy-ts and ingress-ts in the network namespaces of `kubewire up`. It also writes the
-// Corefile from its ConfigMap to a file and keeps it current, as a kubelet would.
+// Starts the daemons of the demo cluster that `kubewire up` runs: coredns-ts, kube-proxy-ts and ingress-ts, which
+// replace CoreDNS, kube-proxy and ingress-nginx. kube-proxy-ts runs in the network namespace `node`, and the other two
+// share the network namespace `addons`. This module also keeps the Corefile on disk current, as a kubelet would.
 
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -66,9 +67,9 @@ function proxyDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       `--hostname-override=${demoNetwork.nodeName}`,
       '--proxy-mode=iptables',
       `--cluster-cidr=${demoNetwork.podNetworks.join(',')}`,
-      // Sync quickly, so that changes show within a second. The conntrack flags leave the host's kernel settings
-      // unchanged.
+      // Sync quickly, so that changes show within a second.
       '--iptables-min-sync-period=100ms',
+      // Zero leaves the host's conntrack settings unchanged.
       '--conntrack-max-per-core=0',
       '--conntrack-tcp-timeout-established=0s',
       '--conntrack-tcp-timeout-close-wait=0s',
@@ -89,8 +90,8 @@ function ingressDaemon(plan: DemoPlan, kubeconfig: string): DaemonOptions {
       '--publish-service=ingress-nginx/ingress-nginx-controller',
       '--ingress-class=nginx',
       '--enable-gateway-api',
-      // The default port, 8181, would fail the startup check, because the DNS server's `ready` plugin uses it in the
-      // same namespace.
+      // ingress-ts checks at startup that this port is free. The default, 8181, is taken by the DNS server's `ready`
+      // plugin in the same network namespace.
       '--default-server-port=18181',
       // Sync quickly, so that changes show within a second. By default, ingress-nginx waits three seconds between
       // syncs.
@@ -118,6 +119,10 @@ export function bundlePath(name: string): string {
   return path
 }
 
+/**
+ * Writes the Corefile of ConfigMap kube-system/coredns to `path`, and rewrites it on changes. Only a failure of the
+ * first write is thrown. After a later failure, the previous file stays in place.
+ */
 async function mountCorefile(cluster: Cluster, path: string): Promise<{ close(): Promise<void> }> {
   const configMaps = createInformer(cluster.source(ConfigMaps, { namespace: 'kube-system' })).start()
   await configMaps.synced()

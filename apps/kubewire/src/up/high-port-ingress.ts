@@ -1,4 +1,5 @@
-// Runs ingress-ts with a real nginx on unprivileged ports, for the demo without root.
+// Runs ingress-ts, the replacement for ingress-nginx, with a real nginx on unprivileged ports. The demo cluster of
+// `kubewire up` uses this when it runs without root, where its mock Pods listen on loopback addresses.
 
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -9,7 +10,8 @@ import { endpointPortCount, type HighPorts } from './high-port.ts'
 /**
  * Starts ingress-ts and waits until it is ready.
  *
- * @param kubeconfigText - a kubeconfig for the relay (slice-relay.ts) that rewrites endpoints to loopback addresses
+ * @param kubeconfigText - a kubeconfig for a proxy of the API server, which replaces the Pod addresses in
+ *   EndpointSlices with those loopback addresses
  */
 export async function startHighPortIngress(
   stateDirectory: string,
@@ -33,9 +35,10 @@ export async function startHighPortIngress(
       `--healthz-port=${ports.ingressHealth}`,
       `--default-server-port=${ports.ingressDefault}`,
       `--status-port=${ports.ingressStatus}`,
+      // ingress-ts refuses loopback endpoints by default, so allow the range of ports that the mock Pods use.
       `--allow-local-ports=${Array.from({ length: endpointPortCount }, (_, i) => ports.endpoints + i).join()}`,
       `--run-directory=${join(stateDirectory, 'ingress-ts')}`,
-      // Only root can run the nginx workers as another user.
+      // Only root can run the nginx workers as another user. The empty value keeps the current user.
       ...(process.getuid?.() === 0 ? [] : ['--nginx-user=']),
     ],
     env: { POD_NAME: 'ingress-nginx-controller-0', POD_NAMESPACE: 'ingress-nginx' },

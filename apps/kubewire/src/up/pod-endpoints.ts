@@ -1,20 +1,21 @@
-// Derives from the EndpointSlices which addresses and listeners the demo's mock Pods need. pods.ts sets them up.
+// The demo cluster of `kubewire up` has mock Pods: echo servers that listen on the endpoints of the EndpointSlices and
+// reply with their Service's name. This module computes the addresses and listeners that they need.
 
 import { contains, type EndpointSlice, parseCidr, parseIp, serviceNameLabel } from '@kubewire/kube-model'
 import type { EchoEndpoint } from './echo-child.ts'
 import { demoNetwork } from './plan.ts'
 
-/** The desired state of the `pods` network namespace. */
+/** The addresses and listeners of all mock Pods. */
 export interface PodEndpoints {
   /** The addresses to assign, sorted. */
   readonly addresses: readonly string[]
-  /** The echo listeners, sorted. The DNS server and the ingress controller are real daemons, so they get none. */
+  /** The echo listeners, sorted. Only TCP and UDP ports get one. */
   readonly endpoints: readonly EchoEndpoint[]
 }
 
 /**
  * Returns the addresses and listeners for the slices. Addresses outside the Pod networks, such as the API server's, are
- * ignored.
+ * ignored. So are those of the DNS server and the ingress controller, which are real daemons.
  */
 export function podEndpoints(slices: Iterable<EndpointSlice>): PodEndpoints {
   const networks = demoNetwork.podNetworks.map(parseCidr)

@@ -1,5 +1,5 @@
-// Generates the TLS Secrets that the demo's Ingresses refer to. They are created at startup, because a private key
-// committed to a repository would be public.
+// Generates the TLS Secrets that the Ingresses of the `kubewire up` demo cluster refer to. They are generated at
+// startup, because a private key committed to a repository would be public.
 
 import { type Ingress, type KubeObject, objectKey, type Secret, sortedEntries } from '@kubewire/kube-model'
 import { type MiniApiServer, makeCertificate } from '@kubewire/mini-apiserver'
@@ -13,7 +13,7 @@ export interface TlsSecret {
 
 /**
  * Generates each Secret that an Ingress's `tls` section names and that does not exist. Its certificate covers all hosts
- * that use the Secret.
+ * that use the Secret. The Secrets are returned, not added to the server.
  */
 export async function missingSecrets(server: MiniApiServer): Promise<readonly TlsSecret[]> {
   const wanted: { [key: string]: { namespace: string; name: string; hosts: readonly string[] } } = {}
@@ -27,6 +27,7 @@ export async function missingSecrets(server: MiniApiServer): Promise<readonly Tl
   }
   const secrets: TlsSecret[] = []
   for (const [, { namespace, name, hosts }] of sortedEntries(wanted)) {
+    // The second argument is the certificate's Common Name.
     const { cert, key } = await makeCertificate([...new Set(hosts)], hosts[0] ?? name)
     secrets.push({ secret: secretOf(namespace, name, cert, key), certificate: cert })
   }

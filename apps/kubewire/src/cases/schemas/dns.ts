@@ -1,6 +1,10 @@
 // The schema of DNS scenario files (`queries`), which `kubewire test` validates against.
-// test/conformance/cases/dns/README.md describes the keys. A "blank" is null, `''`, `[]`, `{}`, `false` or `0`; see
-// values.ts.
+// test/conformance/cases/dns/README.md describes the keys.
+//
+// The schema accepts several spellings of a value. An "empty" value is null, `''`, `[]` or `{}`, and a "blank" is an
+// empty value, `false` or `0`. `normalized(convert, schema)` converts a value before it validates it.
+// `lenientMapping(required, optional)` drops an optional key whose value is blank and invalid, unless the key is listed
+// in `assertions`. `presenceFlag` is a boolean for which `[]` and `{}` also mean true.
 import type { DnsCase } from '@kubewire/dns-core/cases'
 import { mapping, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
@@ -21,6 +25,7 @@ import {
   texts,
 } from './values.ts'
 
+/** The expected DNS response. Every key is optional. */
 const reply = mapping(
   {},
   {
@@ -41,12 +46,12 @@ const reply = mapping(
 )
 
 /**
- * A blank means `tcp`, although the default is `udp`. Existing scenarios with a blank transport rely on an untruncated
- * answer.
+ * A query without the `transport` key uses UDP. A key with a blank value means TCP, because existing scenarios that
+ * leave it blank rely on an untruncated answer.
  */
 const transport = normalized((value) => (isBlank(value) ? 'tcp' : value), keyword(['udp', 'tcp']))
 
-/** `edns: true` or a blank adds an OPT record with default values. */
+/** The query's OPT record. `edns: true` adds one with default values, and so does any blank, even `false`. */
 const edns = normalized(
   (value) => (value === true || isBlank(value) ? {} : value),
   lenientMapping(

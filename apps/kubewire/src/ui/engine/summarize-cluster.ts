@@ -1,5 +1,5 @@
-// Builds the summary of the cluster that the worker sends to the web UI's page, for the map of Services and for
-// autocompletion. It is much smaller than the objects, which stay in the worker.
+// Builds the summary from which the web UI draws its map of Services and offers autocompletion. The input, a live
+// cluster or manifest files, stays in a Web Worker. The worker sends the page only this much smaller summary.
 
 import {
   describeSkipped,
@@ -84,7 +84,7 @@ export interface ClusterSummary {
   readonly counts: readonly (readonly [kind: string, count: number])[]
   readonly services: readonly MapService[]
   readonly nodes: readonly string[]
-  /** Pods and workloads, as `deploy/shop/web`. */
+  /** The Pods and workloads that can send a request, such as `deploy/shop/web`. The worker adds them afterwards. */
   readonly clients?: readonly string[]
   /** The Pods that have an IP address, such as `shop/tea-1`. */
   readonly pods: readonly string[]
@@ -102,8 +102,11 @@ export interface ServedRoutes {
 
 /**
  * Builds the summary. Manifests lack the IP addresses that a cluster would assign, so the simulation makes them up.
- * They are the keys of `assumed`. A made-up cluster IP is omitted, and so are a Service's endpoints if all their
- * addresses are made up.
+ * The made-up addresses are the keys of `assumed`. A made-up cluster IP is omitted, and so are a Service's endpoints if
+ * all their addresses are made up.
+ *
+ * @param document - the input as it was read
+ * @param snapshot - the objects of the simulation, indexed by kind
  */
 export function summarizeCluster(
   document: ClusterDocument,
@@ -321,13 +324,15 @@ function routeEntryPoint({ listener: { object }, hostname, match }: ServedRule):
 function streamEntryPoint({ listener: { object }, hostname, port }: ServedStream): MapEntryPoint {
   const host = hostname === anyHostname ? '' : hostname
   const { protocol } = object
+  // The port is unknown if the Gateway is not in the input and the route names none. The example URL then uses 443.
   const url = `${sampleHost(host)}:${port ?? 443}${protocol === 'UDP' ? '/udp' : ''}`
   const path = port === undefined ? ` ${protocol}` : `:${port} ${protocol}`
   return { url, host, path, isCanary: false, isStream: true }
 }
 
 /**
- * Returns the part of a path before its first regex metacharacter. A plain dot is kept, because it also matches itself.
+ * Returns the literal start of a path that may be a regex, for use in an example URL: `/v1.0/(.*)` gives `/v1.0/`. A
+ * dot without a quantifier is kept, because it also matches itself.
  */
 function literalStart(path: string): string {
   const [start = '/'] = path.replaceAll('\\.', '.').split(/\.[*+?{]|[(\\[*+?|^$]/)

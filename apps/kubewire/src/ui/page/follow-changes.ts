@@ -1,18 +1,19 @@
-// Long-polls the `kubewire ui` server for changes of the input, so that the page can reload it. If the server does not
-// respond, it retries every two seconds.
+// Long-polls the `kubewire ui` server for changes of its input (manifests or a cluster), so that the page can reload
+// that input. A failed poll is retried after two seconds.
 
 /**
  * Polls forever. A generation is the version number of the input, which the server increments whenever it rereads it.
  *
  * @param generation - returns the generation that the page shows, or `undefined` before the first load
- * @param onChange - called when the server has another generation
- * @param onLive - called after each poll with whether the server responded
+ * @param onChange - called when the server has a generation that is neither shown nor already reported
+ * @param onLive - called after each poll with whether it succeeded
  */
 export async function followChanges(
   generation: () => number | undefined,
   onChange: () => void,
   onLive: (isLive: boolean) => void,
 ): Promise<never> {
+  // The generation last shown or reported through `onChange`. Generations start at 1, so 0 means none.
   let knownGeneration = 0
   for (;;) {
     knownGeneration = Math.max(knownGeneration, generation() ?? 0)

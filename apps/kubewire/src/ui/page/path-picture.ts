@@ -1,7 +1,8 @@
-// Draws the diagram of a trace in the web UI. Each step is a card (a button), placed over an SVG of the wires
-// (connecting lines). A card or wire is "lit" if the traced request passes it. The arrow keys move between cards.
+// Draws the web UI's diagram of a trace, which is the path of one simulated request. Each step is a card (a button),
+// placed over an SVG of the wires (connecting lines). A card or wire is "lit" if the request passes it. The arrow keys
+// move between cards.
 //
-// `h` creates an HTML element, and `s` an SVG element.
+// `h` creates an HTML element, `s` creates an SVG element, and `styled` sets an element's CSS properties.
 
 import type { Path } from '../path/path.ts'
 import { type ArrowKey, cardTowards } from '../view/choose-card.ts'
@@ -79,6 +80,7 @@ export function createPathPicture(path: Path, onChoose: (card: string) => void):
   }
 }
 
+/** Creates a card's button. `share` is the probability of reaching the card, such as `33.3%`. */
 function drawCard({ card, share }: PlacedCard, onChoose: (card: string) => void): HTMLElement {
   const classes = [
     'card',
@@ -108,6 +110,7 @@ function positionCard(button: HTMLElement, { card, x, y, width, height }: Placed
     top: `${y}px`,
     width: `${width}px`,
     height: `${height}px`,
+    // The stylesheet delays the animation by `--stage`, so the columns (`layer`) light up one after another.
     '--stage': String(card.layer),
   })
 }
@@ -121,6 +124,7 @@ function drawWires({ width, height, wires }: PathLayout): SVGElement {
 }
 
 function drawWire({ line, isLit, layer }: PlacedWire): SVGElement {
+  // `pathLength: 1` lets the stylesheet animate every lit wire with the same dash length, whatever its real length.
   const path = s('path', { d: line, class: isLit ? 'wire is-lit' : 'wire', pathLength: isLit ? 1 : undefined })
   return styled(path, { '--stage': String(layer) })
 }

@@ -1,5 +1,5 @@
-// Converts a packet trace into a graph for connection-path.ts: the visited chains, the transitions between them, and
-// the probability of each transition.
+// Converts a packet's simulated paths through iptables into a graph: the visited chains, the transitions between them,
+// and the probability of each transition. The web UI draws each node of the graph as a box, called a card.
 
 import type { Outcome, TableName } from '@kubewire/iptables-gen'
 
@@ -33,8 +33,11 @@ export function chainId(table: string, hook: string, chain: string): string {
 }
 
 /**
- * Merges the steps of all outcomes into one graph. `start` is the ID of the first card, and `endOf` returns the ID of
- * an outcome's last card.
+ * Merges all outcomes into one graph. An outcome is one path that the packet can take, with its probability and
+ * verdict. There are several if, for example, a Service chooses an endpoint at random.
+ *
+ * @param start - the ID of the card before the first chain
+ * @param endOf - returns the ID of the card after an outcome's last chain
  */
 export function walkChains(
   outcomes: readonly Outcome[],

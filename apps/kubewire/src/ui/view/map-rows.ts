@@ -20,8 +20,8 @@ export interface MapRows {
 
 /**
  * Returns the first `rowLimit` Services that match the filter. Every word of the filter must occur in the Service's
- * name, namespace, type, address, ports, hosts or paths. The word `outside` matches a Service that has an entry point
- * from outside.
+ * `namespace/name`, type, address, ports or entry point URLs. An entry point is a way in from outside the cluster, such
+ * as an Ingress path or a node port. The word `outside` matches every Service that has one.
  */
 export function mapRows(summary: ClusterSummary, filter: string, rowLimit: number): MapRows {
   const words = filter.toLowerCase().split(/\s+/).filter(Boolean)
