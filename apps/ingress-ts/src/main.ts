@@ -1,5 +1,6 @@
 // The entry point of ingress-ts. Runs a subcommand, or parses the flags and runs the controller (serve.ts).
 
+// Imported first, so that signal handlers are installed while the other modules load.
 import './signals.ts'
 import { setFlagsFromString } from 'node:v8'
 import { createLog, parseFlags, printFlags } from '@kubewire/daemon-kit'
@@ -9,10 +10,10 @@ import { runDbg } from './dbg.ts'
 import { serve } from './serve.ts'
 import { ingressNginxVersion, version } from './version.ts'
 
-// Delay V8's optimising compiler, by raising its budget from the default of 67,584 bytes of bytecode to 400,000. With
-// thousands of Ingresses, it spent half of the startup time on code that runs once. Hot code is still optimised, a
-// little later. A budget of 1,200,000 starts faster still, but the first changes then take twice as long. Only the V8
-// of Node 20 has this flag.
+// Delay V8's optimising compiler. With thousands of Ingresses, it otherwise spends half of the startup time on code
+// that runs once. The flag sets how many bytes of bytecode a function runs before V8 considers optimising it (67,584 by
+// default). A value of 1,200,000 starts faster still, but the first configuration changes then take twice as long.
+// Only the V8 of Node 20 has this flag.
 if (process.versions.node.startsWith('20.')) setFlagsFromString('--interrupt-budget=400000')
 // Let the heap grow only 40% beyond its live size between garbage collections. By default, V8 lets it grow to four
 // times that size.
@@ -21,6 +22,7 @@ setFlagsFromString('--heap-growing-percent=40')
 process.exitCode = await main(process.argv.slice(2))
 
 async function main(argv: readonly string[]): Promise<number> {
+  // `dbg` is the debugging tool that replaces `/dbg` of ingress-nginx.
   if (argv[0] === 'dbg') return runDbg(argv.slice(1))
   if (argv[0] === 'webhook-certificate') return runWebhookCertificate(argv.slice(1))
   const { values: flags, problems, isHelp } = parseFlags(ingressFlags, argv, { dialect: 'pflag' })
@@ -42,8 +44,8 @@ async function main(argv: readonly string[]): Promise<number> {
   try {
     return await serve(flags, process.env, log)
   } catch (error) {
-    // An error with a `code` comes from the environment (a missing kubeconfig, a denied permission) and needs no stack
-    // trace. Any other error is a bug, and is rethrown.
+    // An error with a `code` is taken to come from the environment (a missing kubeconfig, a denied permission), and
+    // needs no stack trace. Any other error is treated as a bug, and is rethrown.
     if (!(error instanceof Error && 'code' in error)) throw error
     log.error('ingress-ts failed and is exiting', { err: error.message })
     log.flush()

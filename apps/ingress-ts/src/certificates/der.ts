@@ -1,6 +1,7 @@
 // A minimal ASN.1 DER encoder (ITU-T X.690), with only the types that `createSelfSigned` needs for a certificate.
 
-// The first argument of `encode` is the type's tag.
+// Each encoded value is a tag, a length and the content. The first argument of `encode` is the tag, which identifies
+// the type: 0x30 is SEQUENCE, 0x31 is SET, and so on.
 export const sequence = (...items: readonly Buffer[]): Buffer => encode(0x30, ...items)
 export const setOfOne = (item: Buffer): Buffer => encode(0x31, item)
 export const booleanTrue: Buffer = encode(0x01, Buffer.of(0xff))
@@ -15,6 +16,7 @@ export const implicit = (tag: number, bytes: Buffer): Buffer => encode(0x80 | ta
 /** Encodes an INTEGER from big-endian two's complement bytes, which must have no redundant first byte. */
 export const integer = (bytes: Buffer): Buffer => encode(0x02, bytes)
 
+/** Encodes a BIT STRING. `unusedBits` is the number of padding bits at the end of the last byte. */
 export function bitString(bytes: Buffer, unusedBits = 0): Buffer {
   return encode(0x03, Buffer.of(unusedBits), bytes)
 }
@@ -40,7 +42,10 @@ export function time(unixMs: number): Buffer {
   return encode(0x17, Buffer.from(text.slice(2)))
 }
 
-/** Encodes a tag, a length and the content. A length of 128 or more uses the long form. */
+/**
+ * Encodes a tag, a length and the content. A length below 128 is one byte. A larger length is preceded by a byte that
+ * has the high bit set and gives the number of length bytes.
+ */
 function encode(tag: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts)
   const length = digits(content.length, 256)

@@ -1,6 +1,7 @@
 // The subcommand `ingress-ts webhook-certificate`, which the Helm chart runs in Jobs. It creates the admission
-// webhook's TLS Secret if that is missing, and sets `caBundle` in the ValidatingWebhookConfiguration. The chart cannot
-// generate the certificate itself, because it would change with every `helm template`.
+// webhook's TLS Secret if that is missing. With `--webhook`, it also sets `caBundle` in the named
+// ValidatingWebhookConfiguration. The chart cannot generate the certificate itself, because it would change with every
+// `helm template`.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -63,6 +64,7 @@ async function ensureSecret(cluster: Cluster, namespace: string, name: string, h
   })
   const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) }
   const body = { apiVersion: 'v1', kind: 'Secret', metadata: { name }, type: 'kubernetes.io/tls', data }
+  // If the Secret already exists, the POST fails with a conflict, and the new certificate is discarded.
   const stored = await cluster.request<Secret>({ method: 'POST', path: secrets, body }).catch((error: unknown) => {
     if (!isConflict(error)) throw error
     return cluster.request<Secret>({ method: 'GET', path: `${secrets}/${name}` })
@@ -81,11 +83,13 @@ async function trustCertificate(cluster: Cluster, name: string, caBundle: string
   await cluster.request({ method: 'PATCH', path, body, contentType: 'application/strategic-merge-patch+json' })
 }
 
+/** Reads the ValidatingWebhookConfiguration, and retries once a second for a limited time while it does not exist. */
 async function readWhenCreated(cluster: Cluster, path: string): Promise<WebhookConfiguration> {
   for (let seconds = 0; ; seconds++) {
     try {
       return await cluster.request<WebhookConfiguration>({ method: 'GET', path })
     } catch (error) {
+      // `cluster.request` reports a 404 as a `WatchError` with this code.
       const isMissing = error instanceof WatchError && error.code === 'INF_NOT_FOUND'
       if (!isMissing || seconds >= webhookWaitSeconds) throw error
       await sleep(1000)

@@ -22,7 +22,10 @@ export interface ReferencedSecretsOptions {
 
 /** The cache of referenced Secrets. */
 export interface ReferencedSecrets {
-  /** The first `get` of a Secret returns `undefined` and starts fetching it. */
+  /**
+   * The first `get` of a Secret starts fetching it, and `get` returns `undefined` until it has been read. `size` also
+   * counts missing and unread Secrets, which iteration skips.
+   */
   readonly collection: ObjectCollection<Secret>
   /** Emits the key of a referenced Secret when it has been read for the first time, or has changed. */
   readonly changes$: Observable<ObjectKey>
@@ -34,10 +37,14 @@ export interface ReferencedSecrets {
   settle(): Promise<boolean>
   /** Returns the referenced Secrets that have not been read yet, and so must not be treated as missing. */
   unread(): ReadonlySet<ObjectKey>
-  /** Drops the Secrets that were unreferenced at both this call and the previous one. */
+  /** Drops the Secrets that were unreferenced at both this call and the previous one, and not looked up in between. */
   sweep(isReferenced: (secret: ObjectKey) => boolean): void
-  /** Returns the resource version that the cache reflects. It does not advance while a read is in flight. */
+  /**
+   * Returns the resource version of the metadata watch, for reporting progress. While a read is in flight, the cache
+   * may be behind the watch, so the previously returned version is repeated.
+   */
   seenVersion(): string
+  /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   synced(): Promise<void>
   close(): Promise<void>
 }
@@ -91,7 +98,6 @@ class SecretReader {
   readonly #options: ReferencedSecretsOptions
   readonly #metadata: SecretMetadata
   readonly #timers = new Set<NodeJS.Timeout>()
-  /** Resolves once the metadata watch has synced or is found to be forbidden, or on `close`. */
   readonly #synced: Promise<void>
   // One namespace may use at most half of the concurrent reads, so that its backlog does not hold up other namespaces.
   readonly #limit = limitByNamespace(maxParallel / 2, maxParallel)
@@ -104,7 +110,6 @@ class SecretReader {
   /** Whether each Secret has its own watch, because the metadata watch is forbidden. */
   #watchesByName = false
   #isClosed = false
-  /** The number of reads in flight. */
   #readsInFlight = 0
   /** The resource version that the metadata watch had when `seenVersion` was last called with no read in flight. */
   #settledVersion = ''
@@ -172,6 +177,7 @@ class SecretReader {
 
   /** Switches between one watch per Secret and the metadata watch of all Secrets. */
   #setWatchesByName(watchesByName: boolean): void {
+    // This is called when the metadata watch has synced or is forbidden. Either outcome ends the wait in `synced`.
     this.#markSynced()
     if (this.#watchesByName === watchesByName || this.#isClosed) return
     this.#watchesByName = watchesByName
@@ -231,12 +237,12 @@ class SecretReader {
   #handleFailure(entry: Entry, error: WatchError, earlierFailures: number): void {
     if (this.#isClosed) return
     this.#options.onError(error)
-    // The 403 for GET may have been temporary, so try GET again next time.
+    // If this namespace is read by list, the 403 that caused that may have been temporary. Try GET again next time.
     this.#listOnlyNamespaces.delete(entry.namespace)
     const failed = { status: error.status?.code, earlierFailures, listing: this.#listingOf(entry) }
     const isUnread = this.unread.has(objectKey(entry.namespace, entry.name))
-    // A Secret that was never read counts as missing if the metadata watch does not list it. If that watch is
-    // forbidden, it counts as missing after repeated failures such as 403.
+    // Hosts wait for an unread Secret, so give up on one that the metadata watch does not list. If that watch is
+    // forbidden, give up after repeated failures such as 403. The Secret then counts as missing until a retry succeeds.
     if (isUnread && countsAsMissing(failed)) this.#storeResult(entry, undefined)
     this.#retry(entry, earlierFailures)
   }

@@ -1,5 +1,5 @@
-// Loads the ES module of `--extension`, and reloads it when the file changes. A module that fails to load is fatal at
-// startup (start-extension.ts). Later, the failure is logged and the previous version stays active.
+// Loads the extension, and reloads it when its file changes. The extension is the administrator's ES module, named by
+// the `--extension` flag, which can add annotations and edit nginx.conf.
 
 import { pathToFileURL } from 'node:url'
 import { type Log, watchFile } from '@kubewire/daemon-kit'
@@ -18,7 +18,10 @@ export async function loadExtension(file: string, version: number): Promise<Name
   return { ...createExtension(module.default), file }
 }
 
-/** Watches the file, and calls `onChange` with each new version that loads. */
+/**
+ * Watches a file that the caller has already loaded as version 0, and calls `onChange` with the reloaded extension
+ * after a change. If the file is missing or fails to load, that is logged and `onChange` is not called.
+ */
 export function followExtension(
   file: string,
   onChange: (extension: NamedExtension) => void,

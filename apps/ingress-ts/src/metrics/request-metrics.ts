@@ -7,7 +7,7 @@ import { coveringHostnames } from '@kubewire/kube-model/gateway'
 import type { ControllerLabels } from './metrics.ts'
 import { createSeriesTable, type MetricColumn, type SeriesLabels } from './series-table.ts'
 
-/** The settings of the request metrics. `requestMetricsOf` fills them from the flags. */
+/** The settings of the request metrics, which come from the controller's flags. */
 export interface RequestMetricsOptions {
   readonly labels: ControllerLabels
   /** Whether series have a `host` label. */
@@ -25,16 +25,19 @@ export interface RequestMetricsOptions {
 
 export interface RequestMetrics {
   /**
-   * Counts one batch from lua/kubewire/metrics.lua. Each row has eight labels, followed by seven values for each
-   * request with those labels.
+   * Counts one batch from lua/kubewire/metrics.lua. A row is a flat array for requests that have the same labels. It
+   * starts with the eight labels (see `labelsOf`), followed by seven values for each request (see `valueIndex`).
    */
   take(batch: readonly (readonly (string | number)[])[]): void
   /**
-   * Sets the hosts that Ingresses and routes define. With `perHost`, requests for other hosts are counted only if
-   * `perUndefinedHost` is set.
+   * Sets the hosts that Ingresses and Gateway API routes define, including wildcards. With `perHost`, a request that
+   * matches none of them is counted only if `perUndefinedHost` is set.
    */
   setKnownHosts(hosts: KnownHosts): void
-  /** Removes the series whose host, Ingress, path or backend no longer exists. */
+  /**
+   * Removes obsolete series. `isServed` reports whether the Ingress, path and backend of a series still exist. Unless
+   * `perUndefinedHost` is set, the series of hosts that are no longer known are removed too.
+   */
   sweep(isServed: (labels: SeriesLabels) => boolean): void
 }
 
@@ -173,8 +176,8 @@ function labelsOf(
     ...options.labels,
     status: options.statusClasses ? `${status?.charAt(0)}xx` : (status ?? ''),
     method: methods.has(method ?? '') ? (method ?? '') : 'invalid_method',
-    // COMPAT: the built-in `/` location belongs to no Ingress, and its `path` label is empty (template
-    // getIngressInformation).
+    // COMPAT: a request that matched no Ingress has an empty `path` label, although the built-in `/` location served
+    // it. Source: `getIngressInformation` in the template code of ingress-nginx.
     path: ingress === '' ? '' : (path ?? ''),
     namespace: namespace ?? '',
     ingress: ingress ?? '',
@@ -198,6 +201,7 @@ function hostLabelOf(
   const wildcard = host.replace(/^[^.]+/, '*')
   if (hosts.has(wildcard)) return wildcard
   if (!hasMatchedRule) return undefined
-  // A Gateway API wildcard can match several DNS labels, and `*` represents a route without a hostname.
+  // A rule served the request although no Ingress-style wildcard, which covers one DNS label, matches its host. Try the
+  // wider wildcards of Gateway API: for `a.b.c`, also `*.c`, and `*`, which represents a route without a hostname.
   return coveringHostnames(host).find((name) => hosts.has(name))
 }

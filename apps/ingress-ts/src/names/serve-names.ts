@@ -1,7 +1,9 @@
-// A DNS server on loopback, through which nginx resolves the host names that tenants supply, such as those of auth URLs
-// and mirrors. A query name has the form `HOST_.PORT.USE.NAMESPACE.destination.invalid`, where USE is `endpoint`,
-// `mirror` or `auth`. The server returns only addresses that the destination policy allows (by default, no loopback or
-// link-local ones), so the policy is enforced after variable expansion and DNS resolution.
+// A DNS server on loopback that keeps Ingress authors from directing nginx to forbidden addresses: by default, loopback
+// and link-local ones, and the controller's own ports. nginx resolves the hosts of auth URLs, mirrors and endpoints
+// here, and gets only the allowed addresses. The check thus applies after nginx variables and DNS names are resolved.
+//
+// The check needs more than the host, so nginx queries `HOST_.PORT.USE.NAMESPACE.destination.invalid`, where USE is
+// `endpoint`, `mirror` or `auth`. An example is `login.example.com_.443.auth.default.destination.invalid`.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -65,6 +67,7 @@ async function answer(
   return allowed.length === 0 ? rcodes.refused : recordsOf(name, type, allowed, result.ttlSeconds)
 }
 
+/** Returns up to `maxAddresses` records, for those addresses whose IP family matches the query type. */
 function recordsOf(name: string, type: 'A' | 'AAAA', allowed: readonly string[], ttl: number): Answer[] {
   // If not all addresses fit, start at a random one, so that every address gets traffic.
   const start = allowed.length > maxAddresses ? Math.floor(Math.random() * allowed.length) : 0

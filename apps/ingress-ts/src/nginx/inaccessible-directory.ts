@@ -1,5 +1,6 @@
-// Checks whether a user can traverse the directories of a path. `createNginxFiles` uses it to detect that nginx's
-// workers cannot reach the run directory. Source: path_resolution(7).
+// Checks whether a user can traverse the directories of a path. The controller uses it to detect that nginx's workers
+// cannot reach the files that it writes for them. Only the mode bits and one group are considered, not ACLs,
+// supplementary groups or the privileges of root. Source: path_resolution(7).
 
 import { constants } from 'node:fs'
 import { dirname } from 'node:path'

@@ -1,5 +1,6 @@
-// Controls an nginx master process: `nginx -t`, start, reload and quit. Used for both the HTTP and the TCP/UDP nginx.
-// nginx runs in its own process group, so that Ctrl-C reaches only the controller, which then stops nginx gracefully.
+// Controls an nginx master process: `nginx -t`, start, reload and quit. The controller runs up to two of them: one for
+// HTTP, and one for TCP and UDP. Each runs in its own process group, so that Ctrl-C reaches only the controller, which
+// then stops nginx gracefully.
 
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -26,7 +27,10 @@ export interface NginxTestError {
 /** A handle on the master process. `pid` is `undefined` while nginx is not running. */
 export interface NginxProcess {
   readonly pid: number | undefined
-  /** Runs `nginx -t` on a file. Returns the error, or `undefined` if the test passes. */
+  /**
+   * Runs `nginx -t` on a file. Returns the error, or `undefined` if the test passes. Rejects if the test cannot start,
+   * times out or is killed.
+   */
   test(file: string): Promise<NginxTestError | undefined>
   /**
    * Starts the master with this configuration file. Resolves when the process is spawned, which is before it serves.
@@ -38,7 +42,7 @@ export interface NginxProcess {
   reload(): void
   /** Reports whether the master has abandoned the last `reload`. Best effort: a failure may go undetected. */
   hasReloadFailed(): boolean
-  /** Shuts nginx down gracefully, and kills any process that remains after `limitMs`. */
+  /** Shuts nginx down gracefully, and kills its process group if the master still runs after `limitMs`. */
   quit(limitMs: number): Promise<void>
   /** Detaches from nginx, which keeps running when the controller exits. */
   leave(): void
@@ -63,10 +67,10 @@ const workerCheckMs = 2000
 export function createNginxProcess(options: NginxOptions, runningPid?: number): NginxProcess {
   let master: Master | undefined
   let isExitExpected = false
-  // The check for missing workers applies only once nginx has served. A master that is still starting has no workers
-  // either, and SIGHUP would terminate it.
+  // Whether a worker has been seen or `reload` has been called. Until then, missing workers cause no reload: a master
+  // that is still starting has no workers either, and SIGHUP would terminate it.
   let hasServed = false
-  // Each `reload` replaces this with a check of that reload.
+  // Reports whether the latest reload has failed. Each `reload` assigns a new function.
   let hasReloadFailed = (): boolean => false
   // Supervises a master: reloads it if two checks in a row find no worker, and reports an unexpected exit.
   const supervise = (supervised: Master): void => {

@@ -1,5 +1,6 @@
-// Receives batches of request metrics or spans from nginx's workers (lua/kubewire/batches.lua). A worker sends one JSON
-// value per line: an array of rows, or the number of rows that it dropped.
+// Receives batches of request metrics or trace spans from nginx's workers (lua/kubewire/batches.lua). A worker opens a
+// connection for each batch, sends two lines of JSON and closes it. The first line is an array of rows, whose format
+// is up to the reader. The second is the number of rows that were dropped by a rate limit or a failed send.
 
 import { createServer, type Server } from 'node:net'
 import type { Log } from '@kubewire/daemon-kit'

@@ -5,13 +5,17 @@
 // njs creates a VM for each session and frees nothing until the session ends. So the script reads single fixed-width
 // rows, never a whole table.
 //
-// - `withTable` opens a table, and passes its number of rows (`count`) and a function that reads one (`row`).
-// - A port's table, such as `tcp-5432`, has sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. `rowOf` picks a
-//   backend by weight: it draws a number below 10⁹, and takes the hostname's first row whose LAST-DRAW is not smaller.
-//   BACKEND names a table of endpoints, and ORIGIN names a file that identifies the route and its Service.
-// - `tcp-5432.ranges` has sorted rows of `allow4-LAST allow4-FIRST` in hexadecimal, and likewise `allow6`, `deny4` and
-//   `deny6`.
-// - `note` appends each session to its worker's file, so that it can be ended if a later change revokes its access.
+// The tables, here for TCP port 5432, are:
+//
+// - `tcp-5432`: sorted rows of `HOSTNAME-HASH LAST-DRAW BACKEND ORIGIN`. BACKEND names a table of endpoints, and ORIGIN
+//   names a file that identifies the route and its Service. To pick a backend by weight, `rowOf` draws a random number
+//   below 10⁹, and takes the hostname's first row whose LAST-DRAW is at least that number. With weights 1 and 3, the
+//   two rows have the LAST-DRAW 249999999 and 999999999.
+// - `tcp-5432.ranges`: sorted source ranges, each as its last and first address in hexadecimal. Allowing 10.0.0.0/8
+//   gives `allow4-0affffff allow4-0a000000`. The other prefixes are `allow6`, `deny4` and `deny6`.
+//
+// `withTable` opens a table, and passes on its number of rows (`count`) and a function that reads one (`row`).
+// `note` logs a session in a file of its nginx worker, so that it can be ended if a later change revokes its access.
 //
 // nginx.conf calls the four exports:
 //
@@ -20,9 +24,11 @@
 //   ("hops"). A later hop is given its backend in `$stream_backend`, and so skips the port's table.
 // - `notePassthrough` records the session at the first hop. It returns an empty string, and is evaluated only for that
 //   side effect.
-// - `readQuery` is a small DNS server, which answers with the addresses that the queried name spells in hexadecimal. In
-//   its bytes, 28 is the type AAAA, `0x81, 0x80` are the flags of a successful response, `192, 12` points to the
-//   question's name, and `14, 16` is a TTL of 3600 seconds.
+// - `readQuery` is a small DNS server that enables failover. After a failed connect, nginx tries another address only
+//   if the target is a DNS name with several addresses. So a target may be a name that spells several endpoint
+//   addresses in hexadecimal, and `readQuery` answers with those. The numbers in it come from the DNS message format:
+//   the header has 12 bytes, 28 is the type AAAA, `0x81, 0x80` are the flags of a successful response, `192, 12` points
+//   to the question's name, and `14, 16` is a TTL of 3600 seconds.
 
 /** The module's source code, for njs 0.7.7 and later. */
 export const streamScript = `const crypto = require('crypto');

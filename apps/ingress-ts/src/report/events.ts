@@ -1,5 +1,5 @@
 // Writes Kubernetes Events for all parts of the controller. Delivery is best effort: the queue is bounded, a failed
-// write is not retried, and an identical Event is suppressed for ten minutes.
+// write is not retried, and a repeated Event about the same version of an object is suppressed for up to ten minutes.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
@@ -47,6 +47,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
         event.message,
       ].join('\n')
       const nowMs = systemClock.nowMs()
+      // Forget the oldest Events while they have expired or too many are remembered.
       for (const [old, atMs] of recorded) {
         if (nowMs - atMs < suppressMs && recorded.size <= rememberedLimit) break
         recorded.delete(old)
@@ -70,6 +71,7 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
 async function send(cluster: Cluster, { object, type, reason, message }: EventInput, host: string): Promise<void> {
   const { name = '', namespace = 'default', uid, resourceVersion } = object.metadata ?? {}
   const now = new Date()
+  // The timestamps of an Event have whole seconds.
   const stamp = now.toISOString().replace(/\.\d+/, '')
   await cluster.request({
     method: 'POST',
@@ -78,6 +80,7 @@ async function send(cluster: Cluster, { object, type, reason, message }: EventIn
       apiVersion: 'v1',
       kind: 'Event',
       metadata: {
+        // The time and a random suffix make the name unique. The object's name is cut to stay within 253 characters.
         name: `${name.slice(0, 200)}.${now.getTime().toString(16)}${Math.random().toString(16).slice(2, 8)}`,
         namespace,
       },
@@ -85,6 +88,7 @@ async function send(cluster: Cluster, { object, type, reason, message }: EventIn
       type,
       reason,
       message: message.slice(0, 1024),
+      // This is the component name that ingress-nginx uses.
       source: { component: 'nginx-ingress-controller', host },
       firstTimestamp: stamp,
       lastTimestamp: stamp,

@@ -20,8 +20,8 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
       for (const { path } of matches)
         for (const { backend } of targets)
           paths.add([ref.namespace, ref.name, backend?.service.metadata?.name, path || '/'].join())
-  // A backend is named `NAMESPACE-SERVICE-PORT`, with the suffix `~NAMESPACE~SERVICE` if that alone is ambiguous. The
-  // `canary` label has the name without the suffix.
+  // The `canary` label names a canary backend, `NAMESPACE-SERVICE-PORT`. In the model, a name that two Services
+  // would share has the suffix `~NAMESPACE~SERVICE`. The label lacks that suffix, so it is removed here.
   const canaries = new Set(model.backends.filter(({ canary }) => canary).map(({ name }) => name.split('~')[0]))
   return ({ namespace, ingress, service, path, canary }) =>
     paths.has([namespace, ingress, service, path].join()) && (!canary || canaries.has(canary))
@@ -30,7 +30,7 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
 /** Returns the details of the certificate of each host, for Ingresses and Gateways. */
 export function servedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
-  // Maps from host to certificate ID: one for the Ingresses, and one for each Gateway port.
+  // Each element maps hosts to certificate IDs. The first is for the Ingresses, and the others are for Gateway ports.
   const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
   return byHost
     .flatMap((hosts) => Object.entries(hosts))
@@ -81,10 +81,11 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
     const entry = byIngress.get(key) ?? { namespace, ingress: name, noService: false, noEndpoint: false }
     byIngress.set(key, entry)
     const backend = backends.get(route.backend)
+    // A path that names no Service cannot lack one.
     if (backend?.service === undefined && route.serviceName !== '') entry.noService = true
     else if (backend?.endpoints.length === 0) entry.noEndpoint = true
   }
-  // A canary Ingress has no location of its own, so the loop above has not found it.
+  // Add the Ingresses that have no location of their own, such as canaries, which share that of their main Ingress.
   for (const ingress of ingresses) {
     const { namespace = '', name = '' } = ingress.metadata ?? {}
     const key = `${namespace}/${name}`

@@ -1,25 +1,29 @@
-// Completes the log and Event messages about a rejected Ingress with what is served instead. Problems are found field
-// by field, before it is known whether the last good version of the Ingress stays in service.
+// Completes the log and Event messages about a rejected Ingress with what nginx serves in its place. Validation cannot
+// say that, because it runs before the controller decides whether to keep serving the Ingress's last good version.
 
 import { groupBy, objectKey, type Problem, printRef } from '@kubewire/kube-model'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 
 /**
- * The message for a rejected Ingress that has access rules and no last good version. Its paths are denied, so that
- * requests cannot fall through to another Ingress.
+ * The message for a rejected Ingress that has no last good version, and has access rules such as authentication. Its
+ * paths are denied, so that requests for them cannot reach another, unprotected Ingress.
  */
 export const deniedPaths = 'its paths answer 503 (403 with auth-tls-secret), because it has access rules'
 
 /**
- * Appends what is served instead, if anything, to each error of a rejected Ingress. If one problem of a field rejects
- * the Ingress, the field's other problems are merged into it, so that the field is not also reported as ignored.
+ * Appends what is served instead, if anything, to each error of a rejected Ingress. The text goes into `fallback`, the
+ * part of a problem that describes its consequence.
+ *
+ * If one problem of a field rejects the object, the field's other problems are merged into that one. Otherwise the same
+ * field could be reported both as rejecting the object and as being ignored.
  */
 export function withOutcomes(problems: readonly Problem[], { outputs }: Pipeline): readonly Problem[] {
   const withOutcome = (problem: Problem): Problem => {
     const { object, severity, fallback } = problem
     if (object.kind !== 'Ingress' || severity !== 'error') return problem
     const version = outputs.translated.get(objectKey(object.namespace, object.name))?.version
-    // `wanted` means that the version in the cluster is served, so the Ingress was not rejected.
+    // `version` says what is served for the Ingress: nothing (`undefined`), the version in the cluster (`wanted`), an
+    // earlier one (`last-good`), or a denial of its paths (any other value).
     if (version === undefined || version === 'wanted') return problem
     return {
       ...problem,

@@ -1,12 +1,12 @@
-// A loop that plans writes to the API server when it is marked dirty. The Gateway API writers have one for each kind of
-// write.
+// A reconcile loop for one kind of write to the API server, such as Gateway API statuses or GatewayClass finalizers.
+// Its owner calls `markDirty` after a change, and the loop then computes which writes are needed.
 
 import { createSyncLoop, type Log, type SyncLoop } from '@kubewire/daemon-kit'
 import { createWriteQueue, type WriteQueue } from './write-queue.ts'
 
 /**
- * Creates a loop that calls `plan` at most every 100 ms. `plan` puts the writes into the queue, which sends and retries
- * them. `what` names the written thing in log lines.
+ * Creates a loop that calls `plan` after `markDirty`, at most every 100 ms. `plan` adds the writes to a queue, which
+ * sends and retries them. `what` names the written thing in log lines, such as `a Gateway API status`.
  */
 export function createWriteLoop(
   what: string,
@@ -16,6 +16,7 @@ export function createWriteLoop(
   const queue = createWriteQueue(what, log)
   const loop = createSyncLoop({
     minIntervalMs: 100,
+    // Each run calls `snapshot`, `plan` and `apply` in turn. The result of `snapshot` is the argument of `plan`.
     snapshot: () => queue,
     plan,
     // There is nothing to apply, because the queue sends the writes itself.

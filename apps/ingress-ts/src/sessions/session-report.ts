@@ -6,11 +6,13 @@ import { type AnsweredQuery, describeCause, refusalCauses, type WorkerQuery } fr
 import type { DaemonContext } from '../daemon-context.ts'
 
 /**
- * Observes the requests and responses of serve-sessions.ts. Each nginx worker polls the controller to re-authorize its
- * sessions, and reports how many are in their grace period (`refusedCount`) and how many it has ended (`ended`).
+ * Each nginx worker polls the controller to ask whether its open sessions are still allowed. The server that answers
+ * (serve-sessions.ts) passes each request and response to this interface.
  */
 export interface SessionReport {
+  /** Records how many sessions the worker has in their grace period (`refusedCount`), and how many it has ended. */
   noteRequest(request: WorkerQuery): void
+  /** Schedules an Event about newly revoked sessions, and warns at once about those that cannot be ended. */
   noteResponse(answered: AnsweredQuery): void
   /** Removes an exited worker's sessions from the gauge. */
   forget(pid: number): void
@@ -23,6 +25,7 @@ export interface SessionReport {
  * Event covers them all.
  */
 const gatherMs = 4000
+/** The maximum number of causes that one Event lists. */
 const maxCauses = 5
 
 /** Creates the report and registers its metrics. */
@@ -39,6 +42,7 @@ export function createSessionReport({
     help: `Sessions that were ended because a change took their access away, by reason: ${refusalCauses.join(', ')}`,
     labelNames: [...Object.keys(labels), 'reason'],
   })
+  // Adding 0 creates the series, so that each is exported before its first session ends.
   for (const reason of refusalCauses) ended.inc({ ...labels, reason }, 0)
   const inGracePeriod: ReturnType<typeof metrics.gauge> = metrics.gauge({
     name: 'nginx_ingress_controller_sessions_in_grace_period',
@@ -64,8 +68,8 @@ export function createSessionReport({
       deniedByWorker.set(request.pid, request.refusedCount)
       for (const [reason, count] of request.ended) if (count > 0) ended.inc({ ...labels, reason }, count)
     },
-    // `newDenials` has one denial for each session whose grace period begins now. Some denied streams cannot be ended,
-    // because they share an HTTP/2 connection with other requests. `stuck` says why those were denied.
+    // `newDenials` has an entry for each session whose grace period begins now. `stuck` lists the reasons for denying
+    // HTTP/2 streams that cannot be ended, because their connection also carries other requests.
     noteResponse: ({ answer, newDenials, stuck }) => {
       // The first revoked session starts the timer for the Event.
       if (newDenials.length > 0 && byCause.size === 0)

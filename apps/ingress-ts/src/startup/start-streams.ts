@@ -1,5 +1,5 @@
-// Sets up the second nginx, which serves TCP and UDP ("streams"): its process handle, its sync loops, and their logs,
-// Events and metrics. Called by `startApplying`.
+// Sets up the nginx that proxies TCP and UDP ports ("streams"), which runs separately from the HTTP nginx. Creates its
+// process handle and the sync loops that keep it up to date, and reports their results as logs, Events and metrics.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,13 +18,15 @@ import { createStreamSync, type StreamReport, type StreamSync } from '../sync/st
 /** The TCP/UDP nginx and its sync loops. */
 export interface Streams extends StreamSync {
   readonly nginx: StreamNginx
-  /** Returns the `streams` section of `/syncz`. */
+  /** Returns the `streams` section of `/syncz`, the endpoint that reports the controller's progress. */
   progress(): object
 }
 
 interface StreamParts {
+  /** Generates the nginx configuration from the cluster's objects. */
   readonly pipeline: Pipeline
   readonly files: NginxFiles
+  /** The client of the HTTP nginx, used here only to ask whether this controller still owns nginx. */
   readonly push: DataPush
   readonly busyPorts: BusyPorts
   /** The TCP/UDP nginx that a previous controller left running, if any. */
@@ -36,9 +38,9 @@ interface StreamParts {
 }
 
 /**
- * Returns the options for generating the TCP/UDP nginx's configuration. The njs script, which lets endpoints change
- * without a reload, is used only if its module is installed and the workers can enter the run directory to read its
- * tables.
+ * Returns the options for generating the TCP/UDP nginx's configuration. Its njs (nginx JavaScript) script reads the
+ * endpoints from files in the run directory, so that they can change without a reload. The script is used only if the
+ * njs module is installed and nginx's workers can enter that directory.
  */
 export function streamNginxOptions({ flags }: DaemonContext, files: NginxFiles): Pipeline['options']['streamNginx'] {
   const isInstalled = existsSync(join(flags['nginx-modules-directory'], 'ngx_stream_js_module.so'))
@@ -62,6 +64,7 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
   const report = (result: StreamReport): void => {
     // `accepted` means that nginx now serves the desired streams.
     if (result.kind === 'accepted') {
+      // Record the recovery from a failure here, because it may not have taken a reload.
       if (lastError !== undefined) metrics.accepted('streams')
       lastError = undefined
       const before = pipeline.acceptedStreams
@@ -71,6 +74,7 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
       const error = result.error instanceof Error ? result.error.message : String(result.error)
       log[error === lastError ? 'debug' : 'error']('failed to update the nginx for streams, retrying', { error })
       lastError = error
+      // The arguments are whether the reload succeeded, its causes, and which nginx it concerns.
       metrics.reloaded(false, [], 'streams')
       events.record({
         object: pod,
@@ -102,7 +106,10 @@ export function startStreams(context: DaemonContext, parts: StreamParts): Stream
   return { ...sync, nginx, progress: () => ({ pid: nginx.pid, reloads, isSettled: sync.isSettled() }) }
 }
 
-/** Serializes the ports on which the Services and statuses of Gateways depend, for comparison. */
+/**
+ * Serializes the served ports, to detect a change that affects the Services and statuses of Gateways. `model.stream`
+ * has the ports of the TCP and UDP ConfigMaps. The ports of Gateways are compared without their `hosts`.
+ */
 function portsOf({ model }: WantedStreams): string {
   return JSON.stringify([
     model.stream.map(({ port }) => port),

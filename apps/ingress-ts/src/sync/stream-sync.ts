@@ -1,12 +1,12 @@
-// Keeps the TCP/UDP nginx up to date with the generated configuration, independently of the HTTP nginx. `startStreams`
-// creates it. One loop writes the tables, which are files of endpoints that nginx reads for each new session. A second
-// loop starts, reloads and stops nginx, so an endpoint change never waits for a reload.
+// Keeps the TCP/UDP nginx up to date with the generated configuration, independently of the HTTP nginx. The table loop
+// writes the tables, which are files of endpoints that nginx reads for each new session. The process loop starts,
+// reloads and stops nginx. They are separate so that an endpoint change never waits for a reload.
 //
 // A "stream" is a TCP or UDP port that nginx proxies. `WantedStreams` is one version of the desired state: the `text`
 // of nginx.conf, the `tables`, and whether there are any streams. Each version passes through three stages:
 //
 // 1. `wanted()`: it has been generated.
-// 2. `written`: the table loop has handled it.
+// 2. `written`: its tables have been written, or no nginx needs them.
 // 3. `accepted`: nginx also runs its nginx.conf, or is stopped because there are no streams.
 
 import { type Clock, createSyncLoop, type SyncLoop, systemClock } from '@kubewire/daemon-kit'
@@ -95,16 +95,16 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     nextReloadMs = clock.nowMs() + 1000 / parts.reloadsPerSecond
     report({ kind })
   }
-  // When no streams remain, nginx keeps running without ports until its last session has ended. Quitting earlier would
-  // block a new stream, because a quitting nginx cannot be reloaded.
+  // Stops nginx once it has no streams and its last session has ended. Until then, it runs without ports. If it were
+  // told to quit earlier, a newly added stream would have to wait, because a quitting nginx cannot be reloaded.
   const stopWhenEmpty = async (signal: AbortSignal): Promise<void> => {
     const isUnused = (): boolean => {
       if (signal.aborted || nginx.pid === undefined) return false
       return written?.hasStreams === false && isServed(written)
     }
     if (!isUnused()) return
-    // The remaining sessions are in the old workers. A new stream may appear during any wait, so `isUnused` is
-    // repeated.
+    // The reload that removed the last port left the open sessions in the old workers, so wait for those to exit. A
+    // stream may be added meanwhile, so check `isUnused` again after every wait.
     do await clock.sleep(oldWorkersPollMs, signal)
     while (isUnused() && nginx.hasOldWorkers())
     await requireOwnership()
@@ -158,8 +158,8 @@ export function createStreamSync(parts: StreamSyncParts): StreamSync {
     isSettled: () => accepted !== undefined && accepted === wanted() && isServed(accepted),
     whyNotServing: async () => {
       if (accepted === undefined) return 'the streams are not served yet'
-      // Stay healthy if the first stream cannot be served, for example because its port is in use. Failing would
-      // restart the Pod and interrupt HTTP.
+      // The check applies only if streams have been served and are still wanted. So a first stream that cannot be
+      // served, for example because its port is in use, does not restart a running Pod and interrupt HTTP.
       if (!accepted.hasStreams || !wanted().hasStreams) return undefined
       if (hasExited || nginx.pid === undefined) return 'the nginx for streams is not running'
       return (await nginx.isAnswering()) ? undefined : 'the nginx for streams does not answer'
