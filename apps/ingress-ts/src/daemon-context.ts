@@ -1,5 +1,5 @@
-// Creates the services that all parts of the daemon share: the API server connection, metrics, the Event writer and the
-// shutdown handler. `serve` passes them to the functions in `startup/`.
+// Creates what all parts of the Ingress controller daemon share: the API server connection, the Prometheus metrics, the
+// writer of Kubernetes Events and the shutdown handler.
 
 import {
   connectCluster,
@@ -24,9 +24,11 @@ export interface DaemonContext {
   readonly cluster: Cluster
   /** The controller's own Pod. */
   readonly pod: { readonly name: string; readonly namespace: string }
+  /** The Prometheus registry, in which any part of the daemon can create metrics. */
   readonly metrics: Metrics
   /** The labels that identify this controller in metrics. */
   readonly labels: ControllerLabels
+  /** Updates the controller's own metrics, such as those of nginx reloads. */
   readonly controllerMetrics: ControllerMetrics
   readonly events: EventWriter
 }
@@ -64,6 +66,7 @@ export async function createDaemonContext(
   }
 }
 
+// Converts the connection flags into client options. A flag that is not set has the value '', and is omitted.
 function clusterOptions(flags: IngressFlags): Parameters<typeof connectCluster>[0] {
   const server = flags['apiserver-host']
   return {

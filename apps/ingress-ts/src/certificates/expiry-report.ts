@@ -1,5 +1,5 @@
-// Logs a warning, once, for each served certificate that has expired or expires within ten days. `createReporter` calls
-// it after each sync and metrics refresh.
+// Warns when a served TLS certificate expires within ten days, and again when it has expired. The check runs
+// repeatedly, so it remembers its warnings and logs each only once per host.
 // Source of the ten days: ingress-nginx 1.15 controller.go, createServers.
 
 import type { Log } from '@kubewire/daemon-kit'
@@ -17,15 +17,16 @@ export type ExpiryReport = (certificates: readonly CertificateDetails[], nowMs: 
 export function createExpiryReport(log: Pick<Log, 'warn'>): ExpiryReport {
   let logged = new Set<string>()
   return (certificates, nowMs, isPartial) => {
-    const current = isPartial ? logged : new Set<string>()
+    // The warnings to remember after this call. A partial list adds to the old ones; a complete list replaces them.
+    const remembered = isPartial ? logged : new Set<string>()
     for (const { host, namespace, secretName, notAfterMs } of certificates) {
       if (notAfterMs - nowMs >= soonMs) continue
       const message = notAfterMs <= nowMs ? 'a certificate has expired' : 'a certificate expires within ten days'
       const secret = `${namespace}/${secretName}`
       const key = `${message} ${host} ${secret} ${notAfterMs}`
       if (!logged.has(key)) log.warn(message, { host, secret, notAfter: new Date(notAfterMs).toISOString() })
-      current.add(key)
+      remembered.add(key)
     }
-    logged = current
+    logged = remembered
   }
 }

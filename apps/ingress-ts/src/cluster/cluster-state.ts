@@ -1,6 +1,6 @@
-// Starts the controller's informers, and combines their caches into one snapshot and one stream of changes. nginx-gen's
-// pipeline generates the nginx configuration from that snapshot. Secrets are read only if something references them.
-// The selector `OWNER!=TILLER` skips the release data of Helm 2, as in ingress-nginx 1.15 store.go.
+// Starts the controller's informers, and combines their caches into one snapshot and one stream of changes, from which
+// the nginx configuration is generated. Secrets are loaded on demand: the first lookup of one in the snapshot finds
+// nothing, and starts fetching it. From then on, that Secret counts as "referenced".
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { compressedList } from '@kubewire/daemon-kit/internal'
@@ -55,8 +55,8 @@ export interface ClusterStateOptions {
 }
 
 /**
- * Identifies a changed object. `previous` is set only for an Ingress update that cannot affect the nginx configuration,
- * such as a status update.
+ * Identifies a changed object. `previous`, the object before the change, is set only for an update of an Ingress or a
+ * Gateway API object that needs no new nginx configuration, such as a status update.
  */
 export interface StateChange extends PipelineChange {
   readonly previous?: KubeObject
@@ -65,6 +65,7 @@ export interface StateChange extends PipelineChange {
 /** The cached state of the watched objects. */
 export interface ClusterState {
   readonly snapshot: () => ClusterSnapshot
+  /** Returns the EndpointSlices of the Service with this `namespace/name`. */
   slicesOf(service: ObjectKey): readonly EndpointSlice[]
   /** Emits each change of a watched object. For an EndpointSlice, the key is that of its Service. */
   readonly changes$: Observable<StateChange>
@@ -73,8 +74,8 @@ export interface ClusterState {
   /** Returns the resource version of each cache, by plural resource name. */
   readonly seenVersions: () => { readonly [plural: string]: string }
   /**
-   * Waits until newly referenced Secrets have been read. Resolves to true if there were any, in which case the caller
-   * should read the snapshot again.
+   * Waits up to two seconds for the Secrets that were first looked up since the last call. Resolves to true if there
+   * were any, in which case the caller should read the snapshot again.
    */
   settle(): Promise<boolean>
   /** Returns the referenced Secrets that have not been read yet. */
@@ -88,6 +89,7 @@ export interface ClusterState {
 /** Starts the informers. Wait for `synced` before using the snapshot. */
 export async function createClusterState(options: ClusterStateOptions): Promise<ClusterState> {
   const { cluster, namespace, gateways } = options
+  // `compressedList` loads the initial objects with a paged list, which the API server can compress.
   const factory = createInformerFactory(cluster, compressedList)
   factory.errors$.subscribe(options.onError)
   const scope = namespace === undefined ? {} : { namespace }
@@ -97,6 +99,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
     ingresses: factory.informer(ingressesWithKind, { ...scope, ...period }),
     services: factory.informer(Services, scope),
     endpointslices: factory.informer(EndpointSlices, scope),
+    // `OWNER!=TILLER` skips the release data of Helm 2, as in ingress-nginx 1.15 store.go.
     configmaps: factory.informer(ConfigMaps, { ...scope, labelSelector: 'OWNER!=TILLER' }),
     ...(options.watchesNamespaces
       ? { namespaces: factory.informer(Namespaces, { labelSelector: 'OWNER!=TILLER' }) }
@@ -177,6 +180,7 @@ function changesOf<T extends KubeObject>(
   return changes$.pipe(map(({ object }) => ({ kind, key: keyOf(object) })))
 }
 
+// Returns the change for an Ingress event, with `previous` if the spec, annotations, UID and labels are all unchanged.
 function ingressChange(event: InformerEvent<Ingress>): StateChange {
   const { object } = event
   const uidAndLabelsOf = ({ metadata }: Ingress): unknown => [metadata?.uid, metadata?.labels]

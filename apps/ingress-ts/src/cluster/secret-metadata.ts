@@ -1,6 +1,6 @@
-// A metadata-only watch of all Secrets except Helm's, from which the Secret cache (referenced-secrets.ts) learns what
-// to fetch again. A 403 is always retried: RBAC may forbid the watch permanently, but an API server that is starting
-// also forbids everything for a moment.
+// Watches the metadata of all Secrets except Helm's release data, so that the Secret cache (referenced-secrets.ts)
+// learns which ones have changed. If the watch is forbidden (403), the cache is notified and watches Secrets by name
+// instead. This watch is still retried, because an API server that is starting forbids everything for a moment.
 
 import { systemClock } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, type Informer, type WatchError } from '@kubewire/informer'
@@ -12,6 +12,7 @@ export interface SecretMetadataOptions {
   readonly cluster: Cluster
   readonly namespace: string | undefined
   readonly onError: (error: WatchError) => void
+  /** Called with the metadata of a Secret that was added, updated or deleted. */
   readonly onEvent: (object: KubeObject) => void
   /** Called with true when the watch has synced, and with false when it is found to be forbidden. */
   readonly onAccess: (isAllowed: boolean) => void
@@ -53,6 +54,7 @@ export function watchSecretMetadata({
       if (systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs) denials = 0
       denials++
       deniedAtMs = systemClock.nowMs()
+      // An informer that has synced retries a few 403s by itself. One that has not is replaced after its first 403.
       if (newInformer.hasSynced && denials < maxDenials) return
       void newInformer.close()
       onAccess(false)

@@ -1,6 +1,6 @@
-// Corrects nginx's connection gauges after a worker crash, for nginx-metrics.ts. nginx keeps the gauges in shared
-// memory, and never subtracts the connections of a crashed worker. So after a crash the gauges are compared with the
-// kernel's socket tables, and the difference is subtracted from then on.
+// Corrects nginx's connection gauges after a worker crash. nginx keeps the gauges in shared memory, and never
+// subtracts the connections of a crashed worker; these are the "leaked" connections. After a crash, the gauges are
+// compared with the kernel's socket tables, and the difference is subtracted from then on.
 
 import { readText } from '@kubewire/daemon-kit/internal'
 import { listensOf } from '../nginx/busy-ports.ts'
@@ -46,8 +46,8 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
 
 /**
  * Returns the leak of each gauge, given the kernel's count of connections. The kernel does not know whether a
- * connection is reading, writing or waiting, so the leak is split in proportion to those gauges. The status request
- * itself is one active, writing connection, and is excluded.
+ * connection is reading, writing or waiting, so the leak is split in proportion to those gauges. The request that
+ * fetched `stub_status` is itself one active, writing connection, so 1 is subtracted from those two gauges.
  */
 function leakedShare(gauges: Gauges, realConnections: number): Gauges {
   const clientConnections = gauges.active - 1
@@ -91,8 +91,8 @@ function countConnections(config: string, read: (path: string) => string): numbe
     .filter(({ localPort }) => ports.has(`TCP ${localPort}`))
     // A connection has inode 0 before it is accepted and after it is closed.
     .filter(({ state, inode }) => state !== listening && inode !== '0')
-  // UDP clients share one socket, so sessions are counted by their connected sockets to backends. A UDP listener on
-  // loopback does not count, because it is the DNS server that nginx's njs script runs internally.
+  // UDP clients share nginx's listening socket, but each session has its own connected socket to a backend, so those
+  // are counted. A UDP listener on 127.0.0.1 is ignored: it is nginx's internal DNS server, not a proxied port.
   const hasUdp = listens.some(({ port, host }) => port.startsWith('UDP') && host !== '127.0.0.1')
   const sessions = hasUdp ? socketsOf('udp').filter(({ state }) => state === established) : []
   return accepted.length + sessions.length

@@ -18,7 +18,7 @@ export interface MetricColumn {
 
 /** The values of all metrics, by label set. */
 export interface SeriesTable {
-  /** Returns a function that records one row under these labels. */
+  /** Returns a function that records one row under these labels. Every call must list the labels in the same order. */
   observerOf(labels: SeriesLabels): (row: Float64Array) => void
   /** Removes the series for which `isKept` returns false. */
   keep(isKept: (labels: SeriesLabels) => boolean): void
@@ -53,6 +53,7 @@ export function createSeriesTable(
   for (const { name, help, histogram } of columns) {
     const buckets = histogram?.buckets.toSorted((a, b) => a - b) ?? []
     sections.push({ name, help, indexInRow: histogram?.indexInRow, buckets, start: cellCount })
+    // The two extra cells are the +Inf bucket and the sum.
     cellCount += buckets.length + 2
   }
   for (const section of sections) {
@@ -87,7 +88,7 @@ export function createSeriesTable(
 /** Adds one request's measurements to the cells of every metric. */
 function observe(sections: readonly Section[], cells: Float64Array, row: Float64Array): void {
   for (const { indexInRow, buckets, start } of sections) {
-    // A counter has no buckets, so the code below increments its first cell.
+    // A counter is treated as a histogram without buckets that observes 0, so the code below increments its first cell.
     const value = indexInRow === undefined ? 0 : (row[indexInRow] ?? -1)
     if (value < 0 || Number.isNaN(value)) continue
     let bucket = 0
@@ -105,6 +106,7 @@ function samplesOf(
   cells: Float64Array,
 ): readonly object[] {
   if (indexInRow === undefined) return [{ labels, value: cells[start] }]
+  // prom-client prints both `sharedLabels` and `labels`, so the label set need not be copied for each bucket.
   const sample = (suffix: string, value = 0, extraLabels = {}): object => ({
     metricName: name + suffix,
     labels: extraLabels,

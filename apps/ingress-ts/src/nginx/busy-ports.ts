@@ -1,5 +1,5 @@
-// Tracks the TCP and UDP ports that the TCP/UDP nginx cannot bind. One such port makes nginx reject the whole
-// configuration, so the port is omitted from it until it is free.
+// Tracks the ports that cannot be bound by the nginx instance that proxies TCP and UDP Services. One such port makes
+// nginx reject its whole configuration, so the configuration generator omits the ports in this set until they are free.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -9,8 +9,8 @@ import { createServer } from 'node:net'
 export interface BusyPorts {
   has(port: string): boolean
   /**
-   * Tries to bind each port of the `wanted` configuration that the `running` one does not listen on, and adds those
-   * that fail. Call it after nginx has failed to load `wanted`.
+   * Adds the busy ports to the set, after nginx has failed to load `wanted`. Both arguments are the text of an
+   * nginx.conf. Each port of `wanted` is tested by binding it, except those of `running`, which nginx itself has bound.
    */
   find(wanted: string, running: string): Promise<void>
 }
@@ -18,7 +18,9 @@ export interface BusyPorts {
 interface Listen {
   /** The protocol and port number, such as `TCP 5432`. */
   readonly port: string
+  /** The IP address to bind, without brackets. */
   readonly host: string
+  /** The port number alone, such as 5432. */
   readonly number: number
 }
 
@@ -59,6 +61,7 @@ export function createBusyPorts(onChange: () => void, retryMs = 2000): BusyPorts
 }
 
 async function canBind({ port, host, number }: Listen): Promise<boolean> {
+  // Like nginx by default, bind an IPv6 address for IPv6 only, so that `::` does not conflict with `0.0.0.0`.
   const ipv6Only = host.includes(':')
   const socket = port.startsWith('UDP')
     ? createSocket({ type: ipv6Only ? 'udp6' : 'udp4', ipv6Only }).bind(number, host)

@@ -1,11 +1,12 @@
 // Detects at startup which optional nginx modules are usable (Brotli, ModSecurity, GeoIP2), and finds their rule files
-// and databases. For ModSecurity rules, the paths of the ingress-nginx image take precedence over those of Debian's
-// packages.
+// and databases, in the locations of the ingress-nginx image or of Debian's packages.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type InstalledModules, imageModsecurity } from '@kubewire/nginx-gen'
 
+// The candidates for ModSecurity's base configuration, and for the file that loads the OWASP Core Rule Set. The first
+// existing path is used. `imageModsecurity` has the paths of the ingress-nginx image.
 const ruleFiles = [imageModsecurity.rules, '/etc/nginx/modsecurity.conf']
 const coreRuleFiles = [imageModsecurity.coreRules, '/usr/share/modsecurity-crs/owasp-crs.load']
 
@@ -14,6 +15,7 @@ export const geoip2Directory = '/etc/ingress-controller/geoip'
 
 /**
  * Returns the optional modules that are usable: the module is installed, and so are the files that it needs.
+ * ModSecurity needs its base configuration, but not the Core Rule Set.
  *
  * @param editions - the databases of `--maxmind-edition-ids`. COMPAT: GeoIP2 is used only if all exist (maxmind.go
  * GeoLite2DBExists)
@@ -37,7 +39,10 @@ export function installedModules(
   }
 }
 
-/** Reads the version of the OWASP Core Rule Set from the `rules/` directory next to the file `coreRules`. */
+/**
+ * Reads the version of the OWASP Core Rule Set from the `rules/` directory next to the file `coreRules`. Returns `{}`
+ * if the version is not found.
+ */
 export function coreRulesVersionOf(coreRules: string): { readonly coreRulesVersion?: string } {
   const file = join(dirname(coreRules), 'rules/REQUEST-901-INITIALIZATION.conf')
   const text = existsSync(file) ? readFileSync(file, 'utf8') : ''

@@ -1,6 +1,6 @@
-// Limits the memory of old nginx workers, which keep running after a reload until their connections close. This file
-// measures them, and stops those that nginx-gen's `workersToStop` selects because of the memory budget or
-// `worker-shutdown-timeout`. `startSessions` runs the check.
+// Limits old nginx workers, which keep running after a reload until their sessions (open requests and connections) end.
+// This file measures their age and memory, and stops those that `workersToStop` selects: the ones that have outlived
+// `worker-shutdown-timeout` or, if that is not set, exceed a memory budget or a maximum number of old workers.
 
 import { totalmem } from 'node:os'
 import type { Log } from '@kubewire/daemon-kit'
@@ -19,51 +19,51 @@ export interface OldWorkerCheck {
    * `masters` are the PIDs of the nginx master processes. Call it after each reload and every few seconds.
    */
   check(masters: readonly number[], timeout: string): readonly OldWorker[]
-  /** Reports whether the worker has been selected to stop, and so must end all its sessions. */
+  /** Reports whether the worker has been selected to stop. Workers learn the answer when they poll the controller. */
   isStopping(pid: number): boolean
 }
 
 /**
- * How long a worker has to stop by itself before it gets SIGTERM. It learns within a second that it must stop. It needs
- * two more seconds to close its client connections and then its backend connections.
+ * How long a selected worker has to stop by itself. After that, the next check sends it SIGTERM. The worker needs up to
+ * a second to poll the controller, and two more to close its client connections and then its backend connections.
  */
 const stopLimitMs = 4500
 
 /**
- * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions (open
- * requests and streams) itself, so that nginx logs them and releases their entries in shared memory. SIGTERM does
- * neither, so it is used only for the other workers and for those that do not stop in time.
+ * Creates the check. A worker for which `endsOwnSessions` is true polls the controller and ends its sessions itself,
+ * so that nginx logs them and releases their entries in shared memory. SIGTERM does neither, so it is used only for the
+ * other workers and for those that do not stop in time.
  */
 export function createOldWorkerCheck(
   { log, controllerMetrics }: Reporting,
   endsOwnSessions: (pid: number) => boolean,
 ): OldWorkerCheck {
   // When each old worker was first seen shutting down, by PID.
-  let replacedMs = new Map<number, number>()
+  let replacedAtMs = new Map<number, number>()
   /** When each worker was ordered to stop, by PID. */
-  const stopOrderedMs = new Map<number, number>()
+  const stopOrderedAtMs = new Map<number, number>()
   const check: OldWorkerCheck['check'] = (masters, timeout) => {
     const nowMs = performance.now()
-    for (const [pid, orderedMs] of stopOrderedMs) {
+    for (const [pid, orderedMs] of stopOrderedAtMs) {
       // No memory means that the worker has exited.
-      if (bytesOf(pid) === 0) stopOrderedMs.delete(pid)
+      if (bytesOf(pid) === 0) stopOrderedAtMs.delete(pid)
       else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }
     const nginxInstances = masters.map((master) => {
-      const workers = workersOf(master).filter(({ pid }) => !stopOrderedMs.has(pid))
+      const workers = workersOf(master).filter(({ pid }) => !stopOrderedAtMs.has(pid))
       const old = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
       const current = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
       return { master, old, current }
     })
-    replacedMs = new Map(nginxInstances.flatMap(({ old }) => old).map((pid) => [pid, replacedMs.get(pid) ?? nowMs]))
-    // The kernel lists children in start order, so the last old workers belong to the most recently replaced
-    // configuration (`isLatest`). That configuration is assumed to have as many workers as the current one.
+    replacedAtMs = new Map(nginxInstances.flatMap(({ old }) => old).map((pid) => [pid, replacedAtMs.get(pid) ?? nowMs]))
+    // `isLatest` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. The
+    // kernel lists workers in start order, so with four current workers these are assumed to be the last four old ones.
     const workers = nginxInstances.flatMap(({ old, current }) =>
       old.map(
         (pid, at): OldWorker => ({
           pid,
           bytes: bytesOf(pid),
-          ageMs: nowMs - (replacedMs.get(pid) ?? nowMs),
+          ageMs: nowMs - (replacedAtMs.get(pid) ?? nowMs),
           isLatest: old.length - at <= current.length,
         }),
       ),
@@ -86,11 +86,11 @@ export function createOldWorkerCheck(
         'an old nginx worker is beyond the memory budget or worker-shutdown-timeout, ending its sessions',
         logFields,
       )
-      stopOrderedMs.set(pid, nowMs)
+      stopOrderedAtMs.set(pid, nowMs)
       if (!endsOwnSessions(pid)) terminate(pid)
     }
     controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
-    return workers.filter(({ pid }) => !stopOrderedMs.has(pid))
+    return workers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
   }
   const checkIfPossible: OldWorkerCheck['check'] = (masters, timeout) => {
     try {
@@ -100,11 +100,11 @@ export function createOldWorkerCheck(
       return []
     }
   }
-  return { check: checkIfPossible, isStopping: (pid) => stopOrderedMs.has(pid) }
+  return { check: checkIfPossible, isStopping: (pid) => stopOrderedAtMs.has(pid) }
 }
 
 function memoryUse(nginxPids: readonly number[]): MemoryUse {
-  // Without a limit, Node returns undefined, 0 or a huge number, depending on its version.
+  // The container's memory limit. Without one, Node returns undefined, 0 or a huge number, depending on its version.
   const limit = process.constrainedMemory()
   const machineBytes = totalmem()
   return {
@@ -116,8 +116,9 @@ function memoryUse(nginxPids: readonly number[]): MemoryUse {
 }
 
 /**
- * Returns the memory of a process that the kernel cannot reclaim, or 0 if it has exited. Uses PSS, or RSS for another
- * user's process, whose PSS is not readable.
+ * Returns the memory of a process that the kernel cannot reclaim, or 0 if it has exited. Uses the proportional set
+ * size (PSS), which splits shared pages among their processes. Falls back to RSS if PSS is not readable, as for another
+ * user's process.
  */
 function bytesOf(pid: number): number {
   const kibIn = (file: string, fields: RegExp): number =>

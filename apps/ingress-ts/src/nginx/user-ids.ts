@@ -1,5 +1,6 @@
-// Looks up the UID and GID of nginx's worker user, for `createNginxFiles`. /etc/passwd is read first, which avoids
-// spawning a process at startup. The fallback is the `id` command, which queries every name service. Source: passwd(5).
+// Looks up the UID and GID of the user that nginx's workers run as. /etc/passwd is read first, which avoids spawning a
+// process at startup. The fallback is the `id` command, which also finds users from sources such as LDAP.
+// Source: passwd(5).
 
 import { readFileSync } from 'node:fs'
 import { runCommand } from '@kubewire/daemon-kit'

@@ -1,6 +1,6 @@
-// Writes the statuses of Gateway API objects, for gateway-writer.ts. Only the routes that may have changed are checked,
-// so that the cost does not grow with the cluster. The statuses describe the configuration that nginx has accepted,
-// which nginx-gen's `Pipeline` provides.
+// Writes the statuses of Gateway API objects while this replica is the leader. The statuses describe the configuration
+// that nginx has accepted, which comes from `Pipeline`, the configuration generator. To "check" an object is to compute
+// its status and write it if it differs. Routes can be numerous, so only those that may have changed are checked.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -25,8 +25,12 @@ export interface GatewayStatusWriter {
    * of other kinds are checked every time.
    */
   check(keys: readonly string[] | undefined): void
+  /** Sets the controller's load balancer addresses, which Ingress statuses list and Gateways may share. */
   setAddresses(addresses: readonly LoadBalancerIngress[]): void
-  /** Reports whether this writer has updated the status of this cached version of an object. */
+  /**
+   * Reports whether this writer has written a status on top of this version of an object. Given the old object of an
+   * update event, it lets the caller recognize the writer's own updates.
+   */
   hasWritten(object: KubeObject): boolean
   close(): Promise<void>
 }
@@ -41,8 +45,8 @@ export function createGatewayStatusWriter({
   /** The routes whose status may be out of date, as `KIND namespace/name`. `undefined` means all routes. */
   let staleRoutes: Set<string> | undefined
   /**
-   * The last status written for each cached version of an object, keyed by its `metadata`. It prevents duplicate writes
-   * while the cache lags behind.
+   * The last status written for each object, which prevents duplicate writes while the informer cache lags behind. The
+   * key is the cached `metadata` object, so an entry no longer matches once the cache has a newer version.
    */
   const writtenStatuses = new WeakMap<object, string>()
   const check = (keys: readonly string[] | undefined): void => {
@@ -60,7 +64,7 @@ export function createGatewayStatusWriter({
       subresource: 'status',
     })
     await cluster.request({ method: 'PUT', path, body: object }).catch((error: unknown) => {
-      // After a conflict, plan this object's status again.
+      // The write queue does not retry a 409 Conflict, so schedule a new check of this object.
       if (error instanceof WatchError && error.status?.code === 409) check([`${kind} ${keyOf(object)}`])
       throw error
     })
@@ -86,7 +90,8 @@ export function createGatewayStatusWriter({
         send: () => writeStatus(update),
       }
     })
-    // The callback selects the pending writes to replace. Those of routes that were not checked this time are kept.
+    // Replace the pending writes of the objects just checked. The callback returns false for the other routes, whose
+    // pending writes are kept.
     queue.replace(writes, (object) => {
       if (checkedRoutes === undefined || !object.kind.endsWith('Route')) return true
       return checkedRoutes.has(printRef(object))

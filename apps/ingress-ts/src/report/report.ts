@@ -1,6 +1,6 @@
-// Turns the results of each sync into log lines, Events and metrics. The results come from nginx-gen's `Synchronizer`,
-// which applies configuration to nginx. "Quarantined" means that an Ingress or ConfigMap key is excluded because `nginx
-// -t` fails with it.
+// Turns the results of each sync into log lines, Events and metrics. A sync is one attempt to apply the cluster's state
+// to nginx, and can produce several results (`SyncReport`). "Quarantined" means that an Ingress or ConfigMap key is
+// excluded because `nginx -t` fails with it. `Pipeline` generates the configuration, and is only read here.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import { wallMs } from '@kubewire/daemon-kit/internal'
@@ -32,7 +32,10 @@ export interface Reporter {
    * scrape and periodically.
    */
   refresh(): void
-  /** Reports the missing backends and IngressClasses that have persisted; see `ProblemReporter.poll`. */
+  /**
+   * Warns about the backends and IngressClasses that are missing now and were at the previous call. The delay avoids
+   * warnings about objects that are created moments apart. Called periodically.
+   */
   poll(): void
 }
 
@@ -53,8 +56,8 @@ export function createReporter(
     hasAccepted = true
     clusterMetrics.invalidate()
     metrics.accepted()
-    // These are not all served certificates. Without `isPartial`, the warnings already logged for the others would be
-    // forgotten, and logged again later.
+    // `certificates` lists only the newly accepted ones. Without `isPartial`, the warnings already logged for the other
+    // served certificates would be forgotten, and logged again later.
     const isPartial = true
     const details = certificates.map(([host, certificate]) => certificateDetails(host, certificate))
     warnAboutExpiry(details, wallMs(), isPartial)
@@ -65,7 +68,7 @@ export function createReporter(
       events.record({ object, type: 'Normal', reason: 'Sync', message: 'Scheduled for sync' })
   }
   let previousKind: SyncReport['kind'] | undefined
-  // Each retry of a failing reload repeats the same two errors, so repeats are logged at debug level.
+  // The messages of the last `rejected` and `failed` results. When a retry repeats one, it is logged at debug level.
   let lastRejection: string | undefined
   let lastFailure: string | undefined
   const reportFailure = (reason: string): void => {
@@ -92,7 +95,7 @@ export function createReporter(
         metrics.configHash(hashOf(result.text))
         log.info('took over the running nginx without a reload')
         break
-      // `nginx -t` failed. `lastFailure` is set while syncs keep failing, so only then is a repeat logged quietly.
+      // `nginx -t` failed. The same message counts as a repeat only if a sync has failed since the last reload.
       case 'rejected': {
         const level = lastFailure !== undefined && result.message === lastRejection ? 'debug' : 'error'
         lastRejection = result.message
@@ -106,6 +109,7 @@ export function createReporter(
       case 'access-pending':
         reportPendingAccess(context, pipeline, result)
         break
+      // nginx rejects what an extension, a file that the operator supplies, adds to nginx.conf.
       case 'extension-rejected':
         log.error('the extension is ignored until it changes or nginx accepts it', {
           file: result.file,
@@ -117,6 +121,7 @@ export function createReporter(
         if (previousKind !== 'unread-secrets')
           log.info('waiting for referenced Secrets before starting nginx', { unread: result.count })
         break
+      // Sending data such as endpoints to the running nginx failed. It is reported like a failed reload.
       case 'push-failed':
         reportFailure(messageOf(result.error))
         break
@@ -164,6 +169,8 @@ function reportQuarantine({ log, events, flags }: ReporterContext, pipeline: Pip
   }
 }
 
+// Describes what clients get instead of a quarantined Ingress. `isDenied` means that it has access rules, so its paths
+// answer with an error rather than fall through to another Ingress.
 function whatIsServed({ servesLastGood, isDenied }: Extract<Quarantined, { kind: 'ingress' }>): string {
   if (servesLastGood) return 'its last good version is served'
   return isDenied ? deniedPaths : 'it is not served'

@@ -27,11 +27,15 @@ export interface WriteQueue {
 
 /** Creates a queue. `what` completes "failed to update …" in the log. */
 export function createWriteQueue(what: string, log: Log): WriteQueue {
+  // Like client-go's workqueue, it contains only keys, here `KIND namespace/name`. The writes are in `pendingWrites`.
   const queue = createWorkQueue<string>({ rateLimiter: rateLimiters.exponential({ baseMs: 250, maxMs: 30_000 }) })
+  // At most 8 concurrent requests per namespace, and 32 in total.
   const limit = limitByNamespace(8, 32)
   const pendingWrites = new Map<string, Write>()
+  // The last error of each object, so that a repeat is logged only at debug level.
   const lastErrors = new Map<string, string>()
   const attempt = async (key: string): Promise<void> => {
+    // `undefined` if `replace` has dropped the write since its key was queued.
     const write = pendingWrites.get(key)
     try {
       await write?.send()

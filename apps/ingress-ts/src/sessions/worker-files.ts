@@ -1,11 +1,12 @@
-// Reads `sessions/` in the run directory, for `startSessions`. An nginx worker that re-authorizes its open sessions
-// with the controller has a file there, named after its PID. It removes the file when its last client has gone
-// (lua/kubewire/session_watch.lua), so a leftover file indicates a crash.
+// Reads the marker files that nginx workers create in `directory`, each named after the worker's PID. A marker shows
+// that the worker re-authorizes its sessions: it polls the controller to learn whether its open requests and
+// connections are still allowed. A worker that is shutting down removes its marker when its last client has gone
+// (lua/kubewire/session_watch.lua), so a marker without a process indicates a crash.
 
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** Reports whether a worker re-authorizes its sessions. Workers without Lua, and those of earlier releases, do not. */
+/** Reports whether a worker re-authorizes its sessions. One without Lua, or from an older controller, does not. */
 export function reauthorizesSessions(directory: string, pid: number): boolean {
   return existsSync(join(directory, String(pid)))
 }

@@ -1,5 +1,6 @@
-// The "generate" step of `serve`. Creates nginx-gen's pipeline, which incrementally turns the cluster state into
-// nginx.conf and dynamic data, and configures it from the flags and this machine.
+// The step of the controller's startup (`serve`) that creates the pipeline, configured from the flags and this machine.
+// The pipeline incrementally turns the cluster state into nginx.conf, and into data such as endpoints that nginx
+// receives without a reload.
 
 import { toGatewayOptions } from '@kubewire/nginx-gen/gateway'
 import { isUntestedNginx, newestTestedNginx, Pipeline } from '@kubewire/nginx-gen/internal'
@@ -24,7 +25,8 @@ export interface Prepared {
 }
 
 /**
- * Creates the pipeline, and starts the DNS server for nginx. The pipeline computes nothing until its first `update`.
+ * Creates the pipeline, which computes nothing until its first `update`. Also starts the loopback DNS server
+ * (`serveNames`) through which nginx resolves host names such as those of auth URLs.
  */
 export async function startPipeline(
   context: DaemonContext,
@@ -41,7 +43,7 @@ export async function startPipeline(
     ...controllerOptions(flags, watched.state.hasIngressClasses, zone, sessionsDirectory),
     nginxVersion: await prepared.nginxVersion,
     gateway: toGatewayOptions(flags, pod.namespace),
-    // With a single watched namespace, host ownership between namespaces does not apply.
+    // The ConfigMap that records which namespace owns each host name. With a single watched namespace, there is none.
     hostOwnersConfigMap: flags['watch-namespace'] ? '' : `${pod.namespace}/${flags['election-id']}-host-owners`,
   }
   void reportNginxPackage(options.nginxVersion, context.metrics, log)
@@ -53,12 +55,14 @@ export async function startPipeline(
   await serveNames(watched.resolver, options, log)
   return new Pipeline(watched.view, {
     options,
+    // `linkLua` links the controller's Lua code into the run directory, and returns the path of the link.
     paths: configPaths(flags, files, linkLua(files.runDir, luaDirectory())),
     // With `data`, routes are pushed to nginx as a table and change without a reload. With `static`, they are
     // `location` blocks in nginx.conf.
     routes: flags.dynamic && flags.routes === 'data' ? 'data' : 'static',
     filesDir: files.filesDir,
     fallbackCertificate,
+    // TCP and UDP Services are proxied by a second nginx instance.
     streamNginx: streamNginxOptions(context, files),
   })
 }

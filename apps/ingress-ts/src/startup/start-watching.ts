@@ -1,5 +1,5 @@
-// The "watch" step of `serve`. Starts the informers, and tracks the two other changing inputs of the configuration: the
-// addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
+// The step of the controller's startup that starts tracking the changing inputs of the nginx configuration: Kubernetes
+// objects, the addresses of DNS names, and the TCP and UDP ports that nginx cannot bind (busy ports).
 
 import type { ClusterView } from '@kubewire/nginx-gen/internal'
 import { type ClusterState, createClusterState } from '../cluster/cluster-state.ts'
@@ -13,20 +13,24 @@ import { type BusyPorts, createBusyPorts } from '../nginx/busy-ports.ts'
 /** The changing inputs from which the configuration is generated. */
 export interface WatchedInputs {
   readonly state: ClusterState
-  /** Resolves ExternalName Services and the other host names that tenants supply. */
+  /** Resolves the host names in cluster objects, such as those of ExternalName Services and auth URLs. */
   readonly resolver: NameResolver
   readonly busyPorts: BusyPorts
-  /** The three inputs above, combined into the interface that nginx-gen's pipeline reads. */
+  /** The three inputs above, combined into the interface that the configuration generator reads. */
   readonly view: ClusterView
 }
 
-/** Starts the informers, without waiting for their caches to sync. */
+/**
+ * Starts the informers, without waiting for their caches to sync. Object changes are emitted by `state.changes$`. Other
+ * changes go to the RxJS Subjects in `feedback`, because the loop that updates nginx is created later.
+ */
 export async function startWatching(
   { flags, cluster, log, shutdown }: DaemonContext,
   feedback: Feedback,
 ): Promise<WatchedInputs> {
   const namespace = flags['watch-namespace'] || undefined
   const state = await createClusterState({
+    // Called if RBAC forbade listing IngressClasses at startup, and later allows it.
     onIngressClasses: () => feedback.ingressClasses$.next(),
     cluster,
     namespace,
@@ -38,6 +42,7 @@ export async function startWatching(
   shutdown.defer('informers', () => state.close())
   const resolver = createNameResolver(createLookUp(), (key) => feedback.changes$.next({ kind: 'names', key }))
   shutdown.defer('name resolver', () => resolver.close())
+  // The set of busy ports changes as a whole, so its changes have no key.
   const busyPorts = createBusyPorts(() => feedback.changes$.next({ kind: 'busyPorts', key: '' }))
   return { state, resolver, busyPorts, view: { ...state, resolve: resolver.resolve, isPortBusy: busyPorts.has } }
 }

@@ -1,18 +1,22 @@
-// Receives OpenTelemetry spans from nginx's workers, passes them to the exporter (spans.ts), and counts them. The
-// exporter is loaded when the first span arrives, and replaced when its ConfigMap settings change. `startReporting`
-// creates the queue.
+// Receives OpenTelemetry spans from nginx's workers, and passes them to the exporter (spans.ts), which queues and sends
+// them. A metric counts the exported and dropped spans. The exporter is loaded when the first span arrives, and is
+// replaced when spans arrive after the `otel-*` or `otlp-*` settings of the controller's ConfigMap have changed.
 
 import type { Settings } from '@kubewire/nginx-gen'
 import type { DaemonContext } from '../daemon-context.ts'
 import type { BatchReader } from '../nginx/serve-batches.ts'
 import type { SpanExport, SpanRow } from './spans.ts'
 
+/** `take` receives a batch of spans, one per row. `dropped` receives the number of spans that a worker discarded. */
 export interface SpanQueue extends BatchReader<SpanRow> {
   /** Exports the queued spans, and shuts the exporter down. */
   close(): Promise<void>
 }
 
-/** Creates the queue. `settingsOf` returns `undefined` before the first sync, and spans are dropped until then. */
+/**
+ * Creates the queue. `settingsOf` returns the ConfigMap settings, or `undefined` before the controller has first read
+ * them. Spans are dropped until then.
+ */
 export function createSpanQueue(
   { log, metrics, labels }: Pick<DaemonContext, 'log' | 'metrics' | 'labels'>,
   settingsOf: () => Settings | undefined,
@@ -25,6 +29,7 @@ export function createSpanQueue(
   const count = (result: 'exported' | 'dropped', spans: number): void => {
     if (spans > 0) counter.inc({ ...labels, result }, spans)
   }
+  // The active exporter, which resolves to `undefined` if it failed to start. `key` is its tracing settings as JSON.
   let current: { readonly key: string; readonly exporter: Promise<SpanExport | undefined> } | undefined
   const open = async (settings: Settings): Promise<SpanExport | undefined> => {
     try {
