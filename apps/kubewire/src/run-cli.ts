@@ -12,6 +12,7 @@ import type { OriginValues } from './input/environment-values.ts'
 import type { Output } from './output/output.ts'
 import { version } from './version.ts'
 
+// Flags follow the syntax of pflag, the flag library of kubectl.
 const pflag = { dialect: 'pflag' } as const
 
 /** Runs one command line. `argv` does not include the program name. */
@@ -66,6 +67,7 @@ async function runCommandLine(
     }
     const isVerbose = parsed.given.has('verbose')
     return await command.run({
+      // `CliCommand` erases the type of each command's flag values to `never`.
       values: (await valuesFor(command, parsed.values, parsed.given)) as never,
       given: parsed.given,
       args: parsed.args,
@@ -91,12 +93,12 @@ async function runCommandLine(
 }
 
 /**
- * Returns the flag values for a command. If the command has `--env` and does not select environments itself, this
- * selects one from kubewire.yaml, and makes its sources the command's input.
+ * Returns the flag values for a command. kubewire.yaml can define environments: named sets of manifests, such as
+ * `staging`. If the command has `--env` and does not select environments itself, this selects one as its input.
  */
 async function valuesFor(command: CliCommand, parsed: object, given: ReadonlySet<string>): Promise<object> {
-  // Leave `--allow-downloads` undefined if it was not given. `-k` downloads by default, and only an explicit `false`
-  // forbids that.
+  // An absent `--allow-downloads` must differ from an explicit `false`, because only the latter forbids the downloads
+  // of a kustomization (`-k`).
   const values = { ...parsed, ...(!given.has('allow-downloads') && { 'allow-downloads': undefined }) }
   if (!('env' in command.flags) || command.choosesEnvironments) return values
   const { chosenEnvironments, inEnvironment } = await import('./input/environment-values.ts')
@@ -157,7 +159,8 @@ async function printCommandHelp(entry: CommandEntry, command: CliCommand): Promi
   const { proxyFlags } = await import('./input/proxy-flags.ts')
   const { dnsFlags } = await import('./input/dns-input.ts')
   const daemonFlags = { 'ingress controller': ingressFlags, 'kube-proxy': proxyFlags, 'DNS server': dnsFlags }
-  // Commands share these flag definitions, so a flag is recognized by identity. Any other flag has no daemon.
+  // The help lists the flags that describe one of these daemons under a heading of their own. Commands reuse the flag
+  // objects of the tables above, so a flag's daemon is found by object identity. It is undefined for other flags.
   const daemonOf = (flag: unknown): string | undefined =>
     Object.entries(daemonFlags).find(([, table]) => Object.values(table).includes(flag))?.[0]
   const groups = groupBy(Object.entries(command.flags), ([, flag]) => daemonOf(flag))

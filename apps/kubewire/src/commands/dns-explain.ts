@@ -1,5 +1,5 @@
 // `kubewire dns explain` traces one DNS query through the plugins of a Corefile. If the client is a Pod, it also
-// follows the Pod's search list.
+// tries the search domains of the Pod's resolv.conf.
 
 import { explainDns } from '@kubewire/analysis'
 import { typeNumber } from '@kubewire/dns-core'
@@ -35,6 +35,7 @@ export const command: CliCommand = defineCommand({
       )
     }
     const input = await readInput(values, output)
+    // The Corefile is that of `--corefile`, or else the one among the Kubernetes objects in `input.snapshot`.
     const { explanation, problems, notes } = await explainDns(input, {
       ...values,
       name,

@@ -1,5 +1,6 @@
 // `kubewire ingress list` prints every host and path with its backend, like `kubectl ingress-nginx ingresses`. It also
-// lists canaries, www redirects and Gateway API routes.
+// lists canaries, www redirects and Gateway API routes. The rows come from the ingress controller's `Model`: the nginx
+// servers, backends and certificates that it derives from the objects.
 
 import { servedRules } from '@kubewire/analysis/internal'
 import { keyOf, printRef } from '@kubewire/kube-model'
@@ -17,9 +18,11 @@ import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
 interface Row {
+  /** The Ingress or Gateway API route that defines the row, or `-`. */
   readonly ingress: string
   readonly host: string
   readonly path: string
+  /** How requests are matched, such as `prefix`, `regex`, `canary 10%` or `TCP port 5432`. */
   readonly match: string
   readonly tls: string
   readonly backend: string
@@ -60,7 +63,7 @@ function rowsOf(model: Model, wantedHost: string | undefined): readonly Row[] {
   throw new UsageError(`expected one of ${hosts.join(', ')}, found ${JSON.stringify(wantedHost)}`)
 }
 
-/** Returns the rows of one host of the Ingresses, followed by those of its aliases. */
+/** Returns the rows of the Ingress paths of one host, followed by one row for each of its server aliases. */
 function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Server): readonly Row[] {
   const rows = onePerRulePath(locations).flatMap(({ route, isDefaultBackend, denied }): Row[] => {
     const backend = backendsByName(model).get(route.backend)
@@ -71,6 +74,7 @@ function rowsOfServer(model: Model, { host, aliases, locations, usesRegex }: Ser
     const pathMatch = usesRegex ? 'regex' : route.pathType.toLowerCase()
     const match = isDefaultBackend ? 'default' : pathMatch
     const ingress = printRef(route.ingress).replace(/^Ingress /, '')
+    // `denied` is set if the location fails closed, and returns 503 to every request.
     if (denied !== undefined) return [{ ...row, match, backend: 'denied', endpoints: 0, ingress }]
     const name = `${route.ingress.namespace}/${route.serviceName}:${route.servicePort}`
     const main = { ...row, match, backend: name, endpoints: backend?.endpoints.length ?? 0, ingress }
@@ -92,8 +96,7 @@ function canaryRows(model: Model, main: Backend | undefined, row: Pick<Row, 'hos
   const canaryBackend = backendsByName(model).get(main?.alternatives[0] ?? '')
   if (canaryBackend?.canary === undefined || canaryBackend.service === undefined) return []
   const { header, cookie, weight, weightTotal } = canaryBackend.canary
-  // The `match` column is `canary`, then the weight and the header or cookie that select it, such as `canary 10%
-  // X-Beta`.
+  // The `match` column reads like `canary 10% X-Beta`. A weight of 0 is omitted if a header or cookie is shown.
   const selectors = [header, cookie].filter((name) => name !== undefined).join(', ')
   const share = weight > 0 || selectors === '' ? `${Math.round((100 * weight) / weightTotal)}%` : ''
   const backend = `${canaryBackend.service.namespace}/${canaryBackend.service.name}:${canaryBackend.port}`
@@ -134,8 +137,8 @@ function redirectRows(model: Model): readonly Row[] {
 }
 
 /**
- * Returns one location per path of an Ingress. A Prefix path generates two nginx locations, which are merged here. An
- * Exact path with the same text stays separate.
+ * Returns one location per path of an Ingress. A Prefix path can generate two nginx locations, of which the last is
+ * kept. An Exact path with the same text stays separate.
  */
 function onePerRulePath(locations: readonly Location[]): readonly Location[] {
   const byRulePath = new Map(

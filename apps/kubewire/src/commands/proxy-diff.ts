@@ -1,4 +1,5 @@
-// `kubewire proxy diff` reports the packets whose destination or outcome differs between two sets of manifests.
+// `kubewire proxy diff` simulates kube-proxy's rules for two sets of manifests, and reports the packets whose
+// destination or outcome differs. With `--live`, the old set is read from a running cluster.
 
 import { diffProxy } from '@kubewire/analysis'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -12,6 +13,8 @@ const flags = { ...diffFlags, ...clusterFlags, ...proxyFlags } as const
 export const command: CliCommand = defineCommand({
   usage: '(OLD NEW | --live NEW) [flags]',
   takesArguments: true,
+  // An environment is a named set of manifests in kubewire.yaml, such as `staging`. `runDiff` selects the environments,
+  // and calls the function below once for each, with that environment's settings applied to the flag values.
   choosesEnvironments: true,
   flags,
   run: async (invocation) => {
@@ -19,7 +22,7 @@ export const command: CliCommand = defineCommand({
 
     const settings = await readProxySettings(values, output)
     return runDiff(invocation, (before, after, environmentValues) => {
-      if (needsAssumedNode(before.snapshot) || needsAssumedNode(after.snapshot))
+      if (lacksNeededNode(before.snapshot) || lacksNeededNode(after.snapshot))
         output.note('no Node among the objects: packets are traced on a node that has no endpoint\n')
       return diffProxy(before, after, { ...settings, clusterCidrs: environmentValues['cluster-cidr'] })
     })
@@ -30,7 +33,7 @@ export const command: CliCommand = defineCommand({
  * Reports whether the input has no Node, although a Service's behaviour depends on the node (a node port, or
  * `internalTrafficPolicy: Local`).
  */
-function needsAssumedNode({ nodes, services }: ClusterSnapshot): boolean {
+function lacksNeededNode({ nodes, services }: ClusterSnapshot): boolean {
   return (
     nodes.size === 0 &&
     [...services].some(

@@ -18,7 +18,8 @@ import { createUiSource, type UiSource } from '../ui/serve/ui-source.ts'
 import { watchPaths } from '../ui/serve/watch-paths.ts'
 import { untilSignal } from '../up/until-signal.ts'
 
-// The user chooses the node in the page, and the page does not support a KubeProxyConfiguration.
+// Three kube-proxy flags are omitted: `--node`, because the user chooses the node in the page, and `--config` and
+// `--proxy-mode-override`, because the page does not support a KubeProxyConfiguration.
 const { node: _node, config: _config, 'proxy-mode-override': _mode, ...clusterWideProxyFlags } = proxyFlags
 
 const flags = {
@@ -37,10 +38,11 @@ export const command: CliCommand = defineCommand({
     if (values.port < 0 || values.port > 65_535)
       throw new UsageError(`expected --port from 0 to 65535, found ${values.port}`)
     const files = await readPageFiles()
-    const isCluster = pathsOf(values).length === 0
-    // `keyMatches` is a function that needs the private keys, so it cannot be sent to the browser.
+    const isLiveCluster = pathsOf(values).length === 0
+    // The browser computes the traces. It receives a "document": the Kubernetes objects, plus the flags below.
+    // The option `keyMatches` is a function that needs the private keys of TLS Secrets, so it cannot be sent.
     const { keyMatches: _keyMatches, ...ingressOptions } = ingressOptionsOf(values, given)
-    // These flags are sent to the browser with the objects. `--set` is emptied, because it may contain secrets.
+    // The Helm values of `--set` are not sent either, because they may contain secrets.
     const documentFlags: DocumentFlags = {
       ingress: { ...values, set: [], environment: undefined },
       ingressOptions,
@@ -52,9 +54,9 @@ export const command: CliCommand = defineCommand({
     }
     const source = await createUiSource({
       read: () => readDocument(values, documentFlags, output),
-      changes: isCluster ? NEVER : await watchPaths(pathsOf(values), values.recursive),
+      changes: isLiveCluster ? NEVER : await watchPaths(pathsOf(values), values.recursive),
       // Only files are watched, so a live cluster is read again when the page requests it.
-      isAlwaysRead: isCluster,
+      isAlwaysRead: isLiveCluster,
     })
     try {
       const server = await listen(files, source, values.port)

@@ -1,5 +1,6 @@
 // Reads and writes the baseline of `kubewire lint`: the findings that a team knows about and has not fixed yet. An
-// entry has no line number or message, because both change over time.
+// entry has no line number or message, because both change over time. It identifies a finding by lint rule, object,
+// field path and environment (a named set of manifests in kubewire.yaml, such as `staging`).
 import { existsSync } from 'node:fs'
 import type { RuleFinding } from '@kubewire/analysis'
 import { printRef } from '@kubewire/kube-model'
@@ -10,12 +11,13 @@ import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 const entrySchema = mapping({ rule: v.string(), object: v.string(), path: v.string() }, { environment: v.string() })
 type Entry = v.InferOutput<typeof entrySchema>
 
-/** The schema of a baseline file. `covers` lists the rules of `rulesNewerThanFormat` that had run when the file was written. */
+/** The schema of a baseline file. `covers` names the newer lint rules that the file accounts for (see below). */
 export const baselineSchema = mapping({ findings: sequenceOf(entrySchema) }, { covers: sequenceOf(v.string()) })
 
 /**
- * The lint rules that are newer than the baseline format. An existing baseline cannot list their findings, so those
- * count as known until the baseline's `covers` lists the rule. An upgrade therefore does not break CI.
+ * The lint rules that were added after baselines were introduced. An older baseline cannot list their findings, so an
+ * upgrade of kubewire would break CI. To prevent that, all findings of such a rule count as known until
+ * `updateBaseline` adds the rule to the file's `covers`.
  */
 const rulesNewerThanFormat = [
   'auth-service-unreachable',
@@ -24,7 +26,7 @@ const rulesNewerThanFormat = [
   'grpc-route-shadowed',
 ]
 
-/** Reports whether this run checked the entry's rule in the entry's environment. */
+/** Reports whether this run checked the entry's rule in its environment. `--only`, `--skip` and `--env` limit a run. */
 type WasChecked = (entry: Pick<Entry, 'rule' | 'environment'>) => boolean
 
 const entryOf = ({ rule, object, path, environment }: RuleFinding): Entry => ({
@@ -47,8 +49,9 @@ export function updateBaseline(file: string, findings: readonly RuleFinding[], w
 }
 
 /**
- * Returns the `known` findings: those that match a baseline entry, and those of `rulesNewerThanFormat` that the baseline does not
- * cover yet. Each entry matches at most one finding. `stale` counts the checked entries that no longer match any.
+ * Compares findings with the baseline. A finding is `known` if it matches an entry, or if its rule is in
+ * `rulesNewerThanFormat` but not in the file's `covers`. Each entry matches at most one finding. `stale` counts the
+ * entries that this run checked and that match no finding.
  */
 export function matchBaseline(
   file: string,

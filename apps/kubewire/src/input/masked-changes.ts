@@ -1,9 +1,10 @@
 // Finds "masked" changes for `kubewire diff`: edits of a Helm chart or values file that take effect in no environment,
-// because later values files override them or turn them off. The chart may also be deployed with fewer values files, so
-// it is rendered and compared that way too.
+// because later values files override them or turn them off. An environment is a named set of manifests and charts in
+// kubewire.yaml, such as `production`.
 //
 // For example, production deploys a chart with base.yaml and prod.yaml. A change turns authentication off in base.yaml,
-// but prod.yaml turns it on. Only the "layering" of the chart with base.yaml alone shows that change.
+// but prod.yaml turns it on. The change still matters to anyone who deploys the chart with base.yaml alone. To find it,
+// each chart is also rendered and compared with only its first few values files. Such a combination is a "layering".
 
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -30,7 +31,7 @@ import {
 } from '@kubewire/manifests/internal'
 import { InputError } from '../exit-code.ts'
 
-/** One side of the diff: its kubewire.yaml, and the index of the files in its checkout. */
+/** The old or the new side of the diff: its kubewire.yaml, and an index that computes digests of its files. */
 interface IndexedConfig {
   readonly config: Config
   readonly index: FileIndex
@@ -55,7 +56,7 @@ interface Layering {
 /** A layering that may show a masked change. */
 interface Candidate {
   readonly layering: Layering
-  /** This layering in every environment that has it. They differ in the values files that it omits. */
+  /** The layerings of all environments that have the same `chart` and `values`. Their `overrides` may differ. */
   readonly sameLayerings: readonly Layering[]
   /** An environment that deploys only this layering, for the old side and for the new side. */
   readonly environments: readonly [before: Environment, after: Environment]
@@ -68,8 +69,8 @@ export interface MaskedChange {
 }
 
 /**
- * Returns the masked changes that can affect access. A values file that matches `exclude` in the old side's
- * kubewire.yaml is not checked.
+ * Returns the masked changes that can affect network access. A values file that matches `exclude` in the old side's
+ * kubewire.yaml is not checked. `pairs` holds the old and the new objects of each real environment.
  */
 export function maskedChanges(
   sides: readonly [IndexedConfig, IndexedConfig],
@@ -104,7 +105,7 @@ function findCandidates(
   const byChartAndValues = groupBy(layerings, ({ chart, values }) => JSON.stringify([chart, values]))
   return [...byChartAndValues.values()].flatMap((sameLayerings): Candidate[] => {
     const [layering] = sameLayerings
-    if (layering === undefined || isDeclared(layering, config)) return []
+    if (layering === undefined || isDeployedAsIs(layering, config)) return []
     if (isExcluded(join(config.directory, lastValuesFile(layering)))) return []
     const before = environmentOf(layering, oldSide.config)
     const after = environmentOf(layering, newSide.config)
@@ -113,6 +114,7 @@ function findCandidates(
   })
 }
 
+/** Reports whether the diff of two renderings has a change of access, or a change that could not be compared. */
 function affectsAccess(before: Input, after: Input, environment: Environment): boolean {
   const sections = failingSections(diff(before, after, { ingress: controllerOptionsIn(environment) }))
   // The report's section `changes` lists the differences that do not affect access.
@@ -131,7 +133,7 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   if (environment === undefined) return []
   const declared = environment.sources.flatMap(({ chart, values = [] }) => {
     if (chart === undefined) return []
-    // One layering for each proper prefix of the values files, and always one with none of them.
+    // The values files [a, b] give the layerings [] and [a]. A chart without values files gives only [].
     return Array.from({ length: Math.max(values.length, 1) }, (_, count) => ({
       environment,
       // `join` normalizes the path, so that `./web/` equals `web`.
@@ -148,8 +150,8 @@ function layeringsOf({ environment, before, after }: Rendered, { directory, root
   return [...declared, ...gitOpsCharts.map((chart) => ({ environment, chart, values: [], overrides: [] }))]
 }
 
-/** Reports whether some environment deploys the chart with exactly these values files and no `set`. */
-function isDeclared({ chart, values }: Layering, config: Config): boolean {
+/** Reports whether some environment deploys the chart with exactly these values files and no Helm `--set`. */
+function isDeployedAsIs({ chart, values }: Layering, config: Config): boolean {
   return environmentsOf(config)
     .flatMap(({ sources }) => sources)
     .filter((source) => source.chart && join(source.chart, '.') === chart)
@@ -173,9 +175,9 @@ function tryRender(render: (environment: Environment) => Input, environment: Env
 }
 
 /**
- * Compares the values files themselves, as a fallback for a layering that does not render. Returns the edited values in
- * `lastValuesFile` that are masked and whose names suggest that they affect access. `hasNoEffect` means that no
- * environment's output changed, so every edit is masked.
+ * The fallback for a layering that does not render: compares the old and the new text of its last values file. Returns
+ * the edited values that are masked and whose names suggest that they affect access. A value counts as masked if every
+ * environment with this layering overrides it, or if the output of no environment changed (`hasNoEffect`).
  */
 function overriddenValues(
   [oldSide, newSide]: readonly [IndexedConfig, IndexedConfig],

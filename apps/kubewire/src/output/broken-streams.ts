@@ -16,6 +16,7 @@ export function exitForWriteError({ code = '', message }: NodeJS.ErrnoException)
   // 141 is 128 + SIGPIPE. Node.js ignores the signal itself.
   if (code === 'EPIPE') return { exitCode: 141 }
   const why = code === 'ENOSPC' ? 'no space left on the device' : message
+  // kubewire exits with 3 if its input cannot be read or its output cannot be written.
   return { exitCode: 3, message: `kubewire: standard output cannot be written: ${why}\n` }
 }
 

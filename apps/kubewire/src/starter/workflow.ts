@@ -42,7 +42,8 @@ export function gitPackageOf(source: string): string {
 }
 
 function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonly string[] {
-  // `--accepted` names the file of findings that were accepted as intended. Omit it if kubewire.yaml names that file.
+  // `--accepted` names a file of intended changes, which do not fail the diff. It is not needed if the project's
+  // configuration (kubewire.yaml) already names that file.
   const accepted = settings.diff?.accepted === undefined ? ` --accepted ${defaultAcceptedFile}` : ''
   return [
     ...(hasLint ? ['lint -o github'] : []),
@@ -55,6 +56,7 @@ function commandsOf({ settings }: Config, { hasLint, hasTests }: Steps): readonl
 /**
  * Returns the text of the workflow.
  *
+ * @param config - the project's kubewire.yaml. Commands run in its `directory`, and `root` is the repository root.
  * @param gitPackage - from `gitPackageOf`; without it, the workflow runs the copy at `copyPath`
  */
 export function printWorkflow(config: Config, steps: Steps, gitPackage: string | undefined): string {

@@ -28,7 +28,10 @@ export interface Demo {
   close(): Promise<void>
 }
 
-/** Starts the demo. On an error, or if `signal` aborts, the parts that were already started are stopped. */
+/**
+ * Starts the demo. `plan` names its network namespaces and state directory, and `input` locates the manifests that fill
+ * its API server. On an error, or if `signal` aborts, the parts that were already started are stopped.
+ */
 export function startDemo(
   plan: DemoPlan,
   input: DemoInput,
@@ -39,6 +42,7 @@ export function startDemo(
     if (await acquireStateDirectory(plan)) report('cleaned up after an earlier demo')
     closers.push(() => releaseStateDirectory(plan))
     report('network: namespaces for a node, its Pods, a client Pod and an external client')
+    // The cleanup is registered first, so that a partly created network is removed too.
     closers.push(() => removeNetwork(plan))
     await createNetwork(plan)
     throwIfInterrupted(signal)
@@ -46,11 +50,14 @@ export function startDemo(
     const api = await startApi(plan.stateDirectory, input, report)
     closers.push(() => api.close())
     throwIfInterrupted(signal)
+    // The API server listens on the host's loopback. The relay makes it reachable inside the network namespaces, and
+    // the daemons there get a kubeconfig with the relay's address.
     const relay = await startApiRelay(plan, api.port)
     closers.push(() => relay.close())
     const innerKubeconfig = join(plan.stateDirectory, 'kubeconfig-inside')
     const urlInside = `https://${demoNetwork.apiAddress}:${demoNetwork.apiPort}`
     await writeFile(innerKubeconfig, api.kubeconfigFor(urlInside), { mode: 0o600 })
+    // The workload controller creates the Pod objects of Deployments. The mock Pods are the listeners that reply.
     const workloads = await startWorkloads(api.cluster, report, signal)
     closers.push(() => workloads.close())
     const pods = await startPods(podsIn(plan.namespaces.pods), api.cluster, report, signal)
@@ -62,9 +69,11 @@ export function startDemo(
     try {
       const daemons = await startDaemons(plan, api.cluster, innerKubeconfig, context.hasIngress, signal)
       closers.push(() => daemons.close())
+      // The daemons report ready before kube-proxy-ts has its first rules in the kernel.
       await waitForFirstAnswer(context)
       return { context, api, crashed: Promise.race(daemons.processes.map((daemon) => daemon.crashed)) }
     } catch (error) {
+      // The cause may be that kube-proxy-ts could not install its rules, so the error is extended from its log.
       throw error instanceof DemoError && !signal.aborted ? await withProxyLog(error, proxyLogOf(plan)) : error
     }
   })

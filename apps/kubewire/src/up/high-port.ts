@@ -1,5 +1,5 @@
-// Chooses unprivileged ports for the demo when it runs without root. Also rewrites the dig and curl commands of the
-// demo's checks to use these ports.
+// Chooses unprivileged ports for the demo cluster of `kubewire up` when it runs without root. The demo's checks are dig
+// and curl commands that are written for network namespaces, so this file also rewrites them to use these ports.
 
 import { createServer } from 'node:net'
 import { runCommand } from '@kubewire/daemon-kit'
@@ -54,10 +54,12 @@ export function highPortContext(context: DemoContext, ports: HighPorts, hasIngre
   }
   return {
     ...context,
+    // If dig is not installed, the checks use a built-in DNS client.
     ...(hasProgram('dig') ? {} : { queryDns }),
     dnsAddress: `127.0.0.1:${ports.dns}`,
     isFullDemo: false,
     hasIngress,
+    // An action reads like `[client] dig …`. Its prefix names a network namespace, which does not exist without root.
     commandLine: (action) => highPortArgs(action.replace(/^\[\w+\] /, '').split(' '), ports).join(' '),
     run: (_namespace, [program, ...args]) => runCommand(program, highPortArgs(args, ports), { timeoutMs: 20_000 }),
   }
@@ -67,6 +69,8 @@ export function highPortContext(context: DemoContext, ports: HighPorts, hasIngre
 export function highPortArgs(args: readonly string[], ports: HighPorts): string[] {
   return args.flatMap((arg, i) => {
     if (arg === `@${demoNetwork.dnsService}`) return ['@127.0.0.1', '-p', String(ports.dns)]
+    // curl's `--resolve HOST:PORT:ADDRESS` cannot change the port, so it becomes
+    // `--connect-to HOST:PORT:127.0.0.1:HIGH_PORT`.
     if (arg === '--resolve') return ['--connect-to']
     if (args[i - 1] !== '--resolve') return [arg]
     const [host, port] = arg.split(':')

@@ -1,5 +1,5 @@
-// Improves the error of a demo that failed to start. If kube-proxy-ts cannot install its rules, the symptom is that DNS
-// is unreachable, so its log is searched for the real cause.
+// Improves the error message when the demo cluster of `kubewire up` fails to start. If kube-proxy-ts cannot install its
+// rules, the only symptom is that the DNS Service is unreachable, so the proxy's log is searched for the real cause.
 
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,7 @@ function missingExtension(log: string): string | undefined {
 
 /**
  * Returns the error with the cause found in the log, if any, and the path of a copy of the log that survives the demo's
- * cleanup.
+ * cleanup. If the log is empty or unreadable, the error is returned unchanged.
  */
 export async function withProxyLog(error: DemoError, logPath: string): Promise<DemoError> {
   const log = await readFile(logPath, 'utf8').catch(() => '')

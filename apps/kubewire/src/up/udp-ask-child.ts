@@ -1,9 +1,12 @@
-// The helper process with which the demo's checks test UDP Services. It sends each datagram from a new source port, so
-// that each is balanced separately.
+// A child process with which `kubewire up` tests the UDP Services of its demo cluster. It sends each datagram from a
+// new socket, and so from a new source port, so that kube-proxy's rules choose an endpoint for each one separately.
 
 import { createSocket } from 'node:dgram'
 
-/** Sends `count` datagrams, prints each reply (or `no answer` after two seconds), and exits the process. */
+/**
+ * Sends `count` datagrams, and exits the process after printing the result of each: the reply, a socket error, or
+ * `no answer` after two seconds.
+ */
 export async function runUdpAskChild(address: string, port: number, count: number): Promise<void> {
   const answers = Array.from({ length: count }, (_, i) => sendDatagram(address, port, `question ${i + 1}`))
   process.stdout.write((await Promise.all(answers)).map((answer) => `${answer.trim()}\n`).join(''))

@@ -13,7 +13,8 @@
 // - `orBlank` reads a blank as `{}`, and `withoutBlanks` drops the blank items of a list.
 // - `normalized(convert, schema)` converts alternative spellings before it validates.
 // - `assertion` rejects an expectation that would compare nothing. `remarks` are ignored keys such as `note`.
-// - `text` is a string, `texts` and `settingTexts` are lists of strings, and `count` is an integer.
+// - `text` is a string, and `count` is an integer. `texts` is a list of strings, and so is `settingTexts`, which drops
+//   items that are null, `[]` or `{}`. `keyword` accepts one of the given words in any case.
 
 import type { ProxyCase } from '@kubewire/iptables-gen/cases'
 import { nearestWord } from '@kubewire/kube-model'
@@ -48,15 +49,16 @@ const protocol = v.pipe(
   v.check((name) => /^(?:tcp|udp|sctp|icmp|icmpv6)$/i.test(name), 'TCP, UDP or SCTP'),
 )
 /**
- * Expected rules as iptables-save prints them, by family, table and chain. In `savedChanges`, null is a deleted chain.
+ * Expected rules as iptables-save prints them, by family, table and chain. A step that lists only the changed chains
+ * (`savedChanges`) writes null for a deleted one.
  */
 const savedRules = mappingOf(mappingOf(orBlank(mappingOf(v.nullable(texts))), table), familyKey)
 /** Expected nftables objects, by family, object type and name. */
 const nftTables = mappingOf(mappingOf(mappingOf(v.unknown()), v.picklist(['chains', 'sets', 'maps'])), familyKey)
 
 /**
- * Any word other than `node` and `pod`, such as `outside`, means `external`. A word within one edit of `node` or `pod`
- * is rejected as a typo.
+ * Where a connection comes from: `node`, `pod` or `external`. A near miss of the first two, such as `pods`, is left
+ * unchanged, so that `keyword` rejects it as a typo. Any other word, such as `outside`, is read as `external`.
  */
 const clientKind = v.pipe(
   text,
@@ -117,6 +119,7 @@ const stateKeys = {
   // The open health check node ports, and the number of local endpoints that each reports.
   openPorts: listOf(count),
   healthCounts: mappingOf(count),
+  // The metric `kubeproxy_sync_proxy_rules_no_local_endpoints_total`, by traffic policy.
   noLocalEndpoints: mapping({}, { internal: count, external: count }),
   // HTTP requests to the health check node ports.
   requests: sequenceOf(
@@ -132,7 +135,10 @@ const stateKeys = {
   tables: nftTables,
 }
 
-/** What a step's sync is expected to do. The step's key `sync` is for IPv4, and `sync6` for IPv6. */
+/**
+ * Each step of a scenario changes the cluster, and kube-proxy then syncs its rules once. This is what that sync is
+ * expected to write. The step's key `sync` is for IPv4, and `sync6` for IPv6.
+ */
 const sync = lenientMapping(
   {},
   {
@@ -172,7 +178,7 @@ const requiredSeedKeys = {
   replySrcPort: count,
 }
 
-/** An expected entry may use the field names of either `conntrackTable` or `seed`, which differ. */
+/** An entry of `conntrack` may use the field names of either `conntrackTable` or `seed`. */
 const expectedEntryKeys = { ...conntrackTableKeys, ...requiredSeedKeys, ...optionalSeedKeys }
 
 /** The expected outcome of one conntrack entry. Without `op`, it asserts that the entry is deleted. */
@@ -205,6 +211,7 @@ const step = lenientMapping(
     seed: withoutBlanks(sequenceOf(lenientMapping(requiredSeedKeys, { ...remarks, ...optionalSeedKeys }))),
     conntrack: sequenceOf(conntrackOutcome),
     remaining: listOf(count),
+    // The iptables chains and the nftables objects that differ from the state before this step.
     savedChanges: orBlank(savedRules),
     tableChanges: orBlank(nftTables),
   },
@@ -212,8 +219,8 @@ const step = lenientMapping(
 )
 
 /**
- * The remaining fields of KubeProxyConfiguration. Any value passes here, because kube-proxy's configuration validation
- * checks them later.
+ * The fields of KubeProxyConfiguration other than `clusterCIDR` and `mode`. Any value passes here, because kube-proxy's
+ * configuration validation checks them later.
  */
 const configurationKeys = v.entriesFromList(
   [
@@ -243,6 +250,7 @@ const configurationKeys = v.entriesFromList(
   v.unknown(),
 )
 
+/** A KubeProxyConfiguration, plus the name, the addresses and the kernel features (`env`) of the node. */
 const config = lenientMapping(
   {},
   {
@@ -256,7 +264,7 @@ const config = lenientMapping(
   },
 )
 
-/** The schema of a whole proxy scenario file. */
+/** The schema of a whole proxy scenario file. `ruleset` is the whole expected input of the first iptables-restore. */
 export const proxySchema = lenientMapping(
   { config },
   { ...fileKeys, ...stateKeys, ruleset: mappingOf(text, familyKey), steps: sequenceOf(orBlank(step)) },

@@ -1,5 +1,5 @@
-// The four kinds of trace that a user can request in the web UI. The forms, the page's URL and the engine share these
-// types.
+// The four kinds of trace that a user can request in the web UI, and helpers that format their fields. A trace shows,
+// step by step, what the cluster would do with a DNS query, a packet or a request.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
@@ -7,15 +7,18 @@ import type { ObjectRef } from '@kubewire/kube-model'
 export interface NameTraceRequest {
   readonly kind: 'name'
   readonly name: string
+  /** The record type, such as `A`. */
   readonly type: string
   /** An address, `pod/NAMESPACE/NAME`, or empty. */
   readonly client: string
 }
 
-/** A packet to trace through the rules of a node. */
+/** A packet to trace through kube-proxy's rules on one node. */
 export interface ConnectionTraceRequest {
   readonly kind: 'connection'
+  /** The source, such as an IP address or `pod/NAMESPACE/NAME`. */
   readonly from: string
+  /** The destination, such as `service/NAMESPACE/NAME`. */
   readonly to: string
   /** If empty, the protocol of the Service port, or else tcp. */
   readonly protocol: string
@@ -52,8 +55,8 @@ export function clientName({ kind, namespace, name }: ObjectRef): string {
 }
 
 /**
- * Formats a Service port such as `53/UDP` as `NAME.NAMESPACE.svc:53/udp`. The DNS name is used so that the trace
- * includes the lookup.
+ * Formats a Service port for `ExplainTraceRequest.to`: `53/UDP` gives `NAME.NAMESPACE.svc:53/udp`, and `80/TCP` gives
+ * `NAME.NAMESPACE.svc:80`. The DNS name is used so that the trace includes the lookup.
  */
 export function serviceAddress({ namespace, name }: ObjectRef, port = ''): string {
   return `${name}.${namespace}.svc:${port.replace('/TCP', '').toLowerCase()}`

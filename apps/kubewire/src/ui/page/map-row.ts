@@ -10,12 +10,16 @@ import { printAddress } from '../view/address.ts'
 import type { FindingRow } from '../view/finding-rows.ts'
 import { type Child, h } from './element.ts'
 
-/** A table row. It is completed when the worker sends the Service's survey (its callers and verdicts). */
+/**
+ * A table row. A web worker computes the Service's "survey": which Pods may call it, and a verdict on whether each
+ * entry point works. `show` draws the survey, or placeholders while it is still undefined.
+ */
 export interface MapRow {
   readonly element: HTMLElement
   show(survey: ServiceSurvey | undefined): void
 }
 
+/** Shows the details of an object that the user clicked. */
 type Open = (ref: ObjectRef) => void
 
 /**
@@ -69,7 +73,7 @@ export function createMapRow(service: MapService, findings: readonly FindingRow[
 
 /**
  * Describes a Service's backends: the number of ready endpoints if they are known, and otherwise the names of its
- * workloads.
+ * workloads. The text is empty for a Service that is referenced but does not exist (`isMissing`).
  */
 function printBackends({ endpoints, isMissing }: MapService, survey: ServiceSurvey | undefined): string {
   if (isMissing) return ''
@@ -97,6 +101,10 @@ function drawEntryPoint({ host, path, url, isCanary }: MapEntryPoint, survey: Se
   )
 }
 
+/**
+ * Draws the groups of clients, such as `namespace shop`, for ports that NetworkPolicy treats alike. A group links to
+ * the trace from one of its members (`example`) to the first of the ports.
+ */
 function drawPortCallers(service: ObjectRef, { ports, callers }: CalledPorts, showsPorts: boolean): HTMLElement {
   const to = serviceAddress(service, ports[0])
   const drawCallers = ({ name, access, example }: Callers): HTMLElement =>
@@ -108,6 +116,7 @@ function drawPortCallers(service: ObjectRef, { ports, callers }: CalledPorts, sh
         title: example && `Explain ${clientName(example)} → ${to}`,
       },
       name,
+      // For `allowed` and `denied`, the CSS class is the only marker.
       access !== 'allowed' && access !== 'denied' && h('span', { class: 'way-tag' }, access),
     )
   return drawList(callers.map(drawCallers), showsPorts && h('span', { class: 'quiet' }, `${ports.join(', ')}:`))
@@ -130,7 +139,7 @@ function drawList(items: readonly HTMLElement[], label?: Child): HTMLElement {
   )
 }
 
-/** Returns the link to the trace of a connection. */
+/** Returns the link to the end-to-end trace of a connection. An empty `from` is a client on the internet. */
 export function explainLink(from: string, to: string): string {
   return printAddress({ view: 'path', card: '', traceRequest: { kind: 'explain', from, to } })
 }

@@ -1,4 +1,5 @@
-// The web UI's single-key shortcuts. They are inactive while a text field has the focus or a dialog is open.
+// The web UI's single-key shortcuts. They are inactive while a dialog is open, or while a form field other than a radio
+// button has the focus. `h(tag, attributes, ...children)` creates an HTML element.
 
 import { h } from './element.ts'
 
@@ -17,6 +18,7 @@ export function createShortcuts(shortcuts: readonly Shortcut[]): HTMLDialogEleme
     '✕',
   )
   const all = [...shortcuts, { key: '?', meaning: 'show keyboard shortcuts', run: () => dialog.showModal() }]
+  // The trace diagram handles the arrow keys itself. They are only listed in the help.
   const arrows = { key: '← ↑ ↓ →', meaning: 'move between the steps of a trace' }
   const dialog = h(
     'dialog',
@@ -28,6 +30,7 @@ export function createShortcuts(shortcuts: readonly Shortcut[]): HTMLDialogEleme
       ...[...all, arrows].flatMap(({ key, meaning }) => [h('dt', {}, h('kbd', {}, key)), h('dd', {}, meaning)]),
     ),
   )
+  // A click on the backdrop has the dialog itself as its target, and closes it.
   dialog.addEventListener('click', (event) => event.target === dialog && dialog.close())
   document.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event.target)) return

@@ -1,6 +1,6 @@
-// Converts a packet trace into the web UI's diagram. Chains become cards (boxes) in layers (columns), jumps become
-// wires (lines), and the endpoints come last. The packet's path is highlighted ("lit"). Chains that it could have
-// jumped to are dimmed.
+// Converts the trace of a packet through kube-proxy's iptables rules into the web UI's diagram. Chains become cards
+// (boxes) in layers (columns), jumps become wires (lines), and the endpoints come last. The packet's path is
+// highlighted ("lit"). Chains that it could have jumped to are dimmed.
 
 import { explainPacket, type Outcome, printSaveRule, type Ruleset, type Trace } from '@kubewire/iptables-gen'
 import { type Explanation, joinHostPort, printPercent } from '@kubewire/kube-model'
@@ -14,7 +14,7 @@ import { type Card, type PathAnswer, plainCard, type Wire } from './path.ts'
 // In every kind of diagram, the first card shows what is traced, and is called the question.
 const packetCardId = 'question'
 
-/** Returns the diagram, headline and steps of a packet trace. */
+/** Returns the diagram, headline and steps of a packet trace. `index` finds the Service or Pod of an IP address. */
 export function connectionPath(ruleset: Ruleset, trace: Trace, index: ObjectIndex): PathAnswer {
   // A trace has several outcomes if a rule picks an endpoint at random. `walk` has the chains that the packet visits in
   // any outcome, and its transitions between them.
@@ -52,7 +52,8 @@ function assignColumns(drafts: readonly CardDraft[], wires: readonly Wire[], end
  * column.
  */
 function startsAtHook(from: string, to: string): boolean {
-  // The ID of a chain's card is `TABLE HOOK CHAIN`.
+  // The ID of a chain's card is `TABLE HOOK CHAIN`, such as `nat PREROUTING KUBE-SERVICES`. A built-in chain has the
+  // name of its netfilter hook.
   const [table, hook, chain] = from.split(' ')
   return hook !== undefined && hook === chain && to.startsWith(`${table} ${hook} `)
 }
@@ -92,7 +93,7 @@ function jumpComment(
     const visit = visits.get(from)
     if (visit === undefined) continue
     const rules = ruleset.tables[visit.table]?.get(visit.chain)?.rules ?? []
-    // `visit.rules` has positions in the chain, which start at 1.
+    // `visit.rules` identifies rules by their iptables rule number, which starts at 1.
     const jump = [...visit.rules]
       .map((position) => rules[position - 1])
       .find((rule) => rule?.target?.kind === 'jump' && rule.target.chain === chain)
@@ -111,7 +112,7 @@ function dimmedChains(
   const wires = new Map<string, Wire>()
   for (const [from, { table, hook, chain }] of visits) {
     const rules = ruleset.tables[table]?.get(chain)?.rules ?? []
-    // For a long chain, such as KUBE-SERVICES, consider only the last rule.
+    // A long chain, such as KUBE-SERVICES, would add a card for every Service, so only its last rule is considered.
     for (const rule of rules.length > 10 ? rules.slice(-1) : rules) {
       if (rule.target?.kind !== 'jump') continue
       const id = chainId(table, hook, rule.target.chain)
@@ -159,6 +160,7 @@ function endCard(outcome: Outcome, index: ObjectIndex): CardDraft {
   }
 }
 
+/** Sums up all outcomes. `tone` styles the headline, and `isCut` means that the simulator reached its branch limit. */
 function summary({ outcomes, isCut }: Trace, index: ObjectIndex): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
   const endpointNames = distinct(
     outcomes

@@ -4,10 +4,14 @@ import type { Card, Path } from '../path/path.ts'
 import type { PathLayout, PlacedCard } from './layout-path.ts'
 
 /**
- * Returns the card that best explains the result, for the initial selection. In order of preference:
- * - the first failing hop, the outcome hop, or the last hop;
- * - among the cards that the request passes (`isLit`): the DNS plugin that answers, the nginx location, a chain that
- *   belongs to an object, or any chain or outcome.
+ * Returns the card that best explains the result, for the initial selection.
+ *
+ * An end-to-end trace has one "hop" card per step. There, the choice is the first hop that fails, or else the hop that
+ * shows the outcome, or else the last one.
+ *
+ * In other traces, the choice is among the cards that the request passes (`isLit`) and that have details (`lines`). In
+ * order of preference, it is the DNS plugin that answers, the nginx location, an iptables chain that belongs to a
+ * Kubernetes object, or any chain or outcome.
  */
 export function defaultCard(path: Path): Card | undefined {
   const hops = path.cards.filter(({ id }) => id.startsWith('hop-'))
@@ -37,6 +41,7 @@ export function cardTowards(layout: PathLayout, id: string, arrow: ArrowKey): st
   for (const to of layout.cards) {
     const along = isSideways ? middleX(to) - middleX(from) : middleY(to) - middleY(from)
     const across = Math.abs(isSideways ? middleY(to) - middleY(from) : middleX(to) - middleX(from))
+    // Skip a card whose centre is not more than one pixel ahead in the arrow's direction.
     if (along * sign <= 1) continue
     // The offset across the arrow's direction counts triple, so that a card straight ahead is preferred.
     const weightedDistance = along * sign + 3 * across

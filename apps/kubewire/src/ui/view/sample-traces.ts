@@ -1,4 +1,5 @@
-// Builds example traces from the current cluster. The web UI offers them when a request cannot be traced.
+// Builds examples of what the web UI can trace (simulate step by step) in the current cluster. The UI offers them as
+// links when the user's own request cannot be traced.
 
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 import type { TraceRequest } from '../engine/trace-request.ts'
@@ -15,8 +16,8 @@ export interface SampleTrace {
  */
 export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const samples: SampleTrace[] = []
-  // If a Service's endpoints are unknown, as with manifests, it counts as reachable provided that the input contains
-  // it.
+  // Manifests usually have no endpoints. If they are unknown, a Service counts as reachable unless it is only
+  // referenced and does not exist (`isMissing`).
   const reachable = summary.services.filter(
     ({ endpoints, isMissing }) => endpoints?.some(({ isReady }) => isReady) ?? !isMissing,
   )
@@ -28,10 +29,13 @@ export function sampleTraces(summary: ClusterSummary): readonly SampleTrace[] {
   const targetService = reachable.find(({ address, firstPort }) => address !== 'headless' && firstPort !== undefined)
   if (targetService !== undefined) {
     const [pod] = summary.pods
+    // Without a Pod, the client is external. 192.0.2.99 is a documentation address (RFC 5737).
     const from = pod === undefined ? '192.0.2.99' : `pod/${pod}`
     const to = `service/${targetService.ref.namespace}/${targetService.ref.name}`
+    // The empty `protocol` and `node` are inferred when the connection is traced.
     samples.push({ text: `${from} → ${to}`, traceRequest: { kind: 'connection', from, to, protocol: '', node: '' } })
   }
+  // An entry point exposes a Service outside the cluster. A stream is a TCP, UDP or TLS one, which has no HTTP URL.
   const [entryPoint] = summary.services.flatMap(({ entryPoints }) => entryPoints).filter(({ isStream }) => !isStream)
   if (entryPoint !== undefined) {
     samples.push({

@@ -1,7 +1,7 @@
 // The checks of `kubewire up --once` that modify the running examples/shop cluster, and verify that each change takes
 // effect without a restart. Commands run in the network namespace of a Pod (`client`) or of an external client
 // (`outside`). 10.96.10.1 is the cluster IP of the Service `tea`, and curl repeats a URL that has a range like
-// `[1-40]`.
+// `[1-40]`. Each mock Pod replies `NAME at ADDRESS …`, and `endpointsOf` lists the distinct addresses that replied.
 
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -81,6 +81,7 @@ export const changeChecks: readonly DemoCheck[] = [
     },
   },
   {
+    // "Quarantined" means that the controller leaves the Ingress out of nginx.conf. Its path is an invalid regex.
     name: 'an invalid Ingress is quarantined, and a valid one created later works',
     needsIngress: true,
     expected: /^tea at .* after /,

@@ -1,6 +1,8 @@
-// Selects the checks that `kubewire up` runs or shows, depending on the input and on what this machine can run. Checks
-// that modify the cluster come last. With root, `kubewire up` runs the full demo (`isFullDemo`), which adds network
-// namespaces and kube-proxy-ts.
+// Selects the checks of the demo cluster that `kubewire up` starts from a set of manifests. A check is an action, such
+// as a dig or curl command, and its expected output.
+//
+// With root, the full demo runs (`isFullDemo`), with network namespaces and kube-proxy-ts. Without root, only DNS and
+// the ingress controller can be reached, on loopback ports. `hasIngress` is false if the controller cannot run here.
 
 import { snapshotOf } from '@kubewire/kube-model'
 import type { DemoContext } from '../context.ts'
@@ -16,6 +18,7 @@ import { kubectlChecks } from './kubectl.ts'
 import { proxyChecks } from './proxy.ts'
 import { simulatedPackets, simulatedRequests } from './simulated.ts'
 
+/** The checks that are written for the manifests in examples/shop. Those that modify the cluster come last. */
 const shopChecks: readonly DemoCheck[] = [
   ...dnsChecks,
   ...proxyChecks,
@@ -25,8 +28,9 @@ const shopChecks: readonly DemoCheck[] = [
 ]
 
 /**
- * Returns the checks for `--once`: the fixed list for `examples/shop`, or generated checks for any other input. If a
- * daemon cannot run here, examples/shop gets simulated checks in its place.
+ * Returns the checks that `kubewire up --once` runs: the fixed list for examples/shop, or generated checks for any
+ * other input. Without root, the checks of examples/shop simulate packets instead of sending them, and also simulate
+ * HTTP requests if there is no ingress controller.
  */
 export async function checksFor({ context, api }: Demo): Promise<readonly DemoCheck[]> {
   if (!(await isShop(context))) return runnableChecks(await anyClusterChecks(context), context)
@@ -45,8 +49,8 @@ export async function checksFor({ context, api }: Demo): Promise<readonly DemoCh
 }
 
 /**
- * Returns the checks that `kubewire up` prints as commands to try. Without root, these are at most two DNS queries and
- * two requests, which fit on one screen.
+ * Returns the "tour": the checks that `kubewire up` prints as commands for the user to try. Without root, these are at
+ * most two DNS queries and two requests, which fit on one screen.
  */
 export async function tourChecks(context: DemoContext): Promise<readonly DemoCheck[]> {
   const usesShopChecks = context.isFullDemo && (await isShop(context))
@@ -63,6 +67,7 @@ export async function tourChecks(context: DemoContext): Promise<readonly DemoChe
 /** Keeps the checks that can run in this demo. Without root, their commands are rewritten for loopback ports. */
 function runnableChecks(list: readonly DemoCheck[], context: DemoContext): readonly DemoCheck[] {
   if (context.isFullDemo) return list.filter(({ needsIngress }) => context.hasIngress || !needsIngress)
+  // Without root, a check that needs the network namespaces and kube-proxy-ts (`needsNode`) cannot run.
   const noCurl = hasProgram('curl') ? undefined : 'curl is not installed'
   return list
     .filter(({ needsNode, isDnsQuery }) => isDnsQuery || (context.hasIngress && !needsNode))
