@@ -21,11 +21,14 @@ const socketIn = (runDir: string): string => join(runDir, 'debug/dbg.sock')
 
 /** The controller's state and actions that the commands use. */
 export interface DbgParts {
-  /** Returns the current model, dynamic data and nginx.conf, or `undefined` before nginx has started. */
+  /**
+   * Returns what the commands print: the served hosts and backends, the data pushed to nginx at run time (such as
+   * endpoints and certificates), and nginx.conf. Returns `undefined` before nginx has started.
+   */
   readonly running: () => Parameters<typeof inspectState>[0] | undefined
   /**
-   * Carries out `end-sessions`, which closes the HTTP/2 connections that carry a stream whose access was revoked.
-   * Returns the command's output.
+   * Carries out `end-sessions`, and returns its output. A configuration change can deny a request that is still open.
+   * If it shares an HTTP/2 connection with other requests, it stays open; this command closes such connections.
    */
   readonly endSessions: () => string
 }
@@ -47,6 +50,7 @@ export async function serveDbg(runDir: string, { running, endSessions }: DbgPart
       if (line === 'end-sessions') return void socket.end(`${success}${endSessions()}`)
       const state = running()
       if (state === undefined) return void socket.end(`${failure}nginx has not started yet\n`)
+      // `inspectState` runs all other commands. If it has no output for the line, the response is the usage text.
       const output = inspectState(state, line.split(' '))
       socket.end(output === undefined ? `${failure}${usage}` : `${success}${output}`)
     })
@@ -60,7 +64,7 @@ export async function runDbg(argv: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: [...argv],
     strict: false,
-    // `--status-port` is accepted but not used.
+    // `--status-port` is ignored. It is declared so that its value is not taken for a word of the command.
     options: { 'run-directory': { type: 'string' }, 'status-port': { type: 'string' } },
   })
   const socketPath = socketIn(String(values['run-directory'] ?? ingressFlags['run-directory'].default))

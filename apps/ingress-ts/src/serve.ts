@@ -1,6 +1,7 @@
 // Starts and stops the controller, for main.ts. It connects four steps, each set up by a file in `startup/`: watch the
-// cluster, generate nginx's configuration, apply it, and report the result. The generating is done by nginx-gen's
-// pipeline, which recomputes only what a change affects.
+// cluster, generate nginx's configuration, apply it, and report the result. The "pipeline" generates the configuration,
+// and recomputes only what a change affects. A "sync" is one update of nginx to match the cluster. There are two nginx
+// instances: one for HTTP, and one for TCP and UDP (`streams`).
 
 import { resolve } from 'node:path'
 import { type Log, systemClock } from '@kubewire/daemon-kit'
@@ -30,7 +31,8 @@ import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
 
 /** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
-  // An nginx left by a previous controller is taken over. It has the ports open, so the port check is then skipped.
+  // If a previous controller process left nginx running, this one takes it over. `found` is that HTTP nginx. It has the
+  // ports open, so the check that they are free is then skipped.
   const found = await findNginxToTakeOver(flags['run-directory'], log)
   const foundStreamNginx = await findNginxToTakeOver(streamDirectoryOf(flags['run-directory']), log)
   const portErrors = found === undefined ? await checkPorts(flags) : []
@@ -70,11 +72,11 @@ async function run(
   { found, foundStreamNginx, fallbackCertificate }: StartupState,
 ): Promise<void> {
   const { flags, log, shutdown } = context
-  // The module of `--extension` customizes the generated configuration.
+  // `--extension` names a user's module that customizes the generated configuration.
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
   const files = await prepareRunDirectory(context, found !== undefined)
-  // Carries events back to the controller, such as an exit of nginx or new addresses for a DNS name.
+  // Carries events, such as an exit of nginx or new addresses for a DNS name, to the sync controller created below.
   const feedback = createFeedback()
 
   // Watch
@@ -87,7 +89,8 @@ async function run(
   const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreamNginx })
   // The sync controller decides when to push data to nginx and when to reload it. `note` tells it of a changed object.
   const { controller } = applying
-  // Lets nginx's workers ask whether their open connections are still authorized.
+  // Lets nginx's workers ask whether the current configuration still allows their sessions (open requests and
+  // connections).
   const sessions = await startSessions(context, applying, { pipeline, files })
 
   // Report
@@ -155,6 +158,7 @@ async function serveInspection(
   parts: InspectionParts,
 ): Promise<void> {
   const { pipeline, controller } = parts
+  // The synchronizer is the sync controller's state machine, and `synchronizer.text` is its nginx.conf.
   const { synchronizer } = controller
   await serveDbg(parts.files.runDir, {
     endSessions: parts.sessions.endStuck,
@@ -195,15 +199,15 @@ async function followCluster(
     if (!shutdown.signal.aborted) throw error
   }
   if (!shutdown.signal.aborted) log.info('informer caches are synced')
-  // `previous` is set only for an update that cannot affect the configuration, such as a status update. All other
-  // changes are passed to the controller.
+  // Skip the updates that cannot affect the configuration, such as status updates. Only those have `previous` set.
   const changes = state.changes$.subscribe((change) => {
     if (change.previous === undefined) controller.note(change)
   })
   shutdown.defer('changes', () => changes.unsubscribe())
   feedback.changes$.subscribe(controller.note)
-  // `losses$` emits when nginx has exited, or has rejected an update of its dynamic data.
+  // `losses$` emits when nginx has exited, or has rejected data that is pushed without a reload, such as endpoints.
   feedback.losses$.subscribe((kind) => controller.synchronizer.dispatch({ kind }))
+  // `ingressClasses$` emits when RBAC starts to allow listing IngressClasses.
   feedback.ingressClasses$.subscribe(() => {
     log.info('IngressClasses are readable now, honouring spec.ingressClassName')
     pipeline.configure({ hasIngressClasses: true })
@@ -216,8 +220,11 @@ async function followCluster(
     listen: flags['validating-webhook'],
     certificateFile: flags['validating-webhook-certificate'],
     keyFile: flags['validating-webhook-key'],
+    // The cluster state to check an Ingress against, limited to the Ingresses that could conflict with it.
     snapshot: (ingress) => pipeline.snapshotAround(ingress),
+    // With `--host-ownership`, says why an object may not use its host names.
     ownershipError: (claimant) => pipeline.whyNotAdmitted(claimant),
+    // Waits for newly referenced Secrets to be read.
     settle: state.settle,
     // This is a getter because the options change when IngressClasses become readable.
     get options() {

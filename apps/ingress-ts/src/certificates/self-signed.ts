@@ -1,5 +1,6 @@
 // Creates self-signed X.509 server certificates, for nginx's default certificate and for the admission webhook. The
-// structure and the object identifiers follow RFC 5280, section 4.
+// structure and the object identifiers follow RFC 5280, section 4. The `der` functions encode ASN.1 values, and the
+// first argument of `der.explicit` and `der.implicit` is the tag number that the RFC gives to that field.
 
 import { generateKeyPair, randomBytes, sign, X509Certificate } from 'node:crypto'
 import { promisify } from 'node:util'
@@ -31,6 +32,7 @@ const oid = (name: keyof typeof oids): Buffer => der.objectIdentifier(oids[name]
 /** Generates an RSA key and a certificate signed with it, and returns both in PEM format. */
 export async function createSelfSigned(request: CertificateRequest): Promise<{ cert: string; key: string }> {
   const { publicKey, privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 })
+  // Versions are numbered from zero, so 2 means X.509 v3.
   const version3 = der.explicit(0, der.integer(Buffer.of(2)))
   // The fixed first byte keeps the number positive and its encoding minimal.
   const serialNumber = der.integer(Buffer.concat([Buffer.of(1), randomBytes(15)]))
@@ -57,7 +59,9 @@ export async function createSelfSigned(request: CertificateRequest): Promise<{ c
 }
 
 function serverExtensions(host: string): Buffer {
+  // Key usage bits count from the left: bit 0 is digitalSignature, and bit 2 is keyEncipherment. The last 5 are unused.
   const digitalSignatureAndKeyEncipherment = der.bitString(Buffer.of(0b1010_0000), 5)
+  // The `cA` field of basicConstraints defaults to false, so the sequence is empty.
   const notCa = der.sequence()
   const dnsName = der.implicit(2, Buffer.from(host))
   const critical = der.booleanTrue

@@ -1,10 +1,9 @@
-// The informers for Gateway API, which `startWatching` starts with `--enable-gateway-api`. The CRDs may be missing, of
-// an older version, or installed later, so discovery repeats until all kinds are found. Ingresses are served in any
-// case.
+// Watches the Gateway API objects, if `--enable-gateway-api` is set. The CRDs may be missing, of an older version, or
+// installed later, so API discovery repeats until all kinds are found. Ingresses are served in any case.
 //
-// Most kinds share one informer factory, and are published together once all of them have synced. TCPRoute, UDPRoute
-// and TLSRoute (the "stream kinds") each get their own factory, because an older RBAC role may forbid reading them, and
-// that must not block the others.
+// A kind is "published", that is, added to `collections` and `changes$`, only after its cache has synced. The "main
+// kinds" share one informer factory, and are published together. TCPRoute, UDPRoute and TLSRoute (the "stream kinds")
+// each get their own factory, because an older RBAC role may forbid reading them, and that must not block the others.
 
 import { type Log, systemClock } from '@kubewire/daemon-kit'
 import {
@@ -30,17 +29,23 @@ import { isStreamKind } from '@kubewire/kube-model/internal/gateway'
 import type { PipelineChange } from '@kubewire/nginx-gen/internal'
 import { firstValueFrom, type Observable, Subject } from 'rxjs'
 
-/** Identifies a changed object. `previous` is set only if the spec is unchanged, as in a status update. */
+/**
+ * Identifies a changed object by its collection (`kind`, such as `gateways`) and `key`. `previous` is the object before
+ * the change. It is set only if the UID, generation and spec are unchanged, as in a status update.
+ */
 type GatewayChange = PipelineChange & { readonly previous?: KubeObject }
 
 /** The watched Gateway API objects. */
 export interface GatewayObjects {
   readonly changes$: Observable<GatewayChange>
-  /** Returns the caches of the installed kinds, and of Namespaces, whose labels decide which routes may attach. */
+  /** Returns the caches of the published kinds, and of Namespaces, whose labels decide which routes may attach. */
   collections(): Partial<GatewaySnapshot>
-  /** Returns the resource version of each watched kind, by plural name, for `/syncz`. */
+  /** Returns the resource version of each published kind, by plural name, for the progress endpoint `/syncz`. */
   seenVersions(): { readonly [plural: string]: string }
-  /** Resolves when the caches are synced, or the kinds have turned out to be missing or forbidden. */
+  /**
+   * Resolves when startup need not wait any longer: the main kinds have synced and each stream kind has synced or
+   * failed once, or the CRDs have turned out to be missing or forbidden.
+   */
   synced(): Promise<void>
   close(): Promise<void>
 }
@@ -80,7 +85,6 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
     if (error instanceof WatchError && [403, 404].includes(error.status?.code ?? 0)) markSynced()
   }
   mainFactory.errors$.subscribe(onError)
-  // Adds synced informers to `collections` and `changes$`.
   const publish = (informers: readonly KindInformer[]): void => {
     for (const { kind, informer } of informers) {
       stores.set(kind, informer.store)
@@ -138,6 +142,7 @@ export function watchGatewayObjects(cluster: Cluster, namespace: string | undefi
   })
   return {
     changes$: changes,
+    // `gatewayKinds` maps a kind to the name of its collection, such as `Gateway` to `gateways`.
     collections: () => ({
       ...Object.fromEntries([...stores].map(([kind, store]) => [gatewayKinds[kind], store])),
       ...(namespaces && { namespaces: namespaces.store }),

@@ -1,14 +1,18 @@
 // Decides when the Secret cache (referenced-secrets.ts) treats a Secret that it cannot read as missing. Until then, the
 // hosts that use the Secret wait for it, and a new controller Pod is not ready.
+//
+// The cache reads each referenced Secret separately. It also has a "metadata watch" on all Secrets, which shows which
+// of them exist.
 
 /** A failed attempt to read a Secret. */
 export interface FailedRead {
   /** The HTTP status, if the API server responded. */
   readonly status: number | undefined
+  /** The number of failed reads of this Secret before this one. */
   readonly earlierFailures: number
   /**
-   * What the watch on the metadata of all Secrets says: this one is `present` or `absent`, the watch has not synced yet
-   * (`pending`), or RBAC denies it (`forbidden`).
+   * What the metadata watch says: this Secret is `present` or `absent`, the watch has not synced yet (`pending`), or
+   * RBAC denies the watch (`forbidden`).
    */
   readonly listing: 'present' | 'absent' | 'pending' | 'forbidden'
 }

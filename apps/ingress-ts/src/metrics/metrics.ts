@@ -1,5 +1,5 @@
 // The Prometheus metrics of the controller itself: reloads, admission, leadership, certificates. Names, types and
-// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors). `createDaemonContext` registers them. See
+// labels follow ingress-nginx 1.15.1 (internal/ingress/metric/collectors), where it has the same metric. See
 // request-metrics.ts for the metrics of requests, and nginx-metrics.ts for those of the nginx processes.
 
 import { type Metrics, systemClock } from '@kubewire/daemon-kit'
@@ -29,7 +29,7 @@ export interface ControllerMetrics {
   accepted(nginx?: Nginx): void
   /** Sets the hash of the running configuration. */
   configHash(hash: number): void
-  /** Records the result of pushing one kind of dynamic data to nginx. */
+  /** Records the result of sending nginx one kind of data that changes without a reload, such as `backends`. */
   pushed(kind: string, isAccepted: boolean): void
   /** Sets the ConfigMap keys whose values are not applied. */
   rejectedSettings(keys: readonly string[]): void
@@ -74,6 +74,7 @@ export interface CertificateDetails {
   readonly host: string
   readonly namespace: string
   readonly secretName: string
+  /** The serial number with a leading dash, as in the `identifier` label of ingress-nginx. */
   readonly identifier: string
   readonly issuerCommonName: string
   readonly issuerOrganization: string
@@ -87,6 +88,7 @@ const prefix = 'nginx_ingress_controller_'
 const keepChecksMs = 300_000
 const commonLabelNames = ['controller_namespace', 'controller_class', 'controller_pod'] as const
 
+/** Registers the metrics. `className` is the value of the `class` label on the certificate metrics. */
 export function createControllerMetrics(
   metrics: Metrics,
   labels: ControllerLabels,
@@ -148,7 +150,8 @@ export function createControllerMetrics(
     admission: (outcome, namespace, ingress, { ingresses, checkSeconds, totalSeconds, configBytes }) => {
       lastCheckMs.set(objectKey(namespace, ingress), systemClock.nowMs())
       checks[outcome].inc({ ...labels, namespace, ingress })
-      // The webhook never runs `nginx -t` (CVE-2025-1974), so the "tested" and "render" metrics have the same values.
+      // ingress-nginx has separate metrics for rendering nginx.conf and for testing it. This webhook makes one check,
+      // and never runs `nginx -t` (CVE-2025-1974), so both sets of metrics get the same values.
       cost.testedIngresses.set({ ...labels }, ingresses)
       cost.renderedIngresses.set({ ...labels }, ingresses)
       cost.testedSeconds.set({ ...labels }, checkSeconds)
@@ -216,7 +219,7 @@ function lazyGauge(metrics: Metrics, name: string, help: string, labelNames: rea
   }
 }
 
-/** Registers the metrics with their names, help texts and labels. */
+/** Registers most of the metrics. `createControllerMetrics` adds `data_push_failing` and `rejected_setting`. */
 function registerSeries(metrics: Metrics) {
   const gauge = (name: string, help: string, extraLabelNames: readonly string[] = []): Gauge =>
     metrics.gauge({ name: prefix + name, help, labelNames: [...commonLabelNames, ...extraLabelNames] })

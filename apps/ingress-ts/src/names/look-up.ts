@@ -1,5 +1,5 @@
-// Performs one host name lookup for the name resolver: first in /etc/hosts, then in DNS with the search list. It uses
-// c-ares instead of getaddrinfo, so a slow lookup occupies no thread and delays no other lookup.
+// Looks up the addresses of a host name: first in /etc/hosts, then in DNS with the search list of /etc/resolv.conf. It
+// uses Node's `Resolver` (c-ares) instead of getaddrinfo, so a slow lookup occupies no thread and delays no other one.
 
 import { Resolver } from 'node:dns/promises'
 import { isIP } from 'node:net'
@@ -31,6 +31,7 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
     const listed = listedAddresses(readText('/etc/hosts'), host.replace(/\.$/, ''))
     if (listed.length > 0) return { addresses: listed, ttlSeconds: fallbackTtlSeconds, hasFailed: false }
     let hasFailed = false
+    // `searchNames` lists the names to try, in order. A name with at least `ndots` dots is tried as given first.
     for (const name of searchNames(host, isAbsoluteFirst ? { ...search, ndots: 0 } : search)) {
       // COMPAT: AAAA records are used only if the name has no A records (ingress-nginx 1.15 util/dns.lua).
       for (const method of ['resolve4', 'resolve6'] as const) {
@@ -43,6 +44,7 @@ export function createLookUp(search: SearchList = parseSearchList(readText('/etc
         // ENODATA means that the name exists without this record type, so try the next type. Any other error moves on
         // to the next name.
         if (result.code === 'ENODATA') continue
+        // A name that does not exist (ENOTFOUND) or is malformed (EBADNAME) is not a failure of the name server.
         hasFailed ||= result.code !== 'ENOTFOUND' && result.code !== 'EBADNAME'
         break
       }

@@ -11,7 +11,10 @@ import { systemClock } from '@kubewire/daemon-kit'
 import { block, directive, list, literal, printConfig } from '@kubewire/nginx-gen'
 
 const socketOf = (runDir: string): string => join(runDir, 'control/id.sock')
-/** Matches the `server` block that `withConfigId` inserts, and captures its ID. */
+/**
+ * Matches the `server` block that `withConfigId` inserts, and captures its ID. The two `.*` lines are `listen` and
+ * `access_log`.
+ */
 const idServer = /^server \{\n.*\n.*\n *return 200 "?configuration-([0-9a-f]+)"?;\n\}\n/m
 
 /** Inserts a `server` block with a new ID into the text of nginx.conf. */
@@ -21,6 +24,7 @@ export function withConfigId(text: string, runDir: string): { readonly text: str
     'server',
     [],
     [
+      // Prints `listen unix:PATH;`. The first argument of `list` is the separator of the parts.
       directive('listen', list('', 'unix:', literal(socketOf(runDir)))),
       directive('access_log', 'off'),
       directive('return', 200, `configuration-${id}`),
@@ -41,12 +45,15 @@ export async function runningConfigId(runDir: string): Promise<string | undefine
 
 /** The poll interval is short, because nginx loads a small configuration in about 20 ms. */
 const loadPollMs = 3
-/** For this long after SIGHUP, an idle master may simply not have handled the signal yet. */
+/**
+ * How long `hasReloadFailed` is ignored. It reports a master process that is idle and has no new workers, which is also
+ * true of one that has not handled the SIGHUP yet.
+ */
 const signalDelayMs = 1000
 
 /**
- * Resolves when a worker responds with `id`. Rejects if nginx exits, abandons the reload, or takes longer than
- * `limitMs`.
+ * Resolves when a worker responds with `id`. Call it just after starting nginx or sending it SIGHUP. Rejects if nginx
+ * exits (`nginx.pid` becomes `undefined`), abandons the reload, or takes longer than `limitMs`.
  */
 export async function waitForConfig(
   nginx: { readonly pid: number | undefined; readonly hasReloadFailed?: () => boolean },

@@ -1,6 +1,8 @@
-// Links the Lua code into the run directory as `lua-HASH`, where HASH covers its content. That path appears in
-// nginx.conf, so different Lua code means a different configuration. An nginx taken over from another controller
-// version is therefore reloaded before it receives data that its Lua code cannot handle.
+// Creates the symlink `lua-HASH` to the controller's Lua code, in the directory of nginx's runtime files (`runDir`).
+//
+// A controller can take over an nginx that another controller version left running. That nginx must be reloaded before
+// it is sent data, such as endpoints, that its Lua code cannot handle. HASH covers the Lua code, and the link's path
+// appears in nginx.conf, so different code changes nginx.conf and causes that reload.
 
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
@@ -11,7 +13,8 @@ import { luaFiles } from '@kubewire/nginx-gen'
 const linkName = /^lua-[0-9a-f]{12}$/
 
 /**
- * Creates the link, and removes those of other versions. nginx has already loaded their code, and no longer needs them.
+ * Creates or replaces the link. By default it also removes the links of other versions: a running nginx has already
+ * loaded their code, and no longer needs them.
  *
  * @param directory - the directory that contains the files listed in `luaFiles`
  * @param keepsOthers - keeps the other links; used to restore this link while a controller of another version may be
@@ -22,13 +25,14 @@ export function linkLua(runDir: string, directory: string, keepsOthers = false):
   const hash = createHash('sha256')
   for (const name of luaFiles) hash.update(`${name}\n`).update(readFileSync(join(directory, name)))
   const link = join(resolve(runDir), `lua-${hash.digest('hex').slice(0, 12)}`)
-  const oldLinks = keepsOthers ? [basename(link)] : readdirSync(runDir).filter((name) => linkName.test(name))
-  for (const name of oldLinks) rmSync(join(runDir, name), { force: true })
+  // An existing link of the same name is removed in either case, because `symlinkSync` does not overwrite.
+  const linksToRemove = keepsOthers ? [basename(link)] : readdirSync(runDir).filter((name) => linkName.test(name))
+  for (const name of linksToRemove) rmSync(join(runDir, name), { force: true })
   symlinkSync(resolve(directory), link)
   return link
 }
 
-/** Returns the directory of the Lua files: next to the bundle, or in the source tree. */
+/** Returns the directory of the Lua files: `lua/` in or above the built program's directory, or in the source tree. */
 export function luaDirectory(): string {
   const here = dirname(fileURLToPath(import.meta.url))
   const candidates = [join(here, 'lua'), join(here, '../lua'), join(here, '../../../../packages/nginx-gen/src/lua')]

@@ -4,8 +4,9 @@
 import { type Log, type Metrics, runCommand } from '@kubewire/daemon-kit'
 
 /**
- * If `version` is known, logs it with the package version, and exports both as a metric. The package is `unknown`
- * unless it matches `version`.
+ * Logs nginx's `version` (such as `1.26.3`) and the version of its Debian package (such as `1.26.3-3`), and exports
+ * both as a metric. The package version is reported as `unknown` unless it starts with `version` and a dash. Does
+ * nothing if `version` is `undefined`.
  */
 export async function reportNginxPackage(
   version: string | undefined,
@@ -30,6 +31,7 @@ export function registerPackageInfo(metrics: Metrics): ReturnType<Metrics['gauge
   })
 }
 
+/** Returns the version of the installed package, or an empty string on failure. dpkg-query prints `NAME\tVERSION`. */
 function queryDpkg(): Promise<string> {
   return runCommand('dpkg-query', ['--show', 'nginx']).then(
     ({ stdout }) => stdout.trim().split('\t')[1] ?? '',

@@ -1,8 +1,10 @@
-// Manages the run directory of the TCP/UDP nginx, which is `streams/` inside the main run directory.
+// Manages the files of the second nginx instance, which proxies TCP and UDP. They are in `streams/`, inside the
+// controller's directory for runtime files (the main run directory):
 //
 // - nginx.conf, nginx.pid
 // - control/: Unix sockets, mode 0700
-// - tables/: the njs script (stream-script.ts), and the files of routes and endpoints that it reads
+// - tables/: an njs (nginx JavaScript) script and the files that it reads, so that endpoints can change without a
+//   reload. Each port has a file (`tcp-*`, `udp-*`), whose rows refer to the files of backends.
 // - reserve: 1 MiB of padding, which is given up to write the tables when the disk is full
 
 import {
@@ -23,7 +25,10 @@ export interface StreamFiles {
   readonly runDir: string
   readonly configFile: string
   readonly statusSocket: string
-  /** Updates `tables/` to contain these files, given by name. Changed files are written in order, each atomically. */
+  /**
+   * Writes the changed files to `tables/`, in order and each atomically. `tables` maps file names to contents. Files
+   * that are no longer listed are removed: a port's file at once, and a backend's file at the next call.
+   */
   writeTables(tables: ReadonlyMap<string, string>): void
   /** Makes the next `writeTables` write every file, because another controller may have changed them. */
   forgetTables(): void
@@ -59,9 +64,7 @@ export function createStreamFiles(parent: string): StreamFiles {
         renameSync(tempFile, join(tablesDir, name))
         written.set(name, content)
       }
-      // `tables/` has a file per port (`tcp-*`, `udp-*`), whose rows refer to files of backends. Keep a removed
-      // backend's file until the next call, because a worker may just have read such a row. A port's file is removed at
-      // once.
+      // Keep a removed backend's file until the next call, because a worker may just have read a row that refers to it.
       const isKept = (name: string): boolean => {
         if (tables.has(name)) return true
         const isPortFile = /^(?:tcp|udp)-/.test(name)
@@ -86,8 +89,8 @@ const blockBytes = 4096
 const sizeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.size ?? 0
 
 /**
- * Writes a file, and shrinks the reserve if the disk is full. Frees only as much as the content needs, because whatever
- * filled the disk may take the rest.
+ * Writes a file. While the disk is full, it shrinks the reserve and tries again. Each attempt frees only the content's
+ * length plus one disk block, because whatever filled the disk may take the rest.
  */
 function writeWithReserve(file: string, content: string, reserve: string): void {
   try {

@@ -1,6 +1,8 @@
 // Updates the metrics that describe the whole cluster, such as certificates and quarantined Ingresses (those excluded
-// because `nginx -t` fails with them), and removes the series of deleted objects. The reporter calls it before each
-// scrape, so that this work is not repeated for every change.
+// because `nginx -t` fails with them), and removes the series of deleted objects. `update` runs before each scrape
+// and on a timer, so that this work is not repeated for every change.
+//
+// The data comes from the `Pipeline`, which generates nginx's configuration from the cluster's objects.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
@@ -24,7 +26,8 @@ export function createClusterMetrics(
   pipeline: Pipeline,
   requestMetrics: RequestMetrics | undefined,
 ): ClusterMetrics {
-  // COMPAT: requests to the catch-all server `_` count as requests for an undefined host.
+  // The hosts that an Ingress or a Gateway API route defines. They limit the `host` label of the request metrics.
+  // COMPAT: nginx's catch-all server `_` does not count as a defined host.
   const hosts = {
     has: (host: string): boolean => {
       if (host === '_') return false
@@ -33,6 +36,7 @@ export function createClusterMetrics(
   }
   requestMetrics?.setKnownHosts(hosts)
   let isStale = false
+  // Tests whether the labels of a request series still describe something that is served.
   let isServed: Parameters<RequestMetrics['sweep']>[0] = () => true
   return {
     invalidate() {
@@ -52,12 +56,13 @@ export function createClusterMetrics(
       requestMetrics?.sweep(isServed)
       metrics.forgetChecks((key) => quarantine.lastGood.ingresses.has(key))
       metrics.quarantined(quarantine.list('ingress').map(({ ingress }) => nameOf(ingress)))
-      const invalid = outputs.problems
+      // A key of the controller's ConfigMap is rejected if its value is invalid, or if `nginx -t` fails with it.
+      const invalidKeys = outputs.problems
         .values()
         .filter(isRejectedSetting)
         // The path of such a problem is `data["KEY"]`. Extract the key.
         .map(({ path }) => path.slice('data["'.length, -'"]'.length))
-      metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalid])
+      metrics.rejectedSettings([...quarantine.list('setting').map(({ key }) => key), ...invalidKeys])
     },
   }
 }

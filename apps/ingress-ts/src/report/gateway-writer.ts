@@ -1,7 +1,6 @@
 // Makes the controller's Gateway API writes: statuses, GatewayClass finalizers, and the Services and EndpointSlices
-// that expose Gateways. nginx-gen plans the writes; this file decides when to plan and sends them. `startReporting`
-// creates the writer and notifies it of changes. Each kind of write has a loop, which plans its writes again after
-// `markDirty`.
+// that expose Gateways. The imported `plan*` functions compute the writes; this file decides when to call them, and
+// sends the result. Each kind of write has a loop, which computes its writes again after `markDirty`.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Cluster, resourcePath } from '@kubewire/informer'
@@ -18,6 +17,7 @@ import type { Write } from './write-queue.ts'
 export interface GatewayWriterParts {
   readonly cluster: Cluster
   readonly log: Log
+  /** Generates nginx's configuration. It provides the cached cluster objects, and the state that nginx has accepted. */
   readonly pipeline: Pipeline
   /** The `namespace/name` of the Service that selects the controller's Pods. */
   readonly controllerService: string
@@ -32,6 +32,7 @@ export interface GatewayWriter {
   onAddresses(addresses: readonly LoadBalancerIngress[]): void
   /** Called when nginx has accepted a configuration, with the routes that changed in it. */
   onAccepted(accepted: Pick<Accepted, 'routes' | 'haveGatewaysChanged'>): void
+  /** Called when a watched object changes. */
   onChange(change: StateChange): void
   /** Removes the GatewayClass finalizers. Called when the last replica shuts down. */
   release(): Promise<void>
@@ -44,8 +45,9 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
   // kinds, such as Gateways, are checked every time, even for `[]`.
   const statuses = createGatewayStatusWriter({ cluster, log, pipeline, isLeader: () => isLeader })
   const infrastructure = createWriteLoop('the Service or ports of a Gateway', log, (queue) => {
-    // The empty list selects no routes, because only the model is needed here.
+    // The model describes what nginx serves. The empty list selects no routes, because they are not needed here.
     const model = pipeline.acceptedState([])?.model
+    // Gateways get their own Services only with `--gateway-service-type`.
     if (model?.options.gateway?.serviceType === undefined) return
     const snapshot = pipeline.view.snapshot()
     const writes = [
@@ -93,12 +95,12 @@ export function createGatewayWriter({ cluster, log, pipeline, controllerService 
     onChange: ({ kind, key, previous }) => {
       // The change `kinds` means that the set of watched Gateway API kinds has changed.
       if (['gatewayClasses', 'gateways', 'kinds'].includes(kind)) finalizers.markDirty()
-      // `previous` is set if the spec is unchanged, as in a status update. Check that status again, unless this writer
-      // made the update itself.
+      // `previous`, the object before the change, is set only if the spec is unchanged, as in a status update. Check
+      // that status again, unless this writer made the update itself. Ingress statuses have their own writer.
       const isStatusUpdate = previous !== undefined && kind !== 'ingresses'
       if (isStatusUpdate && !statuses.hasWritten(previous)) statuses.check([`${previous.kind} ${key}`])
       if (kind !== 'services' && kind !== 'endpointSlices') return
-      // The names of the Services of Gateways start with `gateway-`.
+      // `key` is `namespace/name`, and the names of the Services of Gateways start with `gateway-`.
       const affectsGateways = key === controllerService || key.includes('/gateway-')
       if (!affectsGateways) return
       infrastructure.markDirty()

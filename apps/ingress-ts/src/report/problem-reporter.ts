@@ -1,5 +1,5 @@
-// Reports the problems that nginx-gen finds in the cluster's objects, such as an invalid annotation or a missing
-// Service. Each is logged once, and may also get an Event if the object's owner must fix it. Used by report.ts.
+// Reports the problems that are found while nginx's configuration is generated, such as an invalid annotation or a
+// missing Service. Each is logged when it appears, and may also get an Event if the object's owner must fix it.
 
 import type { Log } from '@kubewire/daemon-kit'
 import { type Problem, printProblem, printRef } from '@kubewire/kube-model'
@@ -17,7 +17,10 @@ export interface ProblemReporter {
    * `poll`.
    */
   add(problems: readonly Problem[]): void
-  /** Reports the missing backends, endpoints and IngressClasses that were already missing at the previous call. */
+  /**
+   * Reports the deferred problems that were already known at the previous call and still exist. These are missing
+   * backends, and warnings about the cluster's state, such as a Service without endpoints.
+   */
   poll(): void
 }
 
@@ -32,9 +35,10 @@ export function createProblemReporter(
   pipeline: Pipeline,
   nowMs: () => number,
 ): ProblemReporter {
-  // The pipeline computes the configuration, and stores its results in tables. `accepted` has the problems of that
-  // configuration. `diagnostics` has further warnings, which do not wait for a sync to succeed.
-  const { problems: accepted, diagnostics } = pipeline.outputs
+  // The pipeline generates the configuration, and keeps two tables of problems, both keyed by `printProblem`.
+  // `configProblems` has those of the configuration. `diagnostics` has the warnings about the cluster's state, which do
+  // not pass through `add`: `poll` reads the new ones from the table.
+  const { problems: configProblems, diagnostics } = pipeline.outputs
   const limiter = createLogLimiter(log, nowMs)
   // A deferred problem starts in `newlyDeferred`, moves to `dueAtNextPoll` at the next poll, and is reported at the
   // poll after that.
@@ -57,18 +61,18 @@ export function createProblemReporter(
     add: (problems) => {
       for (const problem of problems) if (isAboutBackend(problem)) newlyDeferred.push(problem)
       const others = problems.filter((problem) => !isAboutBackend(problem))
-      // `withOutcomes` adds to the errors of a rejected Ingress what is served instead, such as its last good version.
+      // For a rejected Ingress, `withOutcomes` adds what is served instead, such as its last accepted version.
       for (const problem of withOutcomes(others, pipeline)) report(problem)
     },
     poll: () => {
       for (const problem of dueAtNextPoll) {
         const key = printProblem(problem)
         // Report the problem only if it still exists. `peek` returns a table's current values for a key.
-        if (accepted.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
+        if (configProblems.peek(key).length + diagnostics.peek(key).length > 0) report(problem)
       }
       dueAtNextPoll = [...newlyDeferred, ...added(diagnostics).map(([, problem]) => problem)]
       newlyDeferred = []
-      // After `commit`, `added` no longer returns these diagnostics.
+      // `added` returns the table's entries that are new since its last `commit`.
       diagnostics.commit()
       limiter.flush()
     },
@@ -85,8 +89,8 @@ function isAboutBackend({ code, reason }: Problem): boolean {
 }
 
 /**
- * Returns the log level. An Ingress that belongs to another controller is not a warning, even if its IngressClass has
- * the name that this controller uses.
+ * Returns the log level. It is normal for a cluster to have Ingresses that belong to another controller, so those are
+ * logged only as information.
  */
 function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
   if (reason === 'OtherController') return 'info'

@@ -1,5 +1,6 @@
 // Runs the leader election, and on the leader writes the controller's addresses to `status.loadBalancer` of the served
-// Ingresses. `startReporting` starts it if `--update-status` is on.
+// Ingresses. It runs only if `--update-status` is on. The addresses come from `--publish-status-address` or
+// `--publish-service`, or else from the Nodes that run the controller's Pods.
 //
 // A "full check" reads the addresses and compares them with the status of every Ingress. The leader makes one at the
 // start of each `--status-update-interval`. In between, `wake` has it check the Ingresses that have changed.
@@ -33,8 +34,10 @@ export interface StatusWriterParts {
   readonly published: string
   /** The `namespace/name` of `--publish-service`, or empty. */
   readonly publishService: string
+  /** The value of `--report-node-internal-ip-address`. */
   readonly usesInternalAddresses: boolean
   readonly intervalMs: number
+  /** The value of `--update-status-on-shutdown`. */
   readonly clearsOnShutdown: boolean
   /** The Lease's name and duration, or `undefined` if leader election is disabled. */
   readonly election: { readonly id: string; readonly ttlMs: number } | undefined
@@ -51,7 +54,10 @@ export interface StatusWriter {
    * Ingresses.
    */
   wake(keysToCheck?: readonly string[]): void
-  /** Gives up leadership. With `clearsOnShutdown`, the last replica first clears the statuses. */
+  /**
+   * Gives up leadership. A leader that is the last replica first clears the statuses, if `clearsOnShutdown` is set and
+   * there is exactly one address, and calls `onLastReplica`.
+   */
   close(): Promise<void>
 }
 
@@ -78,7 +84,7 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     let addresses: readonly LoadBalancerIngress[] = []
     isFullCheckDue = true
     while (!signal.aborted) {
-      // Unless `wake` ended the sleep early, a new interval begins, in which all Ingresses are checked.
+      // A new interval begins with a full check, unless `wake` ended the sleep before the current interval was over.
       const wasWoken = waker.signal.aborted
       if (!wasWoken || systemClock.nowMs() >= intervalEndMs) {
         written.clear()
@@ -100,7 +106,7 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
           parts.onAddresses?.(addresses)
         }
         const writes = dueWrites(parts, addresses, written, isFullCheck ? undefined : keys)
-        // The callback selects the pending writes to replace. Those of Ingresses that were not checked now are kept.
+        // Replace the pending writes of the Ingresses that were just checked. The queue keeps those of the others.
         queue.replace(writes, ({ namespace, name }) => isFullCheck || keys.has(objectKey(namespace, name)))
         lastError = undefined
       } catch (error) {
@@ -196,7 +202,8 @@ async function currentAddresses(parts: StatusWriterParts): Promise<readonly Load
   })
 }
 
-// Returns the controller's replicas: the Pods with the same labels as its own.
+// Returns the controller's replicas: the Pods with the same labels as its own, apart from revision labels such as
+// `pod-template-hash`.
 async function controllerPods({ cluster, pod }: StatusWriterParts): Promise<readonly Pod[]> {
   const ownPod = await getIfExists<Pod>(cluster, resourcePath(Pods, pod))
   if (ownPod === undefined) {
@@ -272,6 +279,7 @@ async function clearIfAlone(parts: StatusWriterParts): Promise<void> {
   const addresses = await currentAddresses(parts)
   if (addresses.length !== 1 || !(await isAlone(parts))) return
   const limit = limitParallel(10)
+  // Writing an empty list of addresses clears a status. The empty map makes sure that no write is skipped as a repeat.
   const clearingWrites = dueWrites(parts, [], new Map())
   await Promise.allSettled(clearingWrites.map(({ send }) => limit(send)))
 }

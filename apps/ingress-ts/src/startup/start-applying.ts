@@ -1,5 +1,6 @@
-// The "apply" step of `serve`. Creates the handles of the HTTP nginx and the TCP/UDP nginx, and the sync controller,
-// which keeps both up to date with the generated configuration.
+// Sets up the part of the controller that applies the generated configuration, and stops nginx at shutdown. There are
+// two nginx instances: one for HTTP, and one for TCP and UDP. The sync controller keeps both up to date with the
+// configuration that the `Pipeline` generates from the cluster's objects.
 
 import { type Pipeline, type SyncReport, shutdownLimitMs } from '@kubewire/nginx-gen/internal'
 import { type Observable, Subject } from 'rxjs'
@@ -24,6 +25,7 @@ import type { WatchedInputs } from './start-watching.ts'
 export interface ApplyingParts extends WatchedInputs {
   readonly pipeline: Pipeline
   readonly files: NginxFiles
+  /** Carries events, such as an exit of nginx, to the sync controller. */
   readonly feedback: Feedback
   readonly found: RunningNginx | undefined
   readonly foundStreamNginx: RunningNginx | undefined
@@ -31,8 +33,11 @@ export interface ApplyingParts extends WatchedInputs {
 
 /** The components that apply the configuration. */
 export interface Applying {
+  /** The HTTP nginx. */
   readonly nginx: NginxProcess
+  /** Sends the HTTP nginx the data that changes without a reload, such as endpoints and certificates. */
   readonly push: DataPush
+  /** The TCP/UDP nginx, and the loop that updates it. */
   readonly streams: Streams
   readonly controller: SyncController
   /** Emits the results of each sync. */
@@ -47,10 +52,12 @@ export function startApplying(context: DaemonContext, parts: ApplyingParts): App
   const { files, feedback } = parts
   const reports$ = new Subject<SyncReport>()
   const streamPorts$ = new Subject<void>()
+  // Another controller process may have replaced the symlinks that nginx needs, to the Lua code and to standard output.
   const beforeRestart = (): void => restoreLinks(files.runDir, luaDirectory(), log)
   const onExit = (status: string): void => {
     log.error('nginx exited, restarting it', { status })
     beforeRestart()
+    // This event makes the sync controller start nginx again.
     feedback.losses$.next('exited')
   }
   const nginx = createNginxProcess(
@@ -59,6 +66,7 @@ export function startApplying(context: DaemonContext, parts: ApplyingParts): App
   )
   // After a rejected push, `data-lost` makes the controller push all data again.
   const onResult = trackPushFailures(context, () => feedback.losses$.next('data-lost'))
+  // With `--dynamic=false`, everything is in nginx.conf, so the "static" push sends nothing.
   const push = flags.dynamic
     ? createDataPush({ path: files.controlSocket, token: files.controlToken }, onResult)
     : createStaticPush(() => nginx.pid)
@@ -71,8 +79,9 @@ export function startApplying(context: DaemonContext, parts: ApplyingParts): App
 
 /** Shuts down both nginx instances gracefully. If another controller has taken them over, leaves them running. */
 export async function stopNginx({ nginx, push, streams }: Applying, pipeline: Pipeline): Promise<void> {
-  // If nginx does not respond, assume that this controller still owns it.
+  // The HTTP nginx records which controller took it over last. If it does not respond, assume that this one did.
   const isOwner = await push.isOwner().catch(() => true)
+  // Processes that remain after `limitMs` are killed. The timeout `0` means that the ConfigMap sets none.
   const limitMs = shutdownLimitMs(pipeline.settings?.model.settings['worker-shutdown-timeout'] ?? '0')
   await Promise.all([nginx, streams.nginx].map((instance) => (isOwner ? instance.quit(limitMs) : instance.leave())))
 }

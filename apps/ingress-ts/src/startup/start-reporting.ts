@@ -1,6 +1,11 @@
-// The "report" step of `serve`. Sets up the log, Events and metrics of each sync, the receivers of request metrics and
-// OpenTelemetry spans, and the writers of statuses. With `--host-ownership`, a host name belongs to one namespace, and
-// the owner writer records that in a ConfigMap.
+// Sets up the controller's reporting, for serve.ts:
+//
+// - log lines, Events and metrics for each sync, that is, each update of nginx to match the cluster
+// - the Unix sockets on which nginx sends request metrics and OpenTelemetry spans
+// - the writers of Ingress and Gateway API statuses
+// - the owner writer. With `--host-ownership`, a host name belongs to one namespace, which it records in a ConfigMap.
+//
+// The `Pipeline` generates nginx's configuration, and provides the state that is reported.
 
 import { join } from 'node:path'
 import { keyOf } from '@kubewire/kube-model'
@@ -37,6 +42,7 @@ export async function startReporting(
   const spans = createSpanQueue(context, () => pipeline.settings?.model.settings)
   const spanSocket = await serveBatches(join(runDir, 'spans.sock'), spans, log)
   shutdown.defer('spans', () => spans.close().finally(() => spanSocket.close()))
+  // The Service that selects the controller's Pods. Its endpoints are copied to the Services of Gateways.
   const controllerService = flags['gateway-endpoints-service'] || flags['publish-service']
   const gateways = flags['enable-gateway-api']
     ? createGatewayWriter({ cluster, log, pipeline, controllerService })
@@ -50,8 +56,8 @@ export async function startReporting(
   if (status === undefined) owners.onLeader(true)
   state.changes$.subscribe((change) => {
     gateways?.onChange(change)
-    // `previous` is set for an update that triggers no sync, such as a change of only the Ingress's status. The status
-    // writer must therefore be woken here.
+    // `wake` makes the status writer check an Ingress, which `report` does after a sync. An update of only the status
+    // triggers no sync, so it needs a `wake` here. Such an update has `previous` set.
     if (change.kind === 'ingresses' && change.previous !== undefined) status?.wake([change.key])
     if (change.kind === 'services' && change.key === flags['publish-service']) status?.wake()
   })
@@ -65,6 +71,7 @@ export async function startReporting(
     reporter.report(result)
     // Queue the updates that this sync requires in the ConfigMap of host owners.
     owners.note()
+    // Statuses describe only what nginx has accepted.
     if (result.kind !== 'accepted') return
     gateways?.onAccepted(result)
     if (result.ingresses.length > 0) status?.wake(result.ingresses.map(keyOf))
@@ -95,8 +102,8 @@ function startStatus(
     cluster,
     pod,
     served: (keys) => {
-      // `lastGood` lists the Ingresses that nginx has accepted. Return their current objects, which have the latest
-      // status.
+      // `lastGood` holds the last version of each Ingress that nginx accepted. Its status may be out of date, so return
+      // the current object from the informer cache (`view`) instead.
       const served = quarantine.lastGood.ingresses
       const { ingresses } = view.snapshot()
       return [...(keys ?? served.keys())].flatMap((key) => {

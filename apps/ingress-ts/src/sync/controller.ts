@@ -1,6 +1,6 @@
-// The sync controller, which `startApplying` creates. nginx-gen's `Synchronizer` decides when to push data, run `nginx
-// -t` and reload, but does no I/O. This file implements its side effects (`SyncPort`) with the real nginx, files,
-// cluster and clock.
+// The sync controller keeps nginx up to date with the cluster; a "sync" is one such update. The `Synchronizer` decides
+// when to push data that needs no reload (such as endpoints), when to run `nginx -t`, and when to reload, but it does
+// no I/O. This file implements its side effects (`SyncPort`) with the real nginx, files, cluster and clock.
 //
 // The `Pipeline` generates the configuration from the cluster's objects. There are two nginx instances: the
 // synchronizer drives the one for HTTP, and `streams` drives the one for TCP and UDP. `/syncz` is the HTTP endpoint
@@ -51,8 +51,8 @@ export function createController(parts: ControllerParts): SyncController {
   const progress = { syncs: 0, reloads: 0, reasons: [] as readonly string[], versions: {} }
   // The resource versions of the cluster state from which the configuration was last generated.
   let renderedVersions = {}
-  // The number of syncs that the HTTP nginx has accepted. `progress.syncs` follows once the TCP/UDP nginx is up to
-  // date.
+  // The number of syncs that the HTTP nginx has accepted. It is copied to `progress.syncs` only when the TCP/UDP nginx
+  // is up to date too (`streams.isSettled`).
   let httpSyncs = 0
   const advanceProgress = (versions: object): void => {
     progress.syncs = httpSyncs
@@ -70,15 +70,15 @@ export function createController(parts: ControllerParts): SyncController {
     beforeUpdate: () => {
       renderedVersions = state.seenVersions()
     },
-    // Waits for the inputs that the generated configuration refers to: Secrets, and the addresses of `names`, the host
-    // names of ExternalName Services. `hasStarted` says whether the HTTP nginx has started. Resolving to true makes the
-    // synchronizer generate the configuration again, with what has arrived.
+    // Called after the configuration is generated, to wait for the Secrets and DNS addresses that it needs. Resolving
+    // to true makes the synchronizer generate it again, with what has arrived. `names` lists the host names of
+    // ExternalName Services, or is `undefined` if they are unchanged. `hasStarted` is true after the first sync.
     settle: async (names, hasStarted) => {
-      // Let the TCP/UDP nginx apply the generated configuration without waiting for the HTTP sync.
+      // `streams.note` starts an update of the TCP/UDP nginx, which need not wait for the HTTP sync.
       if (hasStarted) streams.note()
-      const following = names && resolver.follow(names)
+      const dnsLookups = names && resolver.follow(names)
       // Wait for DNS only before nginx has started, when the wait delays no other update.
-      if (!hasStarted) await following
+      if (!hasStarted) await dnsLookups
       const hasWaitedForDns = !hasStarted && names !== undefined
       const hasNewSecrets = await state.settle()
       return hasNewSecrets || hasWaitedForDns
@@ -86,6 +86,7 @@ export function createController(parts: ControllerParts): SyncController {
     writeFiles: files.writeFiles,
     pushChange: (change) => retryPush(parts, () => push.pushChange(change), onRetry),
     pushAll: (data) => retryPush(parts, () => push.pushAll(data), onRetry),
+    // Finds the regular expressions that do not compile.
     refusedPatterns: push.refusedPatterns,
     test: tester.test,
     // Provides `reload` and `amendReload`. The timeout of a reload depends on how long `nginx -t` took.
@@ -95,8 +96,8 @@ export function createController(parts: ControllerParts): SyncController {
     report: (report) => {
       if (report.kind === 'accepted') {
         httpSyncs++
-        // The TCP/UDP nginx must not start before the first HTTP sync, because an nginx that was taken over may have
-        // its ports open until then.
+        // After the first sync, this call starts the TCP/UDP nginx. It must not start earlier, because an HTTP nginx
+        // that a previous controller left running may have the TCP and UDP ports open until then.
         streams.note()
         if (streams.isSettled()) advanceProgress(renderedVersions)
       } else if (report.kind === 'reloaded') {
@@ -111,6 +112,7 @@ export function createController(parts: ControllerParts): SyncController {
     parallelTests: Math.min(availableParallelism() + 1, 4),
     found: parts.found,
   })
+  // `tick` runs the synchronizer's timed work, such as retries, and must be called every second.
   const tickTimer = setInterval(() => synchronizer.tick(), 1000).unref()
   return {
     synchronizer,
@@ -136,7 +138,8 @@ export function createController(parts: ControllerParts): SyncController {
 
 interface ConfigTester {
   /**
-   * Runs `nginx -t` on a candidate configuration. Resolves to the error and its statement, or `undefined` on success.
+   * Runs `nginx -t` on a candidate configuration. Resolves to `undefined` on success, or else to the error, with the
+   * text of the line that it refers to in `statement`.
    */
   readonly test: SyncPort['test']
   /** Returns the duration of the last successful test. */
@@ -153,8 +156,8 @@ function createConfigTester({ files, nginx, streams }: ControllerParts): ConfigT
     test: async (candidate) => {
       const file = freeFiles.pop() ?? `${files.candidateFile}.${fileCount++}`
       try {
-        // A TLS port that gains an HTTPS listener moves from the TCP/UDP nginx to the HTTP nginx, whose reload would
-        // fail while the port is still in use.
+        // A port can move from the TCP/UDP nginx to the HTTP nginx, as when a Gateway adds an HTTPS listener to a TLS
+        // port. The TCP/UDP nginx must close it first, or the reload that follows this test would fail.
         await streams.freePortsFor(candidate.text)
         await files.writeFiles(candidate.files)
         await files.writeCandidate(candidate.text, file)

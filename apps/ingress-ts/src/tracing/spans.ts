@@ -17,7 +17,7 @@ import {
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-grpc'
 import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources'
 
-/** A span as lua/kubewire/tracing.lua sends it. */
+/** The span of one request, as nginx sends it (lua/kubewire/tracing.lua). `parentId` is empty for a root span. */
 export interface SpanRow {
   readonly traceId: string
   readonly spanId: string
@@ -37,7 +37,10 @@ export interface SpanExport {
 
 type Span = Parameters<OTLPTraceExporter['export']>[0][number]
 
-/** Creates an exporter that sends one batch at a time. Every span is reported to `count` as exported or dropped. */
+/**
+ * Creates an exporter that sends one batch at a time. `settings` holds the values of the controller's ConfigMap. Every
+ * span is reported to `count` as exported or dropped.
+ */
 export function exportSpans(
   settings: Settings,
   { count, log }: { readonly count: (result: 'exported' | 'dropped', spans: number) => void; readonly log: Log },
@@ -53,6 +56,7 @@ export function exportSpans(
   const queue: SpanRow[] = []
   let timer: NodeJS.Timeout | undefined
   let exportInFlight: Promise<void> | undefined
+  // Whether the latest export failed. Only the first failure in a row is logged.
   let isFailing = false
   const send = async (rows: readonly SpanRow[]): Promise<void> => {
     let rejected = 0
@@ -73,7 +77,8 @@ export function exportSpans(
     if (error !== undefined && !isFailing) log.warn('failed to export spans, dropping them', { error: String(error) })
     isFailing = error !== undefined
   }
-  // Sends a batch if it is full or `isDue` is set. Otherwise starts the timer for a partial batch.
+  // Sends a batch if it is full or `isDue` is set, and otherwise starts the timer for a partial batch. Does nothing
+  // during an export, which calls this function again when it ends.
   const sendNextBatch = ({ isDue = false } = {}): void => {
     if (exportInFlight !== undefined || queue.length === 0) return
     if (!isDue && queue.length < batchSize) {
@@ -95,7 +100,7 @@ export function exportSpans(
       sendNextBatch()
     },
     close: async () => {
-      // Send batches until the queue is empty or an export fails.
+      // Send batches until the queue is empty. Stop waiting if the latest export failed, even before this call.
       sendNextBatch({ isDue: true })
       while (exportInFlight !== undefined && !isFailing) {
         await exportInFlight
@@ -108,8 +113,9 @@ export function exportSpans(
 }
 
 /**
- * Calls `listener` with the number of spans that the collector rejected. The exporter treats a partial success as a
- * success and only logs that number, so this installs a logger that parses it.
+ * Calls `listener` with the number of spans rejected by a collector that accepts only part of a batch. The exporter
+ * treats that as a success and only logs the number, so this installs a logger that parses it. The logger is global to
+ * OpenTelemetry, so each call replaces the previous listener.
  */
 function onPartialSuccess(listener: (rejectedSpans: number) => void): void {
   const ignore = (): void => {}
