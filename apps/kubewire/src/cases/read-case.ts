@@ -1,5 +1,6 @@
 // Parses and validates a scenario file for `kubewire test`, and detects its area (connections, dns, proxy or ingress).
-// An unknown key is an error, because a misspelt assertion would otherwise be skipped silently.
+// A scenario, called a "case" in the code, is a YAML file with assertions about a cluster. An unknown key is an error,
+// because a misspelt assertion would otherwise be skipped silently.
 
 import { basename, dirname } from 'node:path'
 import type { CaseFile } from '@kubewire/kube-model/cases'
@@ -9,11 +10,12 @@ import { type CaseArea, caseAreas } from './case-areas.ts'
 
 /** A valid scenario file whose manifests have not been read yet. */
 export interface ReadableCase {
+  /** The scenario's path, name and remaining keys. Its `suite` is the directory that contains it. */
   readonly file: CaseFile
   readonly area: CaseArea
   /** The files and directories that contain the cluster's initial objects, as written in the scenario. */
   readonly manifests: readonly string[]
-  /** The name of an environment in the nearest kubewire.yaml. It is an alternative to `manifests`. */
+  /** An alternative to `manifests`: an environment (a named set of manifests) of the nearest kubewire.yaml. */
   readonly environment?: string | undefined
 }
 
@@ -31,6 +33,7 @@ export function readCase(path: string, text: string): ReadableCase | CaseErrors 
   const area = caseAreas.find(({ matches }) => matches(withCluster(value)))
   if (area === undefined) return { errors: [`${path}:1: ${expectedKeysMessage}, found ${keysOf(value)}`] }
   const decoded = decodeValue(area.schema, value)
+  // `misfits` are the schema violations. The `path` of each is a list of keys within the YAML document.
   if ('misfits' in decoded)
     return {
       errors: decoded.misfits
@@ -53,6 +56,7 @@ function withCluster(data: { readonly [key: string]: unknown }): CaseFile['data'
   return 'cluster' in data ? data : { ...data, cluster: [] }
 }
 
+/** Lists the first few keys, for an error message. */
 function keysOf(data: object): string {
   return Object.keys(data).slice(0, 8).join(', ') || 'none'
 }

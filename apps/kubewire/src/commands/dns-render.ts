@@ -22,6 +22,7 @@ export const command: CliCommand = defineCommand({
   flags,
   run: async ({ values, output }) => {
     const input = await readInput(values, output)
+    // `server` is an in-memory DNS server that holds the records of the input's objects.
     const { server, problems } = await dnsInput(input.snapshot, values, output)
     const zones = forwardZones(server)
     server.close()
@@ -32,6 +33,7 @@ export const command: CliCommand = defineCommand({
         () => zones.map(({ zone, records }) => ({ zone, records: records.map(plainRecord) })),
       ),
     )
+    // Errors in objects are printed, but do not fail the command. Unreadable input does.
     return reportWithoutFailing(output, [...input.problems, ...problems])
   },
 })

@@ -1,5 +1,5 @@
-// `kubewire proxy explain` traces one packet through the rules generated from the objects, or through rules saved from
-// a node (`--rules`).
+// `kubewire proxy explain` traces one packet through kube-proxy's iptables or nftables rules. The rules are generated
+// from Kubernetes objects (manifests or a cluster), or read from a dump of a node's rules (`--rules`).
 
 import { explainProxy } from '@kubewire/analysis'
 import { type CliCommand, defineCommand } from '../command.ts'
@@ -46,6 +46,7 @@ export const command: CliCommand = defineCommand({
     if (values.rules === '-' && values.filename.includes('-')) {
       throw new UsageError('expected standard input to be used once, found --rules - and -f -')
     }
+    // With `--rules`, objects are optional: they are read only if the command line names manifests or a cluster.
     const needsObjects = values.rules === '' || pathsOf(values).length > 0 || selectsCluster(values)
     const input = needsObjects ? await readInput(values, output) : []
     const rules =

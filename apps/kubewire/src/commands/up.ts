@@ -1,5 +1,6 @@
 // `kubewire up` runs a demo cluster from manifests until it is interrupted. With `--once`, it runs checks against the
-// cluster and exits.
+// cluster and exits. The full demo needs root, and runs in network namespaces. Where that is not possible, a reduced
+// demo runs on unprivileged ports.
 
 import { existsSync } from 'node:fs'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
@@ -33,6 +34,7 @@ const flags = {
 
 export const command: CliCommand = defineCommand({
   usage: '-f PATH [--once]',
+  // This command interprets `--env` itself, so the CLI's shared handling of that flag does not apply.
   choosesEnvironments: true,
   flags,
   run: async ({ values, output }) => {
@@ -44,14 +46,13 @@ export const command: CliCommand = defineCommand({
     const defaultName = values.once ? `kw${process.pid}` : 'kubewire'
     const name = values.name || defaultName
     if (!/^[a-z][a-z0-9-]{0,30}$/.test(name)) throw new UsageError('expected --name of letters, digits and dashes')
-    // If the full demo with network namespaces cannot run here, fall back to one on unprivileged ports. `remedy` tells
-    // the user what is missing.
+    // Each `whyNo…` function returns a message about what this machine lacks, or `undefined` if it lacks nothing.
     const whyNoNamespaces = whyNoDemo()
     const remedy = whyNoNamespaces ?? whyNoIngress()
     const startVariant = whyNoNamespaces === undefined ? startDemo : startHighPortDemo
     const start: Start = (manifests, signal) =>
       startVariant(planDemo(name), { path: manifests, env: values.env }, (text) => output.note(`${text}\n`), signal)
-    // Without `--once`, `remedy` is printed as part of the tour, the introduction that follows the start.
+    // Without `--once`, `remedy` is printed later, with the "tour": the list of commands for the user to try.
     if (!values.once) return reportingDemoErrors(output, () => runUntilSignal(start, resolve(path), output, remedy))
     if (remedy !== undefined) output.note(`${remedy}\n`)
     return reportingDemoErrors(output, () => runOnce(start, path, output))
@@ -75,8 +76,8 @@ async function runOnce(start: Start, path: string, output: Output): Promise<Exit
   const copy = await mkdtemp(join(tmpdir(), 'kubewire-'))
   const shutdown = untilSignal()
   try {
-    // One check of examples/shop edits the manifest `editedFile`, so input that has this file runs from a copy. Other
-    // input is used in place, because it may refer to files outside its directory.
+    // The checks for the bundled examples/shop edit one of its manifests, `editedFile`. A directory that has this file
+    // is therefore copied first. Other input is used in place, because it may refer to files outside its directory.
     const runsFromCopy = existsSync(join(path, editedFile))
     if (runsFromCopy) await cp(path, copy, { recursive: true })
     const demo = await start(runsFromCopy ? copy : path, shutdown.signal)
@@ -105,6 +106,7 @@ async function runUntilSignal(
     await printTour(demo, output, remedy)
     const reason = await Promise.race([demo.crashed, shutdown.signalled])
     output.note(`\n${reason}; cleaning up the demo\n`)
+    // A signal is the normal way to stop. Otherwise a daemon has crashed, which gives exit code 1.
     return shutdown.signal.aborted ? exitCode.fine : exitCode.findings
   } finally {
     await demo.close()

@@ -44,7 +44,7 @@ export const proxyFlags = {
   },
 } as const
 
-/** The flag of the commands that build nftables rules. */
+/** The flag that selects how generated nftables rules are arranged in chains and maps. */
 export const layoutFlags = {
   'nftables-layout': {
     kind: 'string',
@@ -53,7 +53,7 @@ export const layoutFlags = {
   },
 } as const
 
-/** The values of `proxyFlags`. */
+/** The values of `proxyFlags` and `layoutFlags`. */
 interface ProxyFlagValues {
   readonly config: string
   readonly 'proxy-mode-override'?: string
@@ -64,9 +64,11 @@ interface ProxyFlagValues {
 }
 
 /**
- * Returns the proxy settings from the flags and the `--config` file. Flags override the file.
+ * Returns the settings of the simulated kube-proxy: the flag values, and the parsed `--config` file if there is one.
+ * `--node` replaces the file's `hostnameOverride`, and `--proxy-mode-override` replaces its `mode`.
  *
- * @throws InputError when the proxy would reject the configuration
+ * @throws UsageError when a flag is invalid
+ * @throws InputError when the file is invalid, selects ipvs mode, or conflicts with `--nftables-layout`
  */
 export async function readProxySettings(values: ProxyFlagValues, output: Output): Promise<ProxySettings> {
   const layout = values['nftables-layout']
@@ -95,11 +97,16 @@ export async function readProxySettings(values: ProxyFlagValues, output: Output)
     )
   if (layout && configuration.mode !== 'nftables')
     throw new InputError(`${values.config}: --nftables-layout needs mode nftables, found ${configuration.mode}`)
+  // The configuration is usable, so the parser's remaining problems are only printed.
   reportProblems(output, parsed.problems)
   return { ...settings, node: values.node || configuration.hostnameOverride, configuration }
 }
 
-/** Returns the KubeProxyConfiguration inside a ConfigMap manifest, or `text` itself if it contains no ConfigMap. */
+/**
+ * Returns the KubeProxyConfiguration inside a ConfigMap manifest, or `text` itself if it contains no ConfigMap.
+ *
+ * @throws InputError when there are ConfigMaps, but none holds a KubeProxyConfiguration
+ */
 function configurationText(text: string, fileName: string): string {
   const configMaps = parseManifests(text, '').objects.filter(
     (object): object is ConfigMap => object.kind === 'ConfigMap',

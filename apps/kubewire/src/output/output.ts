@@ -1,5 +1,8 @@
 // The streams that commands write to, and the functions that report problems there. Results go to standard output, and
 // everything else to standard error. Colours are used only on a terminal, and not if NO_COLOR is set.
+//
+// A `Problem` is an error or warning about the input. An "assumption" is a problem that says that kubewire made up the
+// addresses or endpoints of a Service, because manifests lack the values that a cluster would assign.
 
 import { isUnreadable } from '@kubewire/analysis/internal'
 import {
@@ -60,14 +63,13 @@ export function noteLines(output: Output, lines: readonly string[]): void {
 }
 
 /**
- * Writes problems to standard error, one per line. Returns `unreadable` if some input could not be read, `findings` if
- * a problem is an error, and otherwise `fine`.
+ * Writes problems to standard error, one per line. Returns the exit code: `unreadable` (3) if some input could not be
+ * read, `findings` (1) if a problem is an error, and otherwise `fine` (0).
  *
- * Assumptions (addresses and endpoints that a cluster would assign, and that manifests lack) are summarized in one
- * line, unless there are few or `-v` is given.
+ * Assumptions are summarized in one line, unless there are few or `-v` is given.
  *
- * @param relatedObjects - the objects that the result is about, formatted by `printRef`. Assumptions about them are
- *   always listed.
+ * @param relatedObjects - the objects that the command's result is about, as `Kind namespace/name`. Assumptions about
+ *   them are always listed.
  */
 export function reportProblems(
   output: Output,
@@ -90,7 +92,7 @@ export function reportWithoutFailing(output: Output, problems: readonly Problem[
   return code === exitCode.findings ? exitCode.fine : code
 }
 
-/** What is assumed, by problem code, as named in the summary line. */
+/** The problem codes of assumptions, each with the word that the summary line uses for the assumed values. */
 const assumedValuesByCode: { readonly [code: string]: string } = {
   CLI_ASSUMED_ADDRESS: 'addresses',
   CLI_ASSUMED_ENDPOINTS: 'endpoints',
@@ -119,8 +121,9 @@ function summarizeAssumptions(summarized: readonly Problem[]): string {
 }
 
 /**
- * Prints the result of an `explain` command, and reports the related problems. Most problems of unrelated objects are
- * only counted, unless `-v` is given. Errors in objects do not give exit code 1, because the trace was still produced.
+ * Prints the trace that an `explain` command produced, such as the path of a packet, and then the problems. Problems of
+ * objects that the trace does not mention are only counted, unless `-v` is given. Errors in objects do not give exit
+ * code 1, because the trace was still produced.
  */
 export function reportExplained(
   output: Output,
@@ -136,6 +139,7 @@ export function reportExplained(
     ),
   )
   const relatedObjects = new Set(originsOf(explanation))
+  // Two kinds of problem are exempt: assumptions, which `reportProblems` summarizes, and those that affect any trace.
   const unrelated = problems.filter(
     (problem) =>
       !relatedObjects.has(printRef(problem.object)) &&

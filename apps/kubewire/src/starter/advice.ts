@@ -1,4 +1,7 @@
-// The advice that `kubewire init` prints about files and settings that need the user's attention.
+// The advice that `kubewire init` prints about files and settings that need the user's attention. `init` writes
+// kubewire.yaml (`Config`), which lists a repository's environments: named sets of manifests, kustomizations and Helm
+// charts. An `Input` is the result of rendering one environment. `kubewire diff` compares those results between
+// revisions, so it cannot judge a change to anything that is not rendered.
 
 import type { Input } from '@kubewire/analysis'
 import { controllersOf, networkingKindsIn, titledListLines } from '@kubewire/analysis/internal'
@@ -19,15 +22,20 @@ const remoteVersionAdvice =
  * output, remote charts), and what to do about it.
  */
 export function adviceOn(config: Config, inputs: readonly Input[]): readonly string[] {
+  // A remote chart or kustomize base that was not downloaded is listed in `skipped`. Its `values` are keyed by field
+  // path, such as `chart.version`.
   const skippedValuePaths = inputs
     .flatMap(({ skipped = [] }) => skipped)
     .flatMap(({ values = {} }) => Object.keys(values))
   const hasRemoteCharts = skippedValuePaths.some((path) => /\b(?:chart|chart\.spec|base)\.version$/.test(path))
   const readPaths = inputs.flatMap((input) => input.readPaths ?? [])
+  // Find the repository's YAML files that no environment read. `() => true` accepts every path.
   const unread = indexFiles(config)
     .unread(readPaths, () => true)
     .filter(mayAffectNetworking)
+  // `id` is the file's path in the repository, and `isValues` reports whether it looks like a Helm values file.
   const reasonOf = ({ id, isValues }: UnreadFile): string => {
+    // Directories that start with `.helm` or `.k8s` do not count as hidden.
     if (/(?:^|\/)(?:\.(?!helm|k8s)[^/]+|testdata|fixtures|vendor)\//.test(id))
       return 'their directory is hidden, vendored or for tests'
     return isValues() ? 'no single chart renders with these values' : 'nothing that renders includes them'
@@ -50,6 +58,7 @@ function mayAffectNetworking({ id, text, isValues }: UnreadFile): boolean {
 
 type Template = NonNullable<Input['templates']>[number]
 
+/** Returns a message about the Helm templates that mention networking kinds, but have output in no environment. */
 function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
   const rendered = new Set(templates.filter(({ hasOutput }) => hasOutput).map(({ id }) => id))
   const disabledTemplates = templates.filter(({ id, text }) => !rendered.has(id) && networkingKindsIn(text).length > 0)
@@ -64,13 +73,16 @@ function adviceOnTemplates(templates: readonly Template[]): readonly string[] {
 export const snippetSettings = { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' } as const
 
 /**
- * Reports whether an Ingress is rejected for a snippet annotation only because the input has neither the controller's
- * ConfigMap nor its arguments.
+ * Reports whether an environment should be given `snippetSettings`. That is so if the default settings reject a snippet
+ * annotation, and the controller's real settings are unknown because neither its ConfigMap nor its arguments are given.
  */
 export function needsSnippetSettings(environment: Environment, input: Input): boolean {
+  // `watchWithoutClass` includes the Ingresses that name no IngressClass.
   const controllers = controllersOf(input, { ...controllerOptionsIn(environment), watchWithoutClass: true })
   return (
     controllers.every(({ options, args }) => options.configMap === undefined && args === undefined) &&
+    // `needsSetting` is the ConfigMap key that would allow a rejected value. `path` is that value's field, such as
+    // `metadata.annotations["nginx.ingress.kubernetes.io/server-snippet"]`.
     controllers.some(({ translation }) =>
       translation.problems.some(({ path, needsSetting }) => needsSetting !== undefined && path.endsWith('-snippet"]')),
     )

@@ -1,5 +1,6 @@
-// The JSON document that `kubewire ui` serves to the browser. It contains the input objects, with sensitive data
-// removed, and the flags that the simulation needs.
+// The JSON document that `kubewire ui` serves to the browser, which simulates the cluster's DNS, kube-proxy and ingress
+// controller from it. It contains the input (the objects of manifests or a live cluster) with sensitive data removed,
+// and the flags that the simulation needs.
 
 import type { Corefile, IngressOptions, Input, RuleFinding } from '@kubewire/analysis'
 import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
@@ -8,7 +9,7 @@ import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 export interface ClusterDocument {
   /** The input as the command line names it, such as `examples/shop`. */
   readonly source: string
-  /** Whether the objects come from a live cluster, so that no addresses or endpoints need to be assumed. */
+  /** Whether the objects come from a live cluster. If not, the simulation makes up missing addresses and endpoints. */
   readonly isCluster: boolean
   /** Increases whenever the input changes. */
   readonly generation: number
@@ -16,13 +17,13 @@ export interface ClusterDocument {
   readonly objects: readonly KubeObject[]
   /** The objects of all other kinds, such as workloads and policies. */
   readonly others: readonly KubeObject[]
-  /** The kinds that RBAC did not allow to be listed in all namespaces. */
+  /** The kinds that RBAC did not allow to be listed cluster-wide, each with the namespaces where listing succeeded. */
   readonly partial?: Input['partial']
   /** The charts and files that were not rendered. */
   readonly skipped?: Input['skipped']
   /** The problems found while reading the input. */
   readonly problems: readonly Problem[]
-  /** The file and line of each object. */
+  /** The file and line of each object. `ref` identifies the object. */
   readonly positions: readonly (readonly [ref: string, position: Position])[]
   /** The date as `YYYY-MM-DD`, for findings that are suppressed until a date. */
   readonly today: string
@@ -38,7 +39,10 @@ export interface ClusterDocument {
 
 /** The flags of `kubewire ui` that configure the simulated daemons. */
 export interface DocumentFlags {
-  /** The raw values of the command's flags. `--set` is emptied, because it may contain secrets. */
+  /**
+   * Despite its name, the raw values of all the command's flags. `--set` (Helm values) is emptied, because it may
+   * contain secrets.
+   */
   readonly ingress: object
   /** The options of the ingress controller, parsed from the flags. */
   readonly ingressOptions?: IngressOptions

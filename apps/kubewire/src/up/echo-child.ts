@@ -13,7 +13,7 @@ export interface EchoEndpoint {
   readonly protocol: 'TCP' | 'UDP'
   readonly address: string
   readonly port: number
-  /** The Pod address to name in replies, if the endpoint actually listens on loopback. */
+  /** The Pod's `address:port` to name in replies. Set in the demo without root, where `address` is on loopback. */
   readonly shownAs?: string
 }
 
@@ -22,6 +22,7 @@ export interface EchoEndpoint {
  * listen.
  */
 export async function runEchoChild(): Promise<void> {
+  // The function that closes each open listener, keyed by its endpoint's JSON. A changed endpoint is thus reopened.
   const closers = new Map<string, () => void>()
   for await (const line of createInterface({ input: process.stdin })) {
     const wanted = new Map((JSON.parse(line) as EchoEndpoint[]).map((endpoint) => [JSON.stringify(endpoint), endpoint]))

@@ -41,7 +41,10 @@ export async function ipBatch(namespace: string, lines: readonly string[]): Prom
   if (usable.length > 0) await mustRun('ip', ['-n', namespace, '-batch', '-'], `${usable.join('\n')}\n`)
 }
 
-/** Returns `ip -batch` lines that add or remove addresses. An address without a prefix length gets /32 or /128. */
+/**
+ * Returns `ip -batch` lines that add (`replace`) or remove (`del`) addresses. An address without a prefix length gets
+ * /32 or /128. `nodad` skips IPv6 duplicate address detection, so that the address is usable at once.
+ */
 export function addressLines(verb: 'replace' | 'del', addresses: readonly string[], device: string): string[] {
   return addresses.map((address) => {
     const isIpv6 = address.includes(':')

@@ -1,6 +1,6 @@
-// The helper process through which daemons in the demo's network namespaces reach the API server. It accepts TCP
-// connections in the node's namespace and forwards each to a Unix socket, which works across namespaces. TLS is passed
-// through.
+// A helper process of `kubewire up`, which runs a demo cluster in network namespaces. The demo's API server is outside
+// those namespaces, so the daemons inside reach it through this relay. The relay accepts TCP connections in the node's
+// namespace, and forwards each to a Unix socket, which works across namespaces. TLS is passed through.
 
 import { connect, createServer } from 'node:net'
 

@@ -1,6 +1,9 @@
-// Lenient value schemas, from which the schemas of scenario files are built. Early releases did not check types, so
-// existing files spell values in several ways. Every unambiguous spelling is accepted: `'2'` is 2, `[GET]` is GET, and
-// `shop` is [shop] where a list is expected.
+// Lenient Valibot schemas for the values in scenario files, the YAML tests that `kubewire test` runs. For compatibility
+// with existing files, they accept several spellings of a value: `'2'` is 2, `[GET]` is GET, and `shop` is [shop] where
+// a list is expected.
+//
+// A key of a scenario is either a setting, which sets up the test, or an assertion, which states an expected result.
+// Some schemas drop empty settings. Dropping an assertion would let a test pass without checking it.
 
 import { isMapping, mapping, mappingOf, scalar, sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
@@ -52,7 +55,7 @@ export const boolean = normalized(asBoolean, v.boolean())
 export const number = normalized(asNumber, v.number())
 export const count = v.pipe(number, v.integer())
 
-/** A boolean for which `[]` and `{}` mean true, as in `noApiServer: {}`, and null and `''` mean false. */
+/** A boolean that also accepts empty values. `flag: {}` and `flag: []` are true; `flag:` and `flag: ''` are false. */
 export const presenceFlag = normalized((value) => (isEmpty(value) ? value !== null && value !== '' : value), boolean)
 
 /** Returns a schema for one of `words`, ignoring case and surrounding white space. */
@@ -78,6 +81,7 @@ export function listOf<T>(item: v.GenericSchema<unknown, T>): v.GenericSchema<un
 /** Parses like `text`, but its JSON Schema also allows numbers and booleans, so that editors do not flag them. */
 const anyScalar = normalized((value) => scalarText(value) ?? value, scalar)
 
+/** A list of strings. */
 export const texts = listOf(anyScalar)
 
 /** Wraps a list schema so that blank items are dropped. */
@@ -85,10 +89,7 @@ export function withoutBlanks<T>(list: v.GenericSchema<unknown, T>): v.GenericSc
   return normalized((value) => (Array.isArray(value) ? value.filter((item) => !isBlank(item)) : value), list)
 }
 
-/**
- * A list of strings that configures a scenario rather than asserts something, so items of null, `[]` and `{}` can
- * safely be dropped.
- */
+/** Like `texts`, for settings: items of null, `[]` and `{}` are dropped. An empty string is kept. */
 export const settingTexts = normalized(
   (value) => (Array.isArray(value) ? value.filter((item) => item === '' || !isEmpty(item)) : value),
   texts,

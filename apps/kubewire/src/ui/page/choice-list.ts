@@ -1,5 +1,5 @@
 // The drop-down list of suggestions under a text field. combobox.ts opens it and moves the selection with the arrow
-// keys.
+// keys. `h(tag, attributes, ...children)` creates an HTML element.
 
 import type { Suggestion } from '../view/suggest.ts'
 import { h } from './element.ts'
@@ -12,7 +12,10 @@ export interface ChoiceList {
   isOpen(): boolean
   open(choices: readonly Suggestion[]): void
   close(): void
-  /** Highlights the next or previous choice. Moving past either end highlights none. */
+  /**
+   * Highlights the next or previous choice. Moving past either end highlights none, and one more step in that direction
+   * wraps around to the other end.
+   */
   move(step: 1 | -1): void
   /** Returns the highlighted choice. */
   highlighted(): Suggestion | undefined

@@ -29,6 +29,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const count = h('p', { class: 'quiet', role: 'status' })
   const body = h('div', { class: 'map-body' })
   const head = h('div', { class: 'map-head' }, h('h1', {}, 'Who may call whom'), count, filter)
+  // A notice that lists the parts of the input that are missing from the map.
   const gaps = h('div', { class: 'map-gaps', role: 'note', hidden: true })
   const picture = createMapPicture()
   let picturedServices: readonly MapService[] = []
@@ -37,6 +38,8 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
   const rows = new Map<string, MapRow>()
   let drawnState: PageState | undefined
 
+  // Builds the table, and refills `rows` and the count of Services. `summary` describes the cluster's Services, and
+  // `findings` are the results of `kubewire lint`.
   const draw = ({ summary, filter: wanted, rowLimit, findings }: PageState): readonly HTMLElement[] => {
     rows.clear()
     if (summary === undefined) return [h('p', { class: 'waiting' }, 'Reading the objects …')]
@@ -44,6 +47,7 @@ export function createMapView(emit: (event: PageEvent) => void): MapView {
     const total = summary.services.length
     count.textContent =
       matching.matchCount === total ? plural(total, 'Service') : `${matching.matchCount} of ${plural(total, 'Service')}`
+    // The map shows only lint findings, so the second argument, the configuration problems, is empty.
     const findingsByObject = rowsByObject(findingRows(findings ?? [], []))
     const drawRow = (service: MapService): HTMLElement => {
       const row = createMapRow(service, findingsByObject.get(printRef(service.ref)) ?? [], openObject)
@@ -91,6 +95,7 @@ function drawGroups(
   const titles = ['Service', 'From outside', 'From Pods'].map((title) =>
     h('th', { scope: 'col', class: 'eyebrow' }, title),
   )
+  // Buttons that scroll to each namespace. They are shown only if there are more than three.
   const links = groups.map(({ namespace, services }, at) =>
     h(
       'button',

@@ -1,4 +1,5 @@
-// The input fields of the web UI's four trace forms, which trace-form.ts combines. `h` creates an HTML element.
+// The input fields of the web UI's four trace forms. Each form describes something whose path through the cluster is
+// then simulated: an end-to-end connection, a DNS query, a packet or an HTTP request. `h` creates an HTML element.
 
 import type {
   ConnectionTraceRequest,
@@ -26,9 +27,13 @@ export interface TraceFields<Q extends TraceRequest = TraceRequest> {
   show(drafts: Drafts): void
 }
 
-/** Creates a text field with suggestions from the cluster. */
+/**
+ * Creates a text field with suggestions from the cluster. `id` selects what is suggested. Such a field reports its own
+ * edits, so the `onChange` parameters below serve only the other fields.
+ */
 export type MakeCombobox = (id: SuggestField, label: string, placeholder: string, isRequired?: boolean) => Combobox
 
+// Names the last argument of `combobox` at the call sites.
 const isRequired = true
 
 /** Creates the fields for an end-to-end trace: client and destination. */

@@ -1,11 +1,14 @@
-// Converts the result of `explain` into the web UI's diagram, with one card per hop (DNS, Service, policy, route,
-// backend).
+// Converts the result of `kubewire explain`, which says whether a client reaches a destination, into the web UI's
+// diagram. The diagram has one card (box) for the question, and one for each hop of the connection, such as the DNS
+// lookup, the Service or a NetworkPolicy.
 
 import type { Diagnosis, Hop } from '@kubewire/analysis'
 import { furtherFailures } from '@kubewire/analysis/internal'
 import { type Explanation, printRef } from '@kubewire/kube-model'
 import { type Card, type CardKind, type PathAnswer, plainCard, type Tone } from './path.ts'
 
+// The style (`kind`) and caption of each stage's card. The styles are shared with the DNS, kube-proxy and nginx
+// diagrams, and are named after their parts.
 const stages: { readonly [stage in Hop['stage']]: { readonly kind: CardKind; readonly label: string } } = {
   client: { kind: 'question', label: 'client' },
   dns: { kind: 'plugin', label: 'DNS' },
@@ -30,6 +33,7 @@ export function hopPath(
   to: string,
   { verdict, summary, cause, fix, hops, notes, assumptions = [] }: Diagnosis,
 ): PathAnswer {
+  // Flattens a hop's nested steps (DNS queries, rules or nginx directives) into detail lines. `isLit` means not dimmed.
   const linesOf = (steps: readonly Explanation[] = []): Card['lines'] =>
     steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...linesOf(step.steps)])
   const cards = hops.map((hop, at): Card => {
@@ -46,7 +50,9 @@ export function hopPath(
       label: isPassed ? label : `${label}: ${result}`,
       title: object === undefined ? '' : printRef(object),
       note: hop.what,
+      // Of the hops that pass, only the last one of a successful connection is marked as a success.
       tone: isPassed && !isFinalSuccess ? 'plain' : tones[hop.verdict],
+      // The card's position in the diagram. The question has position 0.
       layer: 1 + at,
       lines: [
         ...(hop.cause && hop.cause.message !== hop.what
@@ -79,6 +85,7 @@ export function hopPath(
     remarks: [
       ...(causeText === '' ? [] : [`Cause: ${causeText}`]),
       ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
+      // The failing hops other than the one that decided the verdict, such as a second policy that denies.
       ...furtherFailures(hops).map(
         (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
       ),

@@ -1,5 +1,5 @@
 // Builds the JSON document that `kubewire ui` serves: the input objects with secrets removed, and their lint findings.
-// Addresses and endpoints that manifests lack are assumed later, in the browser.
+// Manifests lack the addresses and endpoints that a cluster would assign. The browser makes those up later.
 
 import * as crypto from 'node:crypto'
 import { type Input, lint } from '@kubewire/analysis'
@@ -12,9 +12,10 @@ import type { ClusterDocument, DocumentFlags } from '../cluster-document.ts'
 import { redactObject } from './redact-object.ts'
 
 /**
- * Reads the files, or the cluster if no file is given.
+ * Builds the document from the files that the command line names, or from the cluster if it names none. The caller adds
+ * `generation`, the counter of changes to the input.
  *
- * @throws what `readFiles` and `readClusterInput` throw, and UsageError when both files and a cluster are named
+ * @throws UsageError when both files and a cluster are named. Errors from reading the input are passed on.
  */
 export async function readDocument(
   values: InputValues,
@@ -28,9 +29,11 @@ export async function readDocument(
     throw new UsageError('expected files or a cluster, found both')
   }
   const unfiltered = isCluster ? await readCluster(values, output) : await readFiles(values, output)
+  // Apply `--namespace` and `--selector`.
   const input = selectInput(unfiltered, values)
   const { objects, problems, positions } = input
   const today = new Date().toISOString().slice(0, 10)
+  // Lint runs before redaction, because it needs the Secrets: `keyMatches` checks a TLS key against its certificate.
   const linted = lint(input, { ingress: { ...flags.ingressOptions, keyMatches: createKeyMatcher(crypto) }, today })
   const redacted = objects.map(redactObject)
   const clusterName = context === '' ? 'the current cluster' : `context ${context}`
@@ -41,8 +44,10 @@ export async function readDocument(
     objects: redacted.filter(isReadKind),
     others: redacted.filter((object) => !isReadKind(object)),
     problems,
+    // `partial` has the kinds that could not be listed in all namespaces of the cluster.
     ...(input.partial === undefined ? {} : { partial: input.partial }),
-    // Drop the digests of individual values, because a short secret could be guessed from its digest.
+    // `skipped` lists what was not analysed, such as a remote chart. An item's `values` has a digest of each of its
+    // values. Drop those, because a short secret could be guessed from its digest.
     skipped: (input.skipped ?? []).map(({ values: _, ...rest }) => rest),
     positions: [...positions],
     today,

@@ -1,4 +1,5 @@
-// Converts lint findings and configuration problems into one sorted list of rows for the web UI.
+// Converts findings and problems into one sorted list of rows for the web UI. A finding comes from a rule of `kubewire
+// lint`. A problem is an error or warning from reading an object, or from configuring DNS, proxy or ingress with it.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { groupBy, type ObjectRef, type Position, type Problem, printRef } from '@kubewire/kube-model'
@@ -10,13 +11,14 @@ export const severities = ['error', 'warning', 'note'] as const
 export interface FindingRow {
   readonly severity: (typeof severities)[number]
   readonly message: string
-  /** For a problem, what the daemon does instead. Empty for a finding. */
+  /** For a problem, its consequence, such as `the default of 60 s is used`. Empty for a finding. */
   readonly fallback: string
   readonly object: ObjectRef
+  /** The field within the object, such as `spec.ports[0].nodePort`. */
   readonly path: string
   /** The lint rule's ID, or the problem code. */
   readonly code: string
-  /** `file:line:column`, or empty if it is not known. */
+  /** `file:line[:column]`, or empty if it is not known. */
   readonly fileLocation: string
   /** For a suppressed finding, a text such as `until 2026-12-31: reason`. */
   readonly suppression: string | undefined
@@ -30,7 +32,7 @@ export function findingRows(findings: readonly RuleFinding[], problems: readonly
   return rows.sort((a, b) => rank(a) - rank(b))
 }
 
-/** Groups the rows by their object, keyed by `printRef`. */
+/** Groups the rows by their object, keyed by `Kind namespace/name`. */
 export function rowsByObject(rows: readonly FindingRow[]): ReadonlyMap<string, readonly FindingRow[]> {
   return groupBy(rows, (row) => printRef(row.object))
 }

@@ -1,5 +1,5 @@
-// Autocompletion for the web UI's trace forms: lists the possible values of a field, and ranks them against the typed
-// text.
+// Autocompletion for the web UI's trace forms, in which the user describes a connection, query or request to simulate.
+// Lists the possible values of a field, and ranks them against the typed text.
 
 import type { ClusterSummary } from '../engine/summarize-cluster.ts'
 
@@ -25,6 +25,7 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
   const nodes = summary.nodes.map((name): Suggestion => ({ value: `node/${name}`, hint: 'node' }))
   switch (field) {
     case 'source':
+      // A client is a Pod or workload, such as `deploy/shop/web`. The hint is its kind.
       return (summary.clients ?? []).map((value) => ({ value, hint: value.split('/')[0] ?? '' }))
     case 'target':
       return [
@@ -44,18 +45,22 @@ export function suggestions(summary: ClusterSummary, field: SuggestField): reado
     case 'node':
       return summary.nodes.map((value) => ({ value, hint: 'node' }))
     case 'from':
+      // An address reserved for documentation (RFC 5737) stands for any client outside the cluster.
       return [{ value: '192.0.2.99', hint: 'an external client' }, ...pods, ...nodes]
     case 'to':
+      // Headless and ExternalName Services have no cluster IP, so kube-proxy has no rules for them.
       return summary.services
         .filter(({ address, type }) => address !== 'headless' && type !== 'ExternalName')
         .flatMap(({ ref, ports }) =>
           ports.map((port) => {
+            // `port` is `http 80/TCP`, or `80/TCP` if it is unnamed. Take the name, or else the number.
             const [portName = ''] = port.split(/[ /]/)
             const value = `service/${ref.namespace}/${ref.name}${ports.length > 1 ? `:${portName}` : ''}`
             return { value, hint: port }
           }),
         )
     case 'url':
+      // `entryPoints` are the ways to reach a Service from outside, such as an Ingress path or a node port.
       return summary.services.flatMap(({ entryPoints, ref }) =>
         entryPoints.map(({ url }) => ({ value: url, hint: `${ref.namespace}/${ref.name}` })),
       )

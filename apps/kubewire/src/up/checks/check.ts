@@ -5,7 +5,7 @@ import { type DemoContext, shellQuote } from '../context.ts'
 import { hasIpv6 } from '../netns.ts'
 import type { DemoNamespace } from '../plan.ts'
 
-/** One check. `Context` is what it runs against: the running demo, or a snapshot for a simulation. */
+/** One check. `Context` is what it runs against: the running demo, or the objects of a simulated cluster. */
 export interface DemoCheck<Context = DemoContext> {
   /** The behaviour that is checked, as a sentence. */
   readonly name: string
@@ -16,8 +16,9 @@ export interface DemoCheck<Context = DemoContext> {
   readonly expected: string | RegExp
   /** Whether the tour shows this check. */
   readonly isInTour?: boolean
+  /** Whether the action is a DNS query. Such a check runs even without root and nginx. */
   readonly isDnsQuery?: boolean
-  /** Whether the check needs the network namespaces and kube-proxy-ts, and so cannot run without root. */
+  /** Whether the check needs the demo's node (network namespaces and kube-proxy), and so needs root. */
   readonly needsNode?: boolean
   /** Whether the check sends a request to the ingress controller. */
   readonly needsIngress?: boolean
@@ -32,7 +33,7 @@ export interface CheckResult {
   readonly line: string
 }
 
-/** Runs one check. An error thrown by its action counts as its output. */
+/** Runs one check, numbered `number` in the TAP output. An error thrown by its action counts as its output. */
 export async function runCheck<Context>(
   check: DemoCheck<Context>,
   context: Context,
@@ -69,7 +70,7 @@ export interface ProgramCheckOptions {
 
 /**
  * Returns a check that runs a program in one of the demo's network namespaces. It compares the trimmed standard output,
- * or standard error if the program fails without output.
+ * after `reduceOutput` if that is given. Otherwise, if the program fails without output, it compares standard error.
  */
 export function programCheck(
   name: string,
@@ -114,7 +115,7 @@ export async function eventually(
   }
 }
 
-/** Options that reduce the replies of mock Pods to the addresses of the endpoints that responded. */
+/** Options for `programCheck` that reduce the replies of the demo's mock Pods to the addresses that responded. */
 export const answeringEndpoints: Pick<ProgramCheckOptions, 'reduceOutput' | 'pipe'> = {
   reduceOutput: endpointsOf,
   pipe: "cut -d' ' -f3 | sort -u",

@@ -1,5 +1,6 @@
-// Checks of examples/shop that simulate packets and HTTP requests instead of sending them. `kubewire up --once` uses
-// them when it runs without root.
+// Checks of the bundled demo cluster, examples/shop, that simulate packets and HTTP requests instead of sending them.
+// `kubewire up --once` uses them when it cannot create network namespaces, for example without root. The addresses and
+// hosts below belong to that example. Clients outside the cluster have documentation addresses, such as 192.0.2.99.
 
 import type { ProxySettings } from '@kubewire/analysis'
 import {
@@ -100,7 +101,7 @@ const requestRows: readonly RequestRow[] = [
   ],
 ]
 
-/** The simulated packets that replace the Service checks, because kube-proxy-ts cannot run without root. */
+/** The simulated packets that replace the Service checks, because kube-proxy cannot run without root. */
 export const simulatedPackets: readonly DemoCheck<ClusterSnapshot>[] = packetRows.map(packetCheck)
 
 /** The simulated requests that replace the HTTP checks if nginx is not installed. */
@@ -114,12 +115,14 @@ function packetCheck([from, to, expected, name]: PacketRow): DemoCheck<ClusterSn
     expected,
     describeAction: () => `[simulated] packet from ${from} to ${to}`,
     perform: async (snapshot) => {
+      // `snapshot` holds the cluster's objects. Generate node-1's iptables rules from them, and trace the packet.
       const source = parseConnectionEnd(from, snapshot)
       const target = parseConnectionEnd(to, snapshot)
       const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, proxySettings, target.ip.family))
       const machine = { localAddresses: localAddresses(nodeOf(snapshot, proxySettings)) }
       const isLocal = machine.localAddresses.some((cidr) => contains(cidr, source.ip))
       const packet = {
+        // A packet from the node itself starts in the OUTPUT chain, and any other in PREROUTING.
         entry: isLocal ? ('local' as const) : ('arriving' as const),
         protocol: target.protocol ?? 'tcp',
         source: source.ip,
@@ -137,6 +140,7 @@ function requestCheck([url, expected, name]: RequestRow): DemoCheck<ClusterSnaps
     expected,
     describeAction: () => `[simulated] GET ${url}`,
     perform: async (snapshot) => {
+      // `model` is the ingress controller's configuration for the cluster's Ingresses.
       const { value: model } = translateInput(snapshot)
       const { protocol, host, pathname, search } = new URL(url)
       const scheme = protocol === 'https:' ? 'https' : 'http'
