@@ -1,5 +1,6 @@
 // The example files that `kubewire test --init` writes: one manifest file, and a small passing scenario each for DNS
-// queries, packets and HTTP requests.
+// queries, packets and HTTP requests. When a scenario runs, placeholders such as `{{service/shop/tea}}` are replaced
+// with the addresses of the named object.
 
 /** File contents by path, relative to the scenario directory. */
 export const exampleFiles: { readonly [name: string]: string } = {

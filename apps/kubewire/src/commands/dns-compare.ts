@@ -1,5 +1,5 @@
-// `kubewire dns compare` queries a running DNS server, and compares its answers with those that coredns-ts would give
-// for the same objects.
+// `kubewire dns compare` queries a running DNS server, and compares its answers with those that coredns-ts (this
+// project's CoreDNS) would give for the same Kubernetes objects.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { compareDns, type DnsComparePorts } from '@kubewire/analysis/internal'
@@ -33,8 +33,9 @@ export const command: CliCommand = defineCommand({
     const input = await readInput(values, output)
     const corefile = await corefileFor(input.snapshot, values, output)
     let isFirstRead = true
-    // The first call reuses the input read above. Later calls read a live cluster again, because its objects may have
-    // changed during the comparison.
+    // `compareDns` repeats the queries whose answers differ, and calls `read` before each round. The first call reuses
+    // the input read above. Later calls read a live cluster again, because its objects may have changed, and suppress
+    // the notes that reading prints.
     const read: DnsComparePorts['read'] = async () => {
       const readsAgain = !isFirstRead && selectsCluster(values)
       isFirstRead = false

@@ -1,5 +1,5 @@
-// `kubewire ingress explain` traces one HTTP request through the configuration generated from the objects, or through
-// an existing nginx.conf (`--config`).
+// `kubewire ingress explain` simulates one HTTP request, and prints how nginx would handle it. The nginx configuration
+// is generated from Kubernetes objects (manifests or a live cluster), or read from an existing file (`--config`).
 
 import { explainIngress } from '@kubewire/analysis'
 import { explainAnswer, parseConnectionEnd, requestOf } from '@kubewire/analysis/internal'
@@ -34,6 +34,7 @@ export const command: CliCommand = defineCommand({
   flags,
   run: async ({ values, given, args, output }) => {
     if (values.config !== '') {
+      // No Kubernetes objects are read with `--config`, so `--from` is resolved against an empty cluster.
       const request = requestOf(args, values.header, clientOf(values.from, emptySnapshot))
       const { value: tree, problems } = parseConfig(await readText(values.config, output), values.config)
       checkTraceable(values.config, tree, problems)
@@ -43,6 +44,7 @@ export const command: CliCommand = defineCommand({
       ])
     }
     const input = await readInput(values, output)
+    // This call only validates `[METHOD] URL` and extracts the method, so it needs no headers or client address.
     const { method = 'GET' } = requestOf(args, [], '')
     const request = { ...values, method, url: args.at(-1) ?? '', headers: values.header }
     const { explanation, problems, notes } = explainIngress(input, request, ingressOptionsOf(values, given))
@@ -51,13 +53,14 @@ export const command: CliCommand = defineCommand({
   },
 })
 
+/** Returns the IP address of the client that `--from` names. */
 function clientOf(from: string, snapshot: ClusterSnapshot): string {
   return parseConnectionEnd(from, snapshot).ip.text
 }
 
 /**
  * Returns the errors of the configuration check as warnings, because a third-party module may accept a directive that
- * the check rejects.
+ * the check rejects. A problem's `fallback` describes its consequence.
  */
 function configWarnings(file: string, tree: ConfigTree): readonly Problem[] {
   return checkConfig(tree).map((problem) => ({

@@ -1,4 +1,5 @@
-// `kubewire proxy compare` compares the rules saved on a node with those that kube-proxy-ts would install there.
+// `kubewire proxy compare` compares a dump of a node's iptables or nftables rules with the rules that kube-proxy-ts
+// (this project's kube-proxy) would install there.
 
 import { compareProxy } from '@kubewire/analysis/internal'
 import { type CliCommand, defineCommand } from '../command.ts'
@@ -28,9 +29,11 @@ export const command: CliCommand = defineCommand({
   run: async ({ values, output }) => {
     const report = comparisonReporter(values.output, output)
     if (values.node === '') throw new UsageError('expected --node NAME')
+    // `values.filename` (`-f`) is passed to check that the two flags do not both read standard input.
     const rules = await readDump('--rules', values.rules, values.filename, output)
     const settings = await readProxySettings(values, output)
     const input = await readInput(values, output)
+    // A filtered input has only some of the Services, so destinations that appear only in the dump are not compared.
     const isPartial = values.namespace !== '' || values.selector !== ''
     const progress = (text: string): void => output.progress?.(text)
     const running = { rules, configFile: values.config, runningVersion: values['running-version'] }

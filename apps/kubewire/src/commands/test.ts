@@ -1,5 +1,6 @@
 // `kubewire test` runs scenario files, which assert the results of DNS queries, packets, HTTP requests and connections.
-// The assertions are evaluated offline, by simulation.
+// The assertions, which the results call "probes", are evaluated offline, by simulation. A scenario takes its objects
+// from manifests, or from an environment: a named set of manifest sources in the project's kubewire.yaml.
 
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -28,6 +29,7 @@ const flags = {
 export const command: CliCommand = defineCommand({
   usage: '[DIR…] [flags]',
   takesArguments: true,
+  // This command applies `--env` itself, per scenario, so the CLI must not select an environment for it.
   choosesEnvironments: true,
   flags,
   run: async ({ values, args, output }) => {
@@ -44,6 +46,7 @@ export const command: CliCommand = defineCommand({
       hasInvalidFiles ||= run.isInvalid
       if (run.result !== undefined) results.push(run.result)
     }
+    // An invalid file might have used `--env`, so the flag is reported as unused only if all files are valid.
     if (values.env !== '' && !usesEnv && !hasInvalidFiles)
       throw new UsageError('--env applies to no scenario: each names its own manifests or environment')
     output.data(printCases(results, format))
@@ -61,6 +64,7 @@ export const command: CliCommand = defineCommand({
 const defaultDirectory = 'kubewire-tests'
 
 interface FileRun {
+  /** Absent if the file is a Kubernetes manifest rather than a scenario. */
   readonly result?: CaseResult
   /** Whether the scenario is invalid, or its manifests could not be read. */
   readonly isInvalid: boolean

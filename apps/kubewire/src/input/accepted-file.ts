@@ -1,7 +1,9 @@
-// Reads and writes the file of accepted changes, in which `kubewire init --accept` records intended findings of
-// `kubewire diff`. The file only grows. `diff` compares an old and a new "side", such as two Git revisions. An entry
-// accepts a finding only in the comparison that adds the entry, that is, where the new side's file has it more often
-// than the old side's.
+// Reads and writes the file of accepted changes. `kubewire diff` compares an old and a new "side" of the manifests,
+// such as two Git revisions, and reports findings, such as a newly exposed URL. `kubewire init --accept` adds an entry
+// to this file for each finding that is intended.
+//
+// An entry accepts its finding only in the comparison that adds the entry, so old entries can stay in the file. If the
+// same change is accepted again later, the file lists the entry twice, and the second copy counts as added.
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
@@ -11,7 +13,7 @@ import { InputError, UsageError } from '../exit-code.ts'
 import { matchEntries, sortedEntries, writeEntryFile } from './entry-files.ts'
 import type { DiffSide } from './git-revision.ts'
 
-/** The file name that the generated workflow uses. */
+/** The file name that the generated CI workflow uses. */
 export const defaultAcceptedFile = 'kubewire-accepted.yaml'
 
 const entrySchema = mapping(
@@ -20,7 +22,10 @@ const entrySchema = mapping(
 )
 const schema = mapping({ accepted: sequenceOf(entrySchema) }, {})
 
-/** The record of one accepted finding of `diff`. */
+/**
+ * The record of one accepted finding. `section` is the part of the report that lists it, `change` describes it for
+ * reviewers, and `digest` is a hash that identifies it.
+ */
 export type AcceptedEntry = v.InferOutput<typeof entrySchema>
 
 /** The file of accepted changes, as read from the old and the new side of a diff. */
@@ -31,9 +36,12 @@ export interface AcceptedFile {
   readonly patterns: readonly string[]
   /** The entries of the old side, or why they cannot be read. */
   readonly old: readonly AcceptedEntry[] | InputError
-  /** The entries that only the new side has. Empty if those of the old side cannot be read. */
+  /** The entries that the new side adds, including further copies. Empty if those of the old side cannot be read. */
   readonly added: readonly AcceptedEntry[]
-  /** The prefix (a revision or directory) that each side's file names have in messages. */
+  /**
+   * The prefixes (a revision or directory) of the sides' file names in messages, except `./`. They are removed from a
+   * finding's text before it is matched or recorded.
+   */
   readonly prefixes: readonly string[]
 }
 
@@ -49,6 +57,7 @@ export const keyOfEntry = ({ environment, section, change, digest }: AcceptedEnt
  * side. A side that lacks the file has no entries.
  *
  * @throws InputError when the file of the new side is invalid
+ * @throws UsageError when `configuredPath` is absolute
  */
 export function acceptedFileOf(
   sides: readonly DiffSide[],
@@ -61,6 +70,8 @@ export function acceptedFileOf(
   const name = normalize(configuredPath)
   const newEntries = readEntries(join(after, name))
   const old = entriesOrError(join(before, name))
+  // The new side's entries that the old side already has. If the old file is unreadable, all count as existing, so
+  // that nothing is accepted.
   const existingEntries =
     old instanceof InputError ? new Set(newEntries) : matchEntries(newEntries, keyOfEntry, old.map(keyOfEntry))
   return {

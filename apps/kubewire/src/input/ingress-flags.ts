@@ -15,7 +15,10 @@ import { defaultGatewayController } from '@kubewire/nginx-gen/gateway'
 // The controller's `-v` (log level) is excluded, because in kubewire `-v` means `--verbose`.
 const offeredFlagNames = controllerOptionFlags.filter((name) => name !== 'v')
 
-/** The flag table. It is untyped because commands read the values only through `ingressOptionsOf`. */
+/**
+ * The flag definitions, by name. The type is only `object`, because commands read the values through
+ * `ingressOptionsOf`. "ingress-ts" is this project's ingress controller.
+ */
 export const ingressFlags: object = {
   ...Object.fromEntries(offeredFlagNames.map((name) => [name, controllerFlags[name]])),
   'gateway-class': {
@@ -26,8 +29,9 @@ export const ingressFlags: object = {
 }
 
 /**
- * The controller's remaining flags, hidden and ignored, so that users can paste the controller's argument list. Flags
- * that look as if they select the input, such as `--kubeconfig`, are not included.
+ * The controller's remaining flags, hidden and ignored, so that users can paste the controller's argument list. Four
+ * are excluded, because a user would expect them to take effect: `--kubeconfig` and `--apiserver-host` (which select a
+ * cluster), `--extension` (which loads a module that changes the configuration) and `--version`.
  */
 export const ignoredControllerFlags: object = Object.fromEntries(
   Object.entries(controllerFlags)
@@ -38,9 +42,9 @@ export const ignoredControllerFlags: object = Object.fromEntries(
 )
 
 /**
- * Converts the flags that were given into controller options. They override the options that the selected environment
- * of kubewire.yaml declares. Other options stay unset, so that they can be taken from a controller among the input
- * objects.
+ * Returns the controller options. The flags on the command line (`given` has their names) override the options in
+ * `values.environment`, which is the selected environment of the project file kubewire.yaml. Other options stay unset,
+ * so that they can be taken from the arguments of the controller's workload, if the manifests include it.
  */
 export function ingressOptionsOf(
   values: object & { readonly environment?: Environment },
@@ -57,6 +61,7 @@ export function ingressOptionsOf(
     ...(values.environment && controllerOptionsIn(values.environment)),
     ...toControllerOptions(flags),
     ...(given.has('gateway-class') ? { gateway } : {}),
+    // Checks that the private key of a TLS Secret matches its certificate.
     keyMatches: createKeyMatcher(crypto),
   }
 }

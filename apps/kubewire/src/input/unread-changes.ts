@@ -1,6 +1,8 @@
-// Finds the edits that `kubewire diff` cannot see in the rendered objects: Helm templates without output, and "unread"
-// files, which no environment of kubewire.yaml reads. read-sides.ts reports them as not compared. A "side" is one of
-// the two versions being compared, old or new.
+// `kubewire diff` renders two versions of a repository, the old and the new "side", and compares the resulting objects.
+// This file finds the edits that those objects do not show, so that they can be reported as not compared. They are in:
+//
+// - Helm templates that render no output;
+// - "unread" files, which no environment reads. An environment is a named set of manifest sources in kubewire.yaml.
 
 import { dirname, join } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -37,10 +39,10 @@ export interface SideFiles {
 /**
  * The differences outside the compared objects.
  *
- * - `differing`: report lines for the changes that may affect access.
+ * - `differing`: report lines for the changes that may affect which clients can reach what.
  * - `harmless`: report lines for the other changes, such as of values listed in `diff.harmlessValues` of kubewire.yaml.
  * - `paths`: suggested additions to `diff.harmlessValues`.
- * - `edits`: the edited fields. Their digest identifies the change in the file of accepted changes (`--accepted`).
+ * - `edits`: the edited fields. A hash of them identifies the change, so that a user can record it as intended.
  */
 export interface OutsideChanges extends ChangedValues {
   readonly edits?: readonly EditedField[]
@@ -52,7 +54,7 @@ export function unreadChanges(
   newSide: SideFiles,
   settings: ProjectSettings['diff'],
 ): OutsideChanges {
-  // The removed files that no environment deployed, and whose removal is harmless.
+  // The paths of the removed files that are reported as harmless instead of being compared.
   const harmlessRemovals = new Set(
     oldSide.unread.filter((file) => isHarmlessRemoval(file, oldSide, newSide)).map(({ id }) => id),
   )
@@ -69,6 +71,7 @@ export function unreadChanges(
     [...templates, ...unread.map(({ id, text }) => ({ id, text, hasOutput: false, includes: [] }))]
       .filter((file) => differs(file) || file.includes?.some(differs))
       .filter((file) => !valuesFiles.has(file.id))
+  // Pairs each values file with a hash of each of its values, keyed by a path such as `ingress.hosts[0]`.
   const valuesOf = ({ unread }: SideFiles): Parameters<typeof changedValues>[0] =>
     unread.filter(({ id }) => valuesFiles.has(id)).map(({ id, text }) => [id, leafDigests(parseOrText(text))])
   const [oldTemplates, newTemplates] = [templatesOf(oldSide), templatesOf(newSide)]
@@ -102,7 +105,8 @@ export function unreadChanges(
  * it. The result is false for:
  *
  * - a file with any networking kind other than Service, such as a policy, or a route that guards part of a host;
- * - a values file whose chart remains, because the chart falls back to its defaults.
+ * - a values file, unless its enclosing chart was removed too, because a remaining chart falls back to its defaults;
+ * - any file, if the old side has no kubewire.yaml (`isBorrowed`), because what it deployed is then unknown.
  */
 function isHarmlessRemoval(file: UnreadFile, oldSide: SideFiles, newSide: SideFiles): boolean {
   const isRemoved = (id: string): boolean =>

@@ -3,7 +3,8 @@
 // packages/analysis/src/probe/read-output.ts interprets. Neither follows a redirect or uses a proxy.
 //
 // KIND selects the check: `resolve` looks up ADDRESS, `tcp` only connects, and `http` and `https` send one request.
-// HEADERS has one header per line.
+// The connection goes to ADDRESS and PORT. HOST is the Host header, SERVER_NAME is the name for SNI and certificate
+// verification, and HEADERS has one header per line.
 
 import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analysis/internal'
 
@@ -11,9 +12,10 @@ import { checkSeconds, maxOutputBytes, type ProbeOptions } from '@kubewire/analy
  * A script for `node -e`, with the arguments METHOD HEADERS KIND ADDRESS PORT HOST PATH SERVER_NAME. It must not
  * contain a single quote, because `shellScript` embeds it in single quotes.
  *
- * It imitates the output of getent and openssl, such as `exit 2`, `ADDRESS STREAM` and `verify error:`. A binary reply
- * is reported by name if it starts like an HTTP/2 SETTINGS frame or a TLS alert. Reading stops at the output limit, at
- * a reply that is not HTTP, or after the headers of a 2xx or 3xx response.
+ * It imitates the output of the shell script's tools, so that one parser reads both: `ADDRESS STREAM` and `exit 2` for
+ * getent's success and failure, and `verify error:` for openssl's certificate error. A reply that starts like an HTTP/2
+ * SETTINGS frame (type 0x04) or a TLS alert (record type 0x15) is printed as `HTTP/2 frame` or `TLS alert`. Reading
+ * stops at the output limit, at a reply that is not HTTP, or after the headers of a 2xx or 3xx response.
  */
 const nodeScript = String.raw`
 const [method, headers, kind, address, port, host, path, name] = process.argv.slice(1), net = require("net"), tls = require("tls")
@@ -43,13 +45,18 @@ else {
  * A script for `sh -c` in a container, with the arguments METHOD HEADERS and then KIND ADDRESS PORT HOST PATH
  * SERVER_NAME for each check.
  *
- * The checks run concurrently. Each output line therefore starts with the number of its check, and is truncated so that
- * the pipe writes it atomically. A line `cut N` follows a line that lost N bytes.
+ * The checks run concurrently. Each output line therefore starts with the number of its check, and is cut to 400 bytes
+ * so that it is written to the pipe atomically. A line `NUMBER cut N` follows a line that lost N bytes.
  *
- * A check uses the first suitable tool that the container has: curl, then openssl or Node.js for HTTPS, then bash or
- * nc.
- * After a certificate error (exit status 51, 60 or 77), curl runs again without verification. `limit` kills a command
- * that exceeds the time limit.
+ * A check uses the first of these tools that the container has:
+ *
+ * - `resolve`: getent. The check also prints /etc/resolv.conf, and the proxy exceptions if a proxy is configured.
+ * - `tcp`: bash, nc, curl.
+ * - `http`: curl, bash, nc.
+ * - `https`: curl, openssl, Node.js. Without any of them, the check prints `no tool` and continues as a `tcp` check.
+ *
+ * After a certificate error (exit status 51, 60 or 77), curl runs again without verification. `limit` runs a command in
+ * the background, with its standard input preserved through descriptor 3, and kills it after `checkSeconds`.
  *
  * The checks count against the container's memory limit, so only the first check may start Node.js. wget is not used,
  * because BusyBox's wget always follows redirects. `timeout` is not used, because BusyBox's `timeout` leaves a zombie

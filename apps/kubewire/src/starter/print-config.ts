@@ -1,9 +1,11 @@
 // Prints the kubewire.yaml that `kubewire init` proposes: the environments, followed by default `diff` and `lint`
-// settings.
+// settings. An environment is a named set of manifest sources, such as charts and directories, that share a cluster.
 
 import type { Environment } from '@kubewire/manifests/internal'
 import { stringify } from 'yaml'
 
+// `diff.failOn` names the sections of the report that fail `kubewire diff`. For example, `cut` lists the connections
+// that no longer work, and `opened` those that NetworkPolicy now allows.
 const diffAndLintDefaults = `
 diff:
   failOn: [exposed, lostProtections, cut, opened, notCompared]
@@ -61,11 +63,12 @@ lint:
   failOn: error
 `
 
+// `kubewire init` adds a `controller:` key only to allow snippet annotations, so this text explains every such key.
 const snippetComment = `  # Assumed, because an Ingress has a snippet and the controller's ConfigMap is not in these files.
   # Remove this if your controller rejects snippets, or once its ConfigMap is among the sources.
 `
 
-/** Returns the text of the file. The `broken` environments, which do not render, are commented out. */
+/** Returns the text of the file. The `broken` environments, whose sources fail to render, are commented out. */
 export function printConfig(environments: readonly Environment[], broken: readonly Environment[]): string {
   return [
     '# What this repository deploys. Delete what it does not, and join the sources that share a cluster.\n',

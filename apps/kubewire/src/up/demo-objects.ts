@@ -1,4 +1,5 @@
-// Adapts the user's objects for the demo's API server. follow-input.ts applies the result.
+// Adapts the user's objects for the demo cluster that `kubewire up` runs on one machine. Ingresses get a default class,
+// and workloads that the demo cannot run become Deployments. The result is applied again whenever a manifest changes.
 
 import type { Ingress, KubeObject, Pod } from '@kubewire/kube-model'
 import { classOf, podTemplateOf } from '@kubewire/kube-model/infer'
@@ -19,7 +20,7 @@ export function demoObjects(objects: readonly KubeObject[]): readonly KubeObject
   const rank = ({ kind = '' }: KubeObject): number =>
     firstKinds.includes(kind) ? firstKinds.indexOf(kind) : firstKinds.length
   return objects
-    .map((object) => (object.kind === 'Ingress' ? withClass(object, defaultClass) : asServedWorkload(object)))
+    .map((object) => (object.kind === 'Ingress' ? withClass(object, defaultClass) : asRunnableWorkload(object)))
     .sort((a, b) => rank(a) - rank(b))
 }
 
@@ -35,7 +36,7 @@ function withClass(ingress: Ingress, ingressClassName: string): Ingress {
  * Converts a workload of a kind that the demo does not run, such as a Job or an Argo Rollout, into a Deployment. Other
  * objects are returned unchanged.
  */
-function asServedWorkload(object: Workload): KubeObject {
+function asRunnableWorkload(object: Workload): KubeObject {
   const { apiVersion = '', kind = '', metadata, spec } = object
   if (kind === 'Pod' || (apiVersion === 'apps/v1' && demoWorkloadKinds.includes(kind))) return object
   const template = apiVersion.startsWith('batch/')
@@ -43,6 +44,7 @@ function asServedWorkload(object: Workload): KubeObject {
     : podTemplateOf(object)
   if (template === undefined) return object
   const name = `${metadata?.name}-${kind.toLowerCase()}`
+  // The extra label keeps the selector from being empty or matching the Pods of another kind of workload.
   const labels = { ...template.metadata?.labels, 'demo.kubewire.example/kind': kind }
   const deployment = {
     apiVersion: 'apps/v1',

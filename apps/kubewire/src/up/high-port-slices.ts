@@ -1,5 +1,5 @@
-// Maps mock Pods to loopback for the demo without root, where they cannot have their own addresses. For example,
-// 10.244.1.11:8080 listens at 127.244.1.11 on an unprivileged port.
+// `kubewire up` runs a demo cluster whose Pods are mock servers. Without root it cannot assign Pod addresses, so this
+// file maps them to loopback. For example, the Pod 10.244.1.11:8080 listens at 127.244.1.11 on an unprivileged port.
 
 import { type EndpointSlice, joinHostPort } from '@kubewire/kube-model'
 import { endpointPortCount } from './high-port.ts'
@@ -11,17 +11,21 @@ export interface LoopbackPods {
    * Rewrites a slice to the loopback addresses and ports that nginx must use. Only IPv4 Pods and TCP ports are kept.
    */
   rewriteSlice(slice: EndpointSlice): EndpointSlice
-  /** Returns the loopback endpoints on which the mock Pods must listen. */
+  /**
+   * Returns the loopback endpoints on which the mock Pods must listen. Each has the Pod's original address and port in
+   * `shownAs`, for its replies. `addresses` is empty, because loopback addresses need not be assigned to an interface.
+   */
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
 /**
- * Creates the mapping. Each distinct port number gets the next free port from `firstPort`, and keeps it. Ports beyond
- * the first `endpointPortCount` are dropped.
+ * Creates the mapping. Distinct port numbers get consecutive ports from `firstPort`, in order of first use, and keep
+ * them. Only `endpointPortCount` ports are reserved, so further port numbers are dropped.
  */
 export function loopbackPods(firstPort: number): LoopbackPods {
   const highPorts = new Map<number, number>()
 
+  // Returns a copy with the unprivileged port as a one-element list, or an empty list if the port is dropped.
   function withHighPort<T extends { readonly port?: number; readonly protocol?: string }>(given: T): readonly T[] {
     const { port, protocol = 'TCP' } = given
     if (port === undefined || protocol !== 'TCP') return []
@@ -30,6 +34,7 @@ export function loopbackPods(firstPort: number): LoopbackPods {
   }
 
   function rewriteSlice(slice: EndpointSlice): EndpointSlice {
+    // Only mock Pods are kept, which excludes addresses such as the API server's.
     const podAddresses = podEndpoints([slice].filter(isIpv4)).addresses
     const endpoints = (slice.endpoints ?? [])
       .map((endpoint) => ({

@@ -1,5 +1,5 @@
-// Keeps the demo's mock Pods in sync with the API server's EndpointSlices. All mock Pods are listeners of one helper
-// process (echo-child.ts).
+// Runs the mock Pods of the demo cluster (`kubewire up`), and keeps them in sync with the EndpointSlices. A mock Pod is
+// a socket that replies with a description of each request. One child process (echo-child.ts) serves all of them.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer } from '@kubewire/informer'
@@ -21,6 +21,7 @@ export interface DemoPods {
 export interface PodNetwork {
   /** The network namespace. If absent, they listen on the host, and no addresses are assigned. */
   readonly namespace?: string
+  /** Returns the IP addresses to assign, and the endpoints (address, port and protocol) to listen on. */
   listeners(slices: Iterable<EndpointSlice>): PodEndpoints
 }
 
@@ -36,16 +37,21 @@ export async function startPods(
   note: (text: string) => void,
   signal: AbortSignal,
 ): Promise<DemoPods> {
+  // `__echo` is the hidden kubewire subcommand that serves the mock Pods.
   const child = startChild(namespace, ['__echo'])
   const slices = createInformer(cluster.source(EndpointSlices)).start()
   await slices.synced()
   let installed: PodEndpoints = { addresses: [], endpoints: [] }
+  // After `markDirty`, the loop calls `snapshot`, `plan`, `apply` and `accept` in turn, and retries after a failure. A
+  // plan of `undefined` means that there is nothing to do.
   const loop = createSyncLoop<PodEndpoints, PodEndpoints>({
     snapshot: () => listeners(slices.store),
     plan: (wanted) => (JSON.stringify(wanted) === JSON.stringify(installed) ? undefined : wanted),
     apply: async (wanted) => {
       const added = wanted.addresses.filter((address) => !installed.addresses.includes(address))
       const gone = installed.addresses.filter((address) => !wanted.addresses.includes(address))
+      // Add addresses (`ip address replace`) before the child binds to them, and delete old ones after it has switched.
+      // The child receives the complete list of endpoints, and replies `ok` or with its errors.
       if (namespace !== undefined) await ipBatch(namespace, addressLines('replace', added, 'lo'))
       const answer = await child.ask(JSON.stringify(wanted.endpoints))
       if (answer !== 'ok') throw new DemoError(answer)

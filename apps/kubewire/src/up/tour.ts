@@ -1,4 +1,8 @@
-// Prints the "tour" after `kubewire up` has started: commands to paste into another terminal.
+// Prints the "tour" after `kubewire up` has started its demo cluster: commands to paste into another terminal.
+//
+// Most commands come from the demo's checks, each of which is a command, such as dig or curl, with an expected output.
+// Only the full demo (`isFullDemo`), which needs root, has network namespaces and kube-proxy's rules. `commandLine`
+// makes a command ready to paste, by replacing a prefix such as `[node]` with `ip netns exec` for that namespace.
 
 import { keyOf } from '@kubewire/kube-model'
 import type { Output } from '../output/output.ts'
@@ -10,15 +14,16 @@ import type { Demo } from './demo.ts'
 import type { DemoInput } from './follow-input.ts'
 import { hasProgram } from './why-no-demo.ts'
 
-const kubewire = process.argv[1] ?? ''
+const cliPath = process.argv[1] ?? ''
 const traceLineCount = 4
 
 /**
- * Prints the tour's commands. It also runs the demo's checks and one `explain` command, and shows their output.
+ * Prints the tour's commands. It runs the checks selected for the tour and one `explain` command, to show their output.
  *
  * @param remedy - if some daemons cannot run on this machine, a message that says how to get them running
  */
 export async function printTour({ context, api }: Demo, output: Output, remedy: string | undefined): Promise<void> {
+  // If the demo was started with sudo, the printed commands include `sudo`, so the terminal need not be root.
   const terminal = context.isFullDemo && sudoPrefix() === '' ? 'another terminal as root' : 'another terminal'
   const daemons = [
     'coredns-ts',
@@ -26,18 +31,18 @@ export async function printTour({ context, api }: Demo, output: Output, remedy: 
     ...(context.hasIngress ? ['ingress-ts'] : []),
   ]
   output.data(`\nRunning: ${daemons.join(', ')}. Paste a command into ${terminal}, or edit ${context.input.path}.\n\n`)
-  for (const check of await tourChecks(context)) output.data(await printCheck(check, context))
-  output.data(await printTrace(context))
-  if (context.isFullDemo) output.data(printStep("the node's rules", context.commandLine('[node] iptables-save -t nat')))
+  for (const check of await tourChecks(context)) output.data(await runAndFormatCheck(check, context))
+  output.data(await runAndFormatTrace(context))
+  if (context.isFullDemo) output.data(stepText("the node's rules", context.commandLine('[node] iptables-save -t nat')))
   if (hasProgram('kubectl'))
     output.data(
-      printStep(
+      stepText(
         'the objects; apply, edit and delete work too',
         `kubectl --kubeconfig ${shellQuote(api.kubeconfig)} get svc,ing -A`,
       ),
     )
-  const ui = [kubewire, 'ui', ...inputFlags(context.input)]
-  output.data(printStep('who may call whom, in a browser', ui.map(shellQuote).join(' ')))
+  const ui = [cliPath, 'ui', ...inputFlags(context.input)]
+  output.data(stepText('who may call whom, in a browser', ui.map(shellQuote).join(' ')))
   if (context.dnsAddress !== undefined) output.data(`DNS listens on ${context.dnsAddress}.\n`)
   if (remedy !== undefined) output.data(`${remedy}\n\n`)
   output.data(
@@ -45,17 +50,18 @@ export async function printTour({ context, api }: Demo, output: Output, remedy: 
   )
 }
 
-async function printCheck(check: DemoCheck, context: DemoContext): Promise<string> {
+async function runAndFormatCheck(check: DemoCheck, context: DemoContext): Promise<string> {
   if ((await check.skipReason?.(context)) !== undefined) return ''
   const answer = await check.perform(context).catch(String)
   const title = isExpected(check, answer) ? check.name : `not as expected: ${check.name}`
+  // `queryDns` is a built-in client that replaces a missing dig, so there is no command to paste.
   if (check.isDnsQuery && context.queryDns !== undefined)
     return `# ${title}\n${check.describeAction(context)} → ${answer.replaceAll('\n', ' ')}\n\n`
-  return printStep(title, context.commandLine(check.describeAction(context)), answer)
+  return stepText(title, context.commandLine(check.describeAction(context)), answer)
 }
 
-/** Traces a request to the first Ingress, or else a packet to the first Service. */
-async function printTrace(context: DemoContext): Promise<string> {
+/** Simulates a request to the first Ingress URL, or else a packet to the first Service that has a cluster IP. */
+async function runAndFormatTrace(context: DemoContext): Promise<string> {
   const { services, ingresses } = await userObjects(context)
   const requests = ingresses.flatMap(urlsOf).map((url) => ['explain', url])
   const packets = services
@@ -64,26 +70,28 @@ async function printTrace(context: DemoContext): Promise<string> {
       'proxy',
       'explain',
       '--from',
+      // The address of the demo's external client.
       '192.0.2.99',
       '--to',
       `service/${keyOf(service)}:${service.spec?.ports?.[0]?.port}`,
     ])
   const [traceArgs] = [...requests, ...packets]
   if (traceArgs === undefined) return ''
-  const args = [kubewire, ...traceArgs, ...inputFlags(context.input)]
+  const args = [cliPath, ...traceArgs, ...inputFlags(context.input)]
   const { stdout, stderr } = await context.runOnHost([process.execPath, ...args])
   const command = `${args.map(shellQuote).join(' ')} | head -n ${traceLineCount}`
-  return printStep(
+  return stepText(
     'a trace through the files, without a cluster',
     command,
     (stdout || stderr).split('\n', traceLineCount).join('\n'),
   )
 }
 
+/** Returns the flags that make another command read the demo's manifests. `-R` includes subdirectories. */
 function inputFlags({ path, env }: DemoInput): readonly string[] {
   return ['-Rf', path, ...(env ? ['--env', env] : [])]
 }
 
-function printStep(title: string, command: string, answer = ''): string {
+function stepText(title: string, command: string, answer = ''): string {
   return `${`# ${title}\n$ ${command}\n${answer}`.trim()}\n\n`
 }

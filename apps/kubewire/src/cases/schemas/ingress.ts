@@ -5,6 +5,7 @@
 //     requests:
 //       - { host: shop.example.org, path: /tea, expect: { status: 200, backend: tea } }
 //
+// The project's conformance suite runs the same format against a real controller, and its
 // test/conformance/cases/ingress/README.md describes every key. The schemas are built from these helpers:
 //
 // - `mapping(required, optional)` treats an optional key whose value is null as absent, unless `rejectsNull` is set.
@@ -42,6 +43,7 @@ import {
 
 const textOrTexts = v.union([texts, scalar], 'a string or a list of them')
 const statuses = v.union([count, withoutBlanks(sequenceOf(count))], 'a status or a list of them')
+/** One end of a range. A blank means 0. */
 const bound = normalized((value) => (isBlank(value) ? 0 : value), number)
 /** A `[min, max]` pair. `[5]` means at least 5. */
 const range = normalized(
@@ -56,6 +58,7 @@ const upstream = normalized(
   mapping({}, { path: text, headers: textsByName, absentHeaders: texts }, { rejectsNull: true }),
 )
 
+/** The keys of a request's `expect`: what the client and the backends must observe. */
 const response = mapping(
   {},
   {
@@ -166,6 +169,7 @@ const admission = v.union(
           object: mappingOf(v.unknown()),
           reject: v.union([presenceFlag, v.literal('either')]),
           reason: text,
+          // Instead of `object`: a malformed request to the webhook, and the status that it must get.
           rawBody: text,
           rawBodySize: count,
           httpStatus: statuses,
@@ -183,12 +187,15 @@ export const ingressSchema = lenientMapping(
   {},
   {
     ...fileKeys,
-    // The conformance suite marks a scenario that applies only to ingress-ts, or only on one platform, with these keys.
+    // For the conformance suite. `deviation` marks a scenario that ingress-nginx fails because of a bug, and
+    // `platform` one that applies only on the named platform.
     deviation: v.unknown(),
     platform: v.unknown(),
+    // The controller's command line, ConfigMap and environment variables.
     flags: settingTexts,
     configMap: settingsByName,
     env: settingsByName,
+    // The key pairs to generate before the scenario starts.
     certificates: withoutBlanks(
       sequenceOf(
         lenientMapping(
@@ -219,8 +226,11 @@ export const ingressSchema = lenientMapping(
     ),
     config: assertion(config),
     admission,
+    // `has` is a sample that must be exported. With `subset`, only the labels that it lists are compared.
     metrics: sequenceOf(mapping({}, { has: text, subset: boolean, type: text, absent: text })),
+    // The expected `status.loadBalancer.ingress` of each named object.
     status: sequenceOf(mapping({ kind: text, name: text, loadBalancer: sequenceOf(v.unknown()) }, { namespace: text })),
+    // Command lines with which the controller must fail to start, each with its error message.
     flagErrors: sequenceOf(mapping({ flags: texts, message: text }, {})),
     // Marks a security scenario, in which hostile objects must be either rejected or neutralized.
     safety: orBlank(lenientMapping({}, { outcome: text, apiServerAccepts: boolean })),

@@ -1,5 +1,5 @@
-// Computes the "survey" of a Service for the web UI's map: which Pods may call it, and whether each entry point from
-// outside works. Every verdict comes from `explain`, so it agrees with the trace that a click on it opens.
+// Builds the "survey" of a Service for the web UI's map. It combines the Pods that may call the Service, which the
+// caller supplies, with a verdict for each entry point, that is, each URL at which external clients can reach it.
 
 import type { Diagnosis } from '@kubewire/analysis'
 import type { ServiceCallers } from '@kubewire/analysis/internal'
@@ -7,21 +7,25 @@ import { type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { MapService } from './summarize-cluster.ts'
 
 /**
- * The verdict for an entry point. `login` means that the client needs credentials, and `restricted` that the result
- * depends on source ranges.
+ * The result of a simulated connection to an entry point, such as `reaches`, `fails` or `unknown`. `login` means that
+ * the client needs credentials, and `restricted` that the result depends on the client's source address.
  */
 export type EntryPointVerdict = Diagnosis['verdict'] | 'login' | 'restricted'
 
 /** The callers of a Service, and the verdicts for its entry points from outside. */
 export interface ServiceSurvey extends ServiceCallers {
-  /** The verdicts by `MapEntryPoint.url`. */
+  /** The verdicts by the entry point's URL. */
   readonly verdicts: { readonly [url: string]: { readonly verdict: EntryPointVerdict; readonly summary: string } }
 }
 
 /** The verdict for one entry point, with the backends that it reaches. */
 export type Conclusion = ServiceSurvey['verdicts'][string] & Pick<Diagnosis, 'backends'>
 
-/** Calls `explain` for each entry point of the Service. If that fails, the verdict is `unknown`. */
+/**
+ * Returns the survey of one Service.
+ *
+ * @param explain - simulates a connection from the internet to a URL. If it rejects, the verdict is `unknown`.
+ */
 export async function surveyService(
   { ref, entryPoints }: MapService,
   callers: ServiceCallers,
@@ -38,8 +42,8 @@ export async function surveyService(
 }
 
 /**
- * Downgrades `reaches` to `unknown` if the URL reaches a different Service. That happens when another rule takes
- * precedence, or this Service's rule needs a header.
+ * Downgrades `reaches` to `unknown` if `service` is not among the backends that the URL reaches. That happens when
+ * another routing rule takes precedence, or this Service's rule matches only requests with a certain header.
  */
 function verdictFor(
   service: ObjectRef,

@@ -1,5 +1,8 @@
 // Draws the web UI's map of Services and their callers as an SVG diagram. Screen readers and keyboard users use the
 // table below it, which lists every connection. `h` creates an HTML element, and `s` an SVG element.
+//
+// A box is a group of Services or clients, and an arrow represents the connections between two boxes. A "folded"
+// namespace is collapsed into one box. A verdict is the simulated result of a connection, such as `reaches` or `fails`.
 import { groupBy, printRef } from '@kubewire/kube-model'
 import type { MapService } from '../engine/summarize-cluster.ts'
 import { boxSizes, layoutMap, type MapLayout, type PlacedBox } from '../view/layout-map.ts'
@@ -8,7 +11,10 @@ import type { PageState } from '../view/page-state.ts'
 import { h, s, styled } from './element.ts'
 import { explainLink, marks } from './map-row.ts'
 
-/** The diagram. It is drawn once the worker has sent the survey (callers and verdicts) of every Service. */
+/**
+ * The diagram. A web worker computes a "survey" of each Service: its callers, and the verdicts for external clients.
+ * `show` draws once all surveys have arrived, and does not draw the same `services` array again.
+ */
 export interface MapPicture {
   readonly element: HTMLElement
   show(services: readonly MapService[], surveys: PageState['surveys']): void
@@ -29,6 +35,7 @@ export function createMapPicture(): MapPicture {
   let drawn: readonly MapService[] | undefined
   const draw = (services: readonly Surveyed[]): void => {
     const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
+    // The lines of text that the boxes would have with no namespace folded.
     const lineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
     const isFolded = (namespace: string): boolean =>
       folded.get(namespace) ?? (namespaces.length > 1 && lineCount > maxUnfoldedLines)
@@ -40,6 +47,7 @@ export function createMapPicture(): MapPicture {
     }
     const graph = buildMapGraph(services, isFolded)
     if (graph.boxes.length + graph.arrows.length > maxShapes) {
+      // The message has no controls for folding, so forget the user's choices, which may have caused the excess.
       folded.clear()
       element.replaceChildren(h('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
       return
@@ -100,6 +108,7 @@ function drawLayout({ width, height, boxes, arrows }: MapLayout, toggle: (namesp
       withTraceLink(
         connection,
         `map-arrow to-${verdict}${from === 'outside' ? ' from-outside' : ''}`,
+        // A wide, transparent copy of the line makes the arrow easier to click.
         s('path', { class: 'map-grip', d: path }),
         s('path', { class: 'map-line', d: path, 'marker-end': 'url(#map-head)' }),
       ),
@@ -142,7 +151,7 @@ function drawBox(
   )
 }
 
-/** Wraps shapes in a link to the trace of `connection`, or in a plain group if there is none. */
+/** Wraps shapes in a link to the view that follows `connection` hop by hop, or in a plain group if there is none. */
 function withTraceLink(
   connection: MapConnection | undefined,
   classes: string,

@@ -1,5 +1,6 @@
-// The web UI's view of a trace result: the verdict, the diagram, the details of the selected card (a step in the
-// diagram), and all steps as text. `h` creates an HTML element, and skips children that are `false`.
+// The web UI's view of a trace, which is the simulated path of a DNS query, connection or HTTP request. It shows the
+// verdict, the diagram, the details of the selected card (a box in the diagram), and all steps as text. `h` creates an
+// HTML element, and skips children that are `false`.
 //
 // The state's `answer` is `asking` while a trace runs, `answered` with its result, or `refused` if the request cannot
 // be traced. An `Explanation` is one step: `where` it happens, `what` happens, `why`, and its nested steps.
@@ -69,7 +70,7 @@ export function createPathView(emit: (event: PageEvent) => void): PathView {
   }
 }
 
-/** Returns the result to display. While a trace is running, that is the previous one. */
+/** Returns the result to display. While a trace is running, that is the previous result, if any. */
 function visibleAnswer(state: PageState['answer']): PathAnswer | undefined {
   if (state.kind === 'answered') return state.answer
   return state.kind === 'asking' ? state.last : undefined
@@ -91,6 +92,7 @@ function drawVerdict({ tone, headline, remarks, assumptions = [] }: PathAnswer):
   ]
 }
 
+/** Lists what the simulation had to assume for the connection to succeed, each with a command that checks it. */
 function drawAssumptions(assumptions: NonNullable<PathAnswer['assumptions']>): HTMLElement {
   return h(
     'details',
@@ -122,8 +124,8 @@ function drawSample({ text, traceRequest }: SampleTrace): HTMLElement {
 function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readonly HTMLElement[] {
   return [
     h('p', { class: 'eyebrow' }, card.detailLabel ?? card.label),
-    // Omit the title and note if the card is a hop (one step that `kubewire explain` prints). The title would repeat
-    // the object's button, and the card in the diagram already shows the whole note.
+    // A hop is one step of an end-to-end trace. Its title would repeat the button that `objectChips` draws for its
+    // Kubernetes object, and its card in the diagram already shows the whole note, so both are omitted.
     ...(card.isHop ? [] : [h('h2', { class: 'mono' }, card.title)]),
     ...(card.isHop || card.note === undefined ? [] : [h('p', { class: 'quiet' }, card.note)]),
     ...objectChips(card.objects, openObject),
@@ -131,6 +133,7 @@ function drawInspector(card: Card, openObject: (ref: ObjectRef) => void): readon
   ]
 }
 
+/** Draws one line of a card's details, such as an nginx directive. `isLit` highlights it. */
 function drawLine({ text, note, isLit }: CardLine): HTMLElement {
   return h(
     'li',
@@ -141,7 +144,7 @@ function drawLine({ text, note, isLit }: CardLine): HTMLElement {
 }
 
 function drawSteps(steps: readonly Explanation[], openObject: (ref: ObjectRef) => void): HTMLElement {
-  // Expand only the first branch, because the others are mostly the same.
+  // Expand only the first step that has nested steps, because the others are mostly similar alternatives.
   const firstBranch = steps.findIndex(({ steps: inner = [] }) => inner.length > 0)
   const items = steps.map((step, at) => drawStep(step, at === firstBranch, openObject))
   return h('ol', { class: 'step-list' }, ...items)

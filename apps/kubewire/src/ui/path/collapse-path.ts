@@ -1,11 +1,12 @@
-// Keeps the web UI's trace diagram readable. In a column with many cards, such as fifty endpoints, the surplus is
-// replaced by one card that lists them.
+// Keeps the web UI's diagram of a request's path readable. The diagram has columns of cards (boxes), connected by wires
+// (lines). In a column with many cards, such as fifty endpoints, the surplus is replaced by one card that lists them.
 
 import type { Card, Path, Wire } from './path.ts'
 
 /**
- * Limits each column (`layer`) to `maxCards` cards, preferring those that the request passes (`isLit`). Columns whose
- * cards have fixed rows are not collapsed.
+ * Limits each column (`layer`) to `maxCards` cards, preferring those that the request passes (`isLit`). The card
+ * for the surplus counts toward the limit. A column is left unchanged if a card in it has a fixed `row`, as in a DNS
+ * trace, which has one row per name of the search list.
  */
 export function collapsePath(path: Path, maxCards = 8): Path {
   const columns = new Map<number, Card[]>()
@@ -27,6 +28,7 @@ export function collapsePath(path: Path, maxCards = 8): Path {
   return replacements.size === 0 ? path : { cards, wires: rewire(path.wires, replacements) }
 }
 
+/** Returns the "N more" card. It keeps the label and the `tone` (colour) only if all surplus cards share them. */
 function moreCard(layer: number, surplus: readonly Card[]): Card {
   const [first] = surplus
   const labels = new Set(surplus.map(({ label }) => label))
@@ -44,8 +46,8 @@ function moreCard(layer: number, surplus: readonly Card[]): Card {
 }
 
 /**
- * Redirects the wires (the lines between cards) of collapsed cards to the card that replaces them, and merges
- * duplicates.
+ * Redirects the wires of collapsed cards to the card that replaces them. Merges duplicates, and drops a wire that would
+ * connect a card to itself.
  *
  * @param replacements - maps the ID of each collapsed card to the ID of the card that replaces it
  */
@@ -58,7 +60,7 @@ function rewire(wires: readonly Wire[], replacements: ReadonlyMap<string, string
     const key = `${from}\0${to}`
     const known = byEnds.get(key)
     const isRedirected = from !== wire.from || to !== wire.to
-    // Drop the percentage label, because a merged wire represents several branches.
+    // A redirected wire loses its label, such as a traffic share of 25%, because it may now represent several wires.
     if (isRedirected) byEnds.set(key, { from, to, isLit: wire.isLit || known?.isLit === true })
     else byEnds.set(key, wire)
   }

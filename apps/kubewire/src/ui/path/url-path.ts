@@ -45,7 +45,10 @@ const maxServers = 3
 const maxLocations = 5
 const maxRules = 5
 
-/** Returns the diagram, headline and steps of a request that Ingresses serve. */
+/**
+ * Returns the diagram, headline and steps of a request that Ingresses serve. The result's `tone` (`good`, `bad` or
+ * `plain`) selects the headline's colour, and its `remarks` qualify the headline.
+ */
 export function urlPath(
   model: Model,
   request: SimulatedRequest,
@@ -76,7 +79,8 @@ export function gatewayPath(
   const drawing: Drawing = { cards: [requestCard(request)], wires: [] }
   const listener = drawListener(drawing, gatewayTrace)
   const rule = drawRules(drawing, gatewayTrace, branches[0].trace, listener)
-  // A branch that nginx answers itself, such as the share of an invalid backend, determines the tone and remarks.
+  // nginx itself answers some branches, such as the share of requests for an invalid backendRef. The first such branch,
+  // or else the first branch, determines the tone and remarks.
   const answeredByNginx = branches.find((branch) => upstreamOf(branch) === '')
   if (answeredByNginx !== undefined) drawNginxResponse(drawing, answeredByNginx.trace, rule)
   drawBackends(drawing, weightedBackends(branches), rule, index)
@@ -108,7 +112,7 @@ function drawListener(drawing: Drawing, { listener }: GatewayTrace): string {
   return id
 }
 
-/** Adds cards for the matching rules, of which the first wins. Returns the ID of its card, or else `from`. */
+/** Adds cards for the matching rules, of which the first wins. Returns the winner's card ID, or else `from`. */
 function drawRules(drawing: Drawing, { rules }: GatewayTrace, trace: Trace, from: string): string {
   for (const [at, { route, rule, match }] of rules.slice(0, maxRules).entries()) {
     const id = `rule ${at}`
@@ -146,8 +150,8 @@ function weightedBackends(branches: ControllerResult['branches']): readonly Serv
 }
 
 /**
- * Returns the trace without the routing steps, which the rule's card already represents. The last routing step
- * (`enters-class`) is the jump to the nginx location that has the directives of the chosen rule.
+ * Returns the trace without the routing steps, which the rule's card already represents. Routing ends with the jump
+ * to the nginx location that has the directives of the chosen rule. The trace tags that step as `enters-class`.
  */
 function withoutRoutingSteps(trace: Trace): Trace {
   const last = trace.steps.findLastIndex(({ fact }) => fact === 'enters-class')
@@ -160,8 +164,8 @@ function requestCard({ scheme = 'http', method = 'GET', host, path = '/' }: Simu
 }
 
 /**
- * Returns the chosen server block with its neighbours. A host that only redirects is not among the model's servers, so
- * it has no neighbours.
+ * Returns the chosen server block and its neighbours in the model's list of servers, which the diagram shows for
+ * context. A host that only redirects is not in that list (`decision.server` is undefined), so it has no neighbours.
  */
 function serversAround(model: Model, trace: Trace, decision: Decision): readonly SourceNode[] {
   // The trace has the parsed `server` block, and the decision has the model's entry for the same host.
@@ -259,6 +263,7 @@ function drawBackends(drawing: Drawing, serving: readonly ServingBackend[], from
 }
 
 function endpointNote(backend: Backend, objects: readonly ObjectRef[]): { readonly note?: string } {
+  // The built-in backend is the controller's own default backend.
   if (isBuiltInBackend(backend)) return { note: 'answers 404' }
   const pod = objects.find(({ kind }) => kind === 'Pod')
   return pod === undefined ? {} : { note: printRef(pod) }
@@ -307,7 +312,8 @@ function drawNginxResponse(drawing: Drawing, trace: Trace, from: string): void {
 
 function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' | 'tone' | 'remarks'> {
   const { outcome } = trace
-  // Every request gets a random ID, so that is not worth a remark.
+  // A remark names the nginx variables whose values the simulation cannot know. `$request_id` is omitted, because it is
+  // random for every request.
   const unknownVariables = trace.unknownVariables.filter((name) => name !== 'request_id')
   const variableList = unknownVariables.map((name) => `$${name}`).join(', ')
   const remarks = unknownVariables.length === 0 ? [] : [`only a running nginx knows ${variableList}`]
@@ -327,6 +333,7 @@ function summary(trace: Trace, decision: Decision): Pick<PathAnswer, 'headline' 
     case 'denied':
       if (decision.by === 'no-rule')
         return { headline: 'No Ingress matches this request: the default backend returns 404', tone: 'bad', remarks }
+      // A directive such as `return 200` also counts as `denied`, so its status sets the tone.
       return { headline, tone: decision.by === 'directive' ? toneOf(decision.status) : 'bad', remarks }
   }
 }
@@ -347,6 +354,7 @@ function namesOf(server: SourceNode): readonly string[] {
   return server.children.filter(({ name }) => name === 'server_name').flatMap(({ args }) => args)
 }
 
+/** Lists the steps of a trace, except the choice of the server and location, which have their own cards. */
 function stepLines(trace: Trace): readonly CardLine[] {
   return trace.steps
     .filter(({ phase }) => phase !== 'server' && phase !== 'location')

@@ -1,8 +1,11 @@
-// Converts between the web UI's current view and the URL fragment, so that a trace can be shared as a link.
+// Converts between the web UI's current view and the URL fragment, so that the view can be shared as a link.
+//
+// The view `path` shows a trace: the simulated path of a DNS query (`name`), a packet (`connection`), an HTTP request
+// (`url`), or a whole connection from end to end (`explain`). Its fragment starts with that kind instead of `path`.
 
 import type { TraceRequest } from '../engine/trace-request.ts'
 
-/** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram. */
+/** A view of the UI. For a trace, `card` is the ID of the selected box in the diagram (`at` in the fragment). */
 export type Address =
   | { readonly view: 'map' }
   | { readonly view: 'findings' }

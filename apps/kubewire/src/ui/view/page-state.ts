@@ -1,7 +1,11 @@
 // The state of the web UI, and the pure reducer that applies events to it. Side effects are returned as values, and
-// page.ts runs them. A web worker does the analysis: it surveys each Service for the map, checks the input for
-// problems, and traces one DNS query, connection or HTTP request through the cluster, which the view `path` shows as a
-// diagram. An `Address` is the parsed URL fragment.
+// page.ts runs them. A web worker analyses the input (the Kubernetes objects) for the three views:
+//
+// - `map` shows a "survey" of each Service: which Pods may call it, and whether its external URLs work.
+// - `findings` shows the problems that the worker found in the input.
+// - `path` shows a trace: the simulated path of one DNS query, connection or HTTP request through the cluster.
+//
+// An `Address` is the parsed URL fragment.
 
 import type { RuleFinding } from '@kubewire/analysis'
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
@@ -18,7 +22,7 @@ import type {
 import type { PathAnswer } from '../path/path.ts'
 import { type Address, printAddress } from './address.ts'
 
-/** The current input of each trace form. */
+/** The current content of each trace form: end to end (`explain`), DNS query, packet and HTTP request. */
 export interface Drafts {
   readonly explain: ExplainTraceRequest
   readonly name: NameTraceRequest
@@ -26,7 +30,7 @@ export interface Drafts {
   readonly url: UrlTraceRequest
 }
 
-/** The progress of the current trace. While one is running, `last` is the previous result, which stays visible. */
+/** The progress of the current trace. While it runs, `last` keeps a directly preceding result visible. */
 export type AnswerState =
   | { readonly kind: 'none' }
   | { readonly kind: 'asking'; readonly last: PathAnswer | undefined }
@@ -46,7 +50,7 @@ export interface PageState {
   /** The ID of the selected card (a box in the trace diagram), or empty for the default. */
   readonly card: string
   readonly summary: ClusterSummary | undefined
-  /** The callers and entry point verdicts of each Service, by its `printRef`. */
+  /** The callers and entry point verdicts of each Service, keyed by its object reference as text (`printRef`). */
   readonly surveys: { readonly [service: string]: ServiceSurvey }
   /** Like `findings`, undefined until the worker has checked the input. */
   readonly problems: readonly Problem[] | undefined
@@ -63,10 +67,12 @@ export interface PageState {
 
 /** A user action, or a reply from the worker. */
 export type PageEvent =
+  // The worker loaded the input, surveyed one Service, checked the input, or failed.
   | { readonly kind: 'loaded'; readonly summary: ClusterSummary }
   | { readonly kind: 'surveyed'; readonly ref: ObjectRef; readonly survey: ServiceSurvey }
   | { readonly kind: 'checked'; readonly problems: readonly Problem[]; readonly findings: readonly RuleFinding[] }
   | { readonly kind: 'failed'; readonly message: string }
+  // The URL fragment changed.
   | { readonly kind: 'moved'; readonly address: Address }
   // The user edited a trace form (`drafted`), switched to another, or submitted one (`asked`).
   | { readonly kind: 'drafted'; readonly traceRequest: TraceRequest }
@@ -75,9 +81,11 @@ export type PageEvent =
   // The worker finished a trace, or could not run it.
   | { readonly kind: 'answered'; readonly sequenceNumber: number; readonly answer: PathAnswer }
   | { readonly kind: 'refused'; readonly sequenceNumber: number; readonly message: string }
+  // The user selected a card, filtered the map, or clicked "Show more" in the map's table.
   | { readonly kind: 'card-chosen'; readonly card: string }
   | { readonly kind: 'filtered'; readonly filter: string }
   | { readonly kind: 'more-wanted' }
+  // The dialog with an object's YAML was opened, received its text from the worker, or was closed.
   | { readonly kind: 'object-wanted'; readonly ref: ObjectRef }
   | { readonly kind: 'object-read'; readonly ref: ObjectRef; readonly text: string }
   | { readonly kind: 'object-closed' }

@@ -3,7 +3,8 @@
 //
 // `kubewire up` runs a demo cluster on one machine, with mock Pods. A check is a command and its expected output. The
 // command runs in the network namespace of a Pod (`client`) or of an external client (`outside`). A check with
-// `isInTour` is also printed after startup, for the user to try. One with `needsNode` needs kube-proxy-ts, and so root.
+// `isInTour` may also be printed after startup, for the user to try. A check with `needsNode` needs kube-proxy's rules,
+// which the demo installs only when it runs as root.
 
 import { readyEndpoints, sampleUrl, slicesOf } from '@kubewire/analysis/internal'
 import type { Cluster, Resource } from '@kubewire/informer'
@@ -75,8 +76,8 @@ async function listAll<T extends KubeObject>(cluster: Cluster, resource: Resourc
 
 /**
  * Returns the checks for one Service: its name resolves, and its first TCP port responds (or refuses connections, if no
- * endpoint is ready). An ExternalName Service gets only the DNS check. So does a headless one, if it has a ready
- * endpoint.
+ * endpoint is ready). An ExternalName or headless Service, or one without a TCP port, gets only the DNS check. A
+ * headless Service without a ready endpoint has no DNS records, so it gets no check.
  */
 export function serviceChecks(snapshot: ClusterSnapshot, service: Service): readonly DemoCheck[] {
   const { type, clusterIP = '', ports = [] } = service.spec ?? {}
@@ -86,6 +87,7 @@ export function serviceChecks(snapshot: ClusterSnapshot, service: Service): read
   const dnsOptions = { isInTour: true }
   if (type === 'ExternalName') {
     const target = service.spec?.externalName ?? ''
+    // Compare only the first record, which is the CNAME. The records of its target may follow.
     const reduceOutput = (output: string): string => output.split('\n')[0] ?? ''
     return [
       dnsCheck(`${namespace}/${name} resolves to a CNAME`, [dnsName], `${target.replace(/\.$/, '')}.`, {
@@ -122,6 +124,7 @@ function refusesCheck(serviceName: string, url: string): DemoCheck {
   return programCheck(title, 'client', command, 'exit 7', { needsNode: true })
 }
 
+/** The data of the ingress controller's ConfigMap. */
 type Settings = { readonly [key: string]: string }
 
 /**
@@ -150,12 +153,13 @@ function statusesOf({ metadata }: Ingress, settings: Settings): readonly number[
 }
 
 /**
- * Returns a check for each URL of `urlsOf`. It accepts 200, any status that the annotations or ConfigMap `settings` can
- * cause, and a redirect to HTTPS.
+ * Returns a check for a sample URL of each path of the Ingress. The check accepts 200, any status that the annotations
+ * or the ConfigMap `settings` can cause, and for an HTTP URL a redirect to HTTPS on the same host.
  */
 export function ingressChecksOf(ingress: Ingress, settings: Settings = {}): readonly DemoCheck[] {
   const statuses = [...new Set([200, ...statusesOf(ingress, settings)])].join('|')
   return urlsOf(ingress).map((url) => {
+    // curl prints the status and the redirect target, such as `308 https://shop.example.org/`.
     const command = curlHost(url, '-k', '-o', '/dev/null', '-w', '%{http_code} %{redirect_url}\\n')
     const { protocol, host } = new URL(url)
     const httpsRedirectPattern = protocol === 'http:' ? `|^30[1278] https://${host.replaceAll('.', '\\.')}(?:/|$)` : ''

@@ -1,6 +1,9 @@
-// The Service checks of `kubewire up` for examples/shop. They send real TCP connections and UDP datagrams through the
-// rules that kube-proxy-ts installed. `client` and `outside` are the network namespaces in which a check runs. A check
-// with `isInTour` also appears among the commands to try that `kubewire up` prints.
+// The Service checks of `kubewire up`, which runs a demo cluster on one machine. They send real TCP connections and UDP
+// datagrams through the rules that kube-proxy-ts (this project's kube-proxy) installed.
+//
+// `programCheck` takes a title, a network namespace, a command, its expected output, and options. The namespace is that
+// of a Pod (`client`) or of an external client (`outside`, at 192.0.2.99). A check with `isInTour` also appears among
+// the commands to try that `kubewire up` prints.
 //
 // The addresses are those of the Services and Pods in examples/shop. The Pods are mocks that reply `NAME at ADDRESS got
 // METHOD PATH … from CLIENT`, and `answeringEndpoints` reduces replies to their distinct addresses. curl's exit code 7
@@ -16,7 +19,8 @@ function curl(url: string, ...more: readonly string[]): readonly [string, ...str
   return ['curl', '-sS', '-g', '--max-time', '10', '-H', 'Connection: close', ...more, url]
 }
 
-// Like `curl`, but repeats the request. It omits `-g`, which IPv6 addresses need but which disables ranges.
+// Like `curl`, but sends forty requests, each on a new connection. It omits `-g`, which makes curl take brackets
+// literally: IPv6 addresses need that, but it would disable the range.
 function curlMany(url: string): readonly [string, ...string[]] {
   return ['curl', '-sS', '--max-time', '10', '-H', 'Connection: close', url + fortyRequests]
 }
@@ -99,6 +103,7 @@ export const proxyChecks: readonly DemoCheck[] = [
     'a node port masquerades the client IP',
     'outside',
     curl(`http://${nodeAddress}:30081/`),
+    // 10.244.255.1 is the node's address on its link to the Pods.
     /^coffee at .* from 10\.244\.255\.1$/,
   ),
   programCheck(
@@ -131,6 +136,7 @@ export const proxyChecks: readonly DemoCheck[] = [
   programCheck(
     'loadBalancerSourceRanges allows a listed client',
     'outside',
+    // `outsideSecond` is a second address of the external client, in the allowed range.
     curl('http://203.0.113.21/', '--interface', demoNetwork.outsideSecond),
     /^partner at 10\.244\.1\.71:8080 /,
   ),
