@@ -28,7 +28,8 @@ export function auditVersions(
   options: IngressOptions,
   ingressNginxVersion: string,
 ): readonly VersionAudit[] {
-  // The text that decides which changes are relevant: the Corefile with its files, or kube-proxy's `mode` lines.
+  // Some changes apply only to certain configurations. `applicableChanges` recognizes those by searching this text: the
+  // Corefile and the files mounted with it, or the `mode` line of each kube-proxy configuration.
   const configurations = {
     CoreDNS: [corefileOf(input.snapshot).text, ...Object.values(mountedFiles(input.snapshot))],
     'kube-proxy': proxyConfigurationsOf(input.objects).map(({ text }) => /\bmode"?:\s*\S+/.exec(text)?.[0]),
@@ -44,7 +45,8 @@ export function auditVersions(
         ? [...ingressChanges(input, findController(input, options), version)].map((found) => adviceOf(...found))
         : applicableChanges(program, version, configurations[program].join('\n')).map((change) => adviceOf(change))
     const lines = advice.map(printAdvice)
-    // In an audit entry, `here` is the support status in Kubewire, and `elsewhere` is the equivalent in Gateway API.
+    // An audit entry has a support status in Kubewire (`here`) and an equivalent in Gateway API (`elsewhere`), which is
+    // empty for a version change. `version.source` is the workload or flag from which the version was read.
     const entry = { kind: 'behaviour', name: 'version-change', object: version.source, here: 'changed' } as const
     return {
       markdown: markdownList(`## Changes since ${program} ${version.number}`, lines),

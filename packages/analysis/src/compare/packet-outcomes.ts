@@ -6,7 +6,7 @@ import { joinHostPort } from '@kubewire/kube-model'
 
 /**
  * The probability of each possible outcome of a packet. Keys look like `10.244.1.11:8080 masqueraded`, `drop` or
- * `untouched`.
+ * `untouched` (accepted without DNAT).
  */
 export type OutcomeDistribution = ReadonlyMap<string, number>
 

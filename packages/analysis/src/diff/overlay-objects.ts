@@ -16,8 +16,7 @@ import {
 export function overlayObjects(live: readonly KubeObject[], files: readonly KubeObject[]): readonly KubeObject[] {
   const liveById = new Map(live.map((object) => [idOf(object), object]))
   const merged = new Map(liveById)
-  // If a Service's selector changes, its EndpointSlices are out of date. They are dropped, so that they are inferred
-  // again.
+  // If a Service's selector changes, its live EndpointSlices list the wrong Pods, so they are left out of the result.
   const staleServices = new Set<string>()
   for (const fileObject of files.map(withDefaultNamespace)) {
     const liveObject = liveById.get(idOf(fileObject))
@@ -39,7 +38,7 @@ function selectorOf(object: KubeObject): unknown {
   return (object as Service).spec?.selector ?? {}
 }
 
-/** Returns the object from the file, with the creation timestamp and status of its live version. */
+/** Returns the file's object with the live creation timestamp and status and, for a Service, the live allocations. */
 function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
   const { creationTimestamp } = liveObject.metadata ?? {}
   const { status } = liveObject as { readonly status?: unknown }
@@ -51,7 +50,10 @@ function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
   return fileObject.kind === 'Service' ? appliedService(liveObject, object) : object
 }
 
-/** Keeps the cluster IPs and node ports that the API server allocated to the live Service. */
+/**
+ * Copies to `service` what the API server allocated to the live Service. Cluster IPs, IP families and node ports are
+ * copied only if `service` does not set them. The live `healthCheckNodePort` takes precedence over that of `service`.
+ */
 function appliedService({ spec: liveSpec = {} }: Service, service: Service): Service {
   const { spec = {} } = service
   const { clusterIP, clusterIPs, ipFamilies, healthCheckNodePort } = liveSpec

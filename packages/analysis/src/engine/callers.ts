@@ -59,7 +59,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
     const pods = servicePorts.flatMap(({ endpoints }) =>
       endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
     )
-    // A Pod whose `ref` is a Service was only assumed from the selector, and is not a real workload.
+    // A placeholder Pod that was assumed from a Service's selector has that Service as its `ref`. It is not a workload.
     const workloads = new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref]))
     return {
       workloads: [...workloads.values()],
@@ -72,7 +72,7 @@ export function callersOfServices(input: Input): (service: ObjectRef) => Service
   }
 }
 
-/** Returns the ports of a Service whose endpoints are not Pods of the input. */
+/** The fallback for a Service that leads to no Pod of the input. Returns its ports that have any other endpoints. */
 function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonly Callee[] {
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return []
@@ -87,7 +87,7 @@ function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonl
 
 /**
  * Returns the clients sorted by reference, with one Pod for each set of replicas, because a policy cannot distinguish
- * replicas.
+ * replicas. Pods count as replicas if they have an owner and share their namespace and labels.
  */
 function distinctClients(context: ExplainContext): readonly KnownPod[] {
   const pods = [...clientsOf(context).values()].sort((a, b) => compareText(printRef(a.ref), printRef(b.ref)))
@@ -98,7 +98,7 @@ function distinctClients(context: ExplainContext): readonly KnownPod[] {
 
 /**
  * Groups the clients that may connect to one port, as broadly as possible: all Pods, then whole namespaces, then single
- * workloads.
+ * workloads. The Pods behind the port itself are not counted as clients.
  */
 function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee: Callee): readonly Callers[] {
   const isBackend = (pod: KnownPod): boolean =>

@@ -3,7 +3,8 @@
 // specification. ingress-ts is Kubewire's controller.
 //
 // A port's `trafficKind` is `requests` for HTTP and HTTPS, `streams` for TLS, TCP and UDP, and undefined if nothing
-// listens. A request's `lacksUrl` means that the user gave `HOST:PORT` instead of a URL.
+// listens. A request's `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A hop is one step of the path
+// that `explain` reports. A Gateway `isAssumed` if routes refer to it but the input does not contain it.
 
 import { groupBy, keyOf, printRef, type Service } from '@kubewire/kube-model'
 import {
@@ -101,12 +102,13 @@ function entryPointOf(
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
     hasOtherController: model === undefined && !isAssumed,
-    // Without an address of its own, a Gateway of ingress-ts serves HTTP at the address of the Ingresses.
+    // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
     sharesAddress: model !== undefined && !hasOwnAddress && port.trafficKind === 'requests',
     rank: rankOf(parent, port, request),
     pods: controllerPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
+    // `privacy` says whether the Gateway's load balancer is internal.
     privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
     trafficKind: port.trafficKind,
     // `currentRequest` differs from `request` after a redirect.
@@ -169,6 +171,7 @@ function addressesOf(gateway: Gateway | undefined, routes: readonly ResolvedRout
   ]
 }
 
+/** Returns the hops from the listener through the routes that may take the connection, or a hop for a closed port. */
 function throughListener(context: ExplainContext, parent: ParentGateway, from: Peer, request: WebRequest): RouteResult {
   const { host, protocol, lacksUrl } = request
   const { trafficKind, listener } = portUse(parent, request)
@@ -196,6 +199,7 @@ interface PortUse {
 
 /** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
 function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
+  // `protocol` is the transport protocol, such as TCP. For `a.b.c`, `names` is `a.b.c`, `*.b.c`, `*.c` and `*`.
   const { host, port, protocol, scheme, lacksUrl } = request
   const names = coveringHostnames(host)
   const hasRouteForHost = ({ routes }: ResolvedListener): boolean =>

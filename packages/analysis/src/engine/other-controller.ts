@@ -1,5 +1,5 @@
-// The fallback of `ingress explain` for a host that the simulated nginx does not serve. It follows the request through
-// the other Ingress class or Gateway with the `explain` engine.
+// `kubewire ingress explain` simulates the nginx configuration (`model`) of one controller. This is its fallback for a
+// host that another Ingress class or Gateway serves: the request is traced as the general `kubewire explain` would.
 
 import { printRef } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
@@ -27,13 +27,17 @@ export function explainOtherController(
   const host = request.host.replace(/:\d+$/, '').toLowerCase()
   if (ingress.ingressClass !== undefined || hasIngressHost(model, host)) return undefined
   const context = createExplainContext(input, { ingress })
+  // `lacksUrl` would mean that the user gave only `HOST:PORT`.
   const webRequest = { ...request, scheme, host, path, port, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
-  // Keep the classes and Gateways that name the host exactly or by a wildcard.
+  // An entry point is an Ingress class or Gateway, and a lower rank is a closer match. Keep those that name the host
+  // exactly or by a wildcard.
   const entryPoints = entryPointsFor(context, webRequest).filter(({ rank }) => rank < anyHostRank)
+  // The caller's own simulation covers HTTP at its controller, but not TLS, TCP or UDP routes (`streams`).
   const isInModel = entryPoints.some(
     ({ hasOtherController, trafficKind }) => !hasOtherController && trafficKind !== 'streams',
   )
   if (entryPoints.length === 0 || isInModel) return undefined
+  // Trace the request from a controller Pod through the routes of each best-ranked entry point. A hop is one step.
   const hops = follow(context, [
     throughBest(entryPoints, (entryPoint) => toRoutes(entryPoint, entryPoint.pods[0], webRequest)),
   ])

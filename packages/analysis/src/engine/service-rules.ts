@@ -29,8 +29,9 @@ import { printServiceEndpoints, type ServiceEndpoint } from './service-endpoints
 const maxNodes = 20
 
 /**
- * Simulates the packet on the first node that it reaches, using the rules of this Service only. If it reaches no
- * endpoint, `reached` lists all of them, and `hop` (the step that `explain` reports) says why.
+ * Simulates the packet on the node where it enters or, if a load balancer may choose among several, on up to `maxNodes`
+ * of them. `hop` is the step that `explain` reports. `reached` lists the endpoints that get the packet. If there are
+ * none, `hop` says why, and `reached` falls back to all `backends`.
  */
 export function simulateServiceRules(
   context: ExplainContext,
@@ -46,7 +47,8 @@ export function simulateServiceRules(
   // An external load balancer chooses the node, so assume one that has an endpoint.
   const isNodeChosenByBalancer = via !== 'clusterIP' && from.kind !== 'pod' && entryNode === undefined
   const node = isNodeChosenByBalancer ? backends[0]?.nodeName : entryNode
-  // A Local traffic policy can be simulated only if the packet's node and the nodes of all endpoints are known.
+  // A Local traffic policy is simulated if the caller names the node, or if both the packet's node and the nodes of all
+  // endpoints are known.
   const isNodeKnown =
     call.node !== undefined || (node !== undefined && backends.every(({ nodeName }) => nodeName !== undefined))
   const trace = traceService(context, call, port, slices, isNodeKnown ? node : undefined)
@@ -162,7 +164,7 @@ function localPolicyHop(
 
 /**
  * Returns a node address to use as the source after SNAT: the node port's address, or else preferably a node other than
- * the endpoint's.
+ * the endpoint's. If the input has no InternalIP for that node, 10.0.0.1 is a placeholder.
  */
 export function nodeIpOf(
   { snapshot }: ExplainContext,
@@ -204,7 +206,8 @@ function traceService(
   }
   const status = { loadBalancer: { ingress: via === 'loadBalancer' ? [{ ip: destination.text }] : [] } }
   const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service', spec, status }, ...slices])
-  // Choose a Pod network that contains the client if it is a Pod, and excludes it otherwise.
+  // kube-proxy recognizes Pod traffic by the cluster CIDR. Use a single address as that CIDR: an unrelated one if the
+  // client is given as a plain address, and otherwise the client's own.
   const clusterCidrs = [`${(from.kind === 'address' ? documentationIp(253) : source).text}/${familyBits(family)}`]
   const options = proxyOptionsOf(context.snapshot, { ...context.options.proxy, node: node ?? '', clusterCidrs }, family)
   const isNodePort = via === 'nodePort'

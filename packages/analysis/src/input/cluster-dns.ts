@@ -72,7 +72,7 @@ export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = n
   const read: CorefileSurroundings['files']['read'] = (pattern, importing) => {
     const directory = Object.hasOwn(files, importing) ? importing.replace(/[^/]*$/, '') : '/etc/coredns/'
     const path = pattern.startsWith('/') ? pattern : directory + pattern.replace(/^\.\//, '')
-    // Only the first `?` and the first `*` are converted to wildcards.
+    // Converts the import's glob to a regex. Only the first `?` and the first `*` are converted to wildcards.
     const escaped = path.replaceAll(/[^\w*?]/g, '\\$&')
     const glob = new RegExp(`^${escaped.replace('?', '[^/]').replace('*', '[^/]*')}$`)
     const found = Object.entries(files).flatMap(([file, text]) => (glob.test(file) ? { file, text } : []))
@@ -86,7 +86,7 @@ export function parserEnvironmentOf(files: MountedFiles, unread: Set<string> = n
 }
 
 /**
- * Creates a DNS server that runs the plugins of a Corefile against the snapshot.
+ * Creates a DNS server that runs the plugins of a Corefile and answers from the snapshot, the cluster's objects.
  *
  * @throws InputError when the Corefile has errors; the message lists all of them
  */
@@ -97,6 +97,7 @@ export function startClusterDns(
 ): ClusterDns {
   const unread = new Set<string>()
   const parserEnvironment = parserEnvironmentOf(files, unread)
+  // `plans` is the parsed Corefile. `root` is the base of relative paths, and is empty for the working directory.
   const { value: plans, problems } = serverPlans(text, {
     fileName,
     root: '',
@@ -105,6 +106,7 @@ export function startClusterDns(
     plugins,
   })
   const errors = problems.filter((problem) => problem.severity === 'error')
+  // `--extension` is the command-line flag that loads the user's own plugins. Suggest it only if none were passed.
   const mayBeCustomPlugin = plugins === undefined && errors.some(({ reason }) => reason === 'NoSuchPlugin')
   const hint = mayBeCustomPlugin
     ? ['if it is a plugin of your own, the dns commands load its file with --extension']

@@ -1,5 +1,5 @@
-// Converts the kube-proxy settings of the offline tools (`--node`, `--cluster-cidr`) into options for the rule
-// generator, and lists a node's addresses. Used by the `proxy` commands, `explain` and `diff`.
+// The `proxy` commands, `explain` and `diff` compute a node's kube-proxy rules without running on that node. This file
+// converts their flags (`--node`, `--cluster-cidr`) into options for the rule generator, and lists a node's addresses.
 
 import type { NftLayout, ProxyOptions } from '@kubewire/iptables-gen'
 import {
@@ -68,7 +68,7 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySetting
     node,
     nodeIps: detectNodeIps(nodeAddresses(node), configuration.bindAddress),
     interfaceAddresses: [...allAddresses(node), ...['127.0.0.1', '::1'].flatMap((text) => parseIp(text) ?? [])],
-    // The node's kernel features are unknown offline, and are taken to be off.
+    // The node's kernel cannot be inspected, so assume that `nf_conntrack_tcp_be_liberal` and nfacct counters are off.
     isTcpLiberal: false,
     hasNfacct: false,
   }
@@ -76,14 +76,15 @@ export function proxyOptionsOf(snapshot: ClusterSnapshot, settings: ProxySetting
 }
 
 /**
- * Adjusts the settings for a Pod whose address was invented because the input has none. kube-proxy then treats that
- * address as part of the Pod network, as it would the real one.
+ * Adjusts the settings for a Pod whose address was invented because the input has none. If the address lies outside the
+ * configured Pod network, it replaces that network, so that kube-proxy recognizes the traffic as a Pod's. Without a Pod
+ * network of that IP family, kube-proxy recognizes no Pod by address, so the settings stay as they are.
  */
 export function withAssumedPod(settings: ProxySettings, node: Node | undefined, pod: Ip): ProxySettings {
   const { clusterCidrs, detectLocalMode } = configurationOf(node, settings)
   const texts = detectLocalMode === 'NodeCIDR' ? (node?.spec?.podCIDRs ?? []) : clusterCidrs
   const networks = texts.flatMap((text) => parseCidr(text) ?? []).filter(({ family }) => family === pod.family)
-  // The other modes recognize Pod traffic by its interface, so the address does not matter.
+  // Only ClusterCIDR and NodeCIDR recognize Pod traffic by its address. The other modes go by its interface.
   const detectsByAddress = detectLocalMode.endsWith('CIDR')
   if (!detectsByAddress || networks.every((network) => contains(network, pod))) return settings
   return { ...settings, clusterCidrs: [`${pod.text}/${familyBits(pod.family)}`] }

@@ -53,8 +53,8 @@ export function describeAuthError({ ref, port, error }: AuthService): { readonly
 }
 
 /**
- * Returns true if the input runs ingress-nginx, false if it runs ingress-ts (or both), and `undefined` if it runs
- * neither.
+ * Tells whether a `short name` error matters. Going by container images, returns true if the input runs ingress-nginx,
+ * false if it runs ingress-ts (Kubewire's controller) or both, and `undefined` if it runs neither.
  */
 export function runsIngressNginx(objects: readonly KubeObject[]): boolean | undefined {
   const images = objects.flatMap((one) => podTemplateOf(one)?.spec?.containers ?? []).map(({ image = '' }) => image)
@@ -78,6 +78,7 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
     .replace(/^\$\{?(?:pass_access_)?scheme\}?/, scheme)
   if (signInUrl === undefined || signInUrl.includes('$') || !URL.canParse(signInUrl)) return undefined
   const { protocol, hostname, pathname, port } = new URL(signInUrl)
+  // Only a sign-in URL on the default port of its scheme is checked.
   if (port !== '') return undefined
   const pageAuth = externalAuthOf(model, {
     scheme: protocol === 'https:' ? 'https' : 'http',
@@ -92,7 +93,7 @@ export function protectedSignIn(model: Model, request: SimulatedRequest): string
 
 /**
  * Returns the external authentication settings that apply to a request. Returns `undefined` if there are none, if the
- * request is redirected first, or if `satisfy: any` lets clients in by other means.
+ * request matches no location or is redirected first, or if `satisfy: any` lets clients in by other means.
  */
 function externalAuthOf(
   model: Model,

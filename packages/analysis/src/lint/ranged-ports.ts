@@ -1,5 +1,5 @@
-// Builds kube-proxy's model of the LoadBalancer Services that have source ranges, for the two lint rules that check
-// those ranges.
+// Lists the ports of the LoadBalancer Services that have source ranges, as kube-proxy would program them. Used by the
+// lint rules `node-port-bypasses-ranges` and `source-ranges-one-family`.
 
 import { buildRuleset, type PortView, proxyOptions } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type IpFamily, type Service, snapshotOf, sortedObjects } from '@kubewire/kube-model'
@@ -21,6 +21,7 @@ export function rangedPorts({ services }: ClusterSnapshot): readonly RangedPorts
     .filter(({ spec }) => spec?.type === 'LoadBalancer' && spec.loadBalancerSourceRanges?.length)
     .flatMap((service) =>
       ([4, 6] as const).map((family) => {
+        // Generate the rules of this Service alone, for no particular node, and keep each port's settings (`facts`).
         const { ports } = buildRuleset(snapshotOf([service]), proxyOptions({ family, nodeName: '' }))
         return { service, family, ports: ports.map(({ facts }) => facts) }
       }),

@@ -1,6 +1,6 @@
-// Recognizes the policies of other APIs: Cilium, Calico, Antrea, Istio and the admin network policies. Their rules are
-// not evaluated. This file only determines whether one could apply to a Pod, in which case policy-index.ts reports the
-// result as unknown.
+// Recognizes policies other than the standard NetworkPolicy: those of Cilium, Calico, Antrea and Istio, and the admin
+// network policies. Their rules are not evaluated. This file only determines whether one could apply to a Pod and could
+// overrule NetworkPolicy, so that the caller can report the result for a connection as unknown.
 
 import type { KubeObject, LabelSelector } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -34,6 +34,7 @@ export function isOtherPolicy(object: KubeObject): boolean {
   return kindOf(object) !== undefined
 }
 
+/** The spec fields of all these kinds, merged into one type. Each kind has only some of them. */
 interface OtherSpec {
   readonly endpointSelector?: LabelSelector
   readonly nodeSelector?: unknown
@@ -90,6 +91,7 @@ function specApplies(
   if (group.endsWith('projectcalico.org')) return calicoSpecApplies(spec, pod, direction)
   // The remaining kinds are the admin network policies and Antrea's. Without a `subject`, every Pod may be selected.
   const { namespaces, pods } = spec.subject ?? {}
+  // `matchNamespace` may be unable to decide, so only `false` rules the Pod out.
   const namespaceSelector = namespaces ?? pods?.namespaceSelector ?? {}
   return (
     hasRules(spec, direction) &&

@@ -1,4 +1,6 @@
-// Decides which HTTP redirects `explain --probe` follows: only those that stay at the destination which the user named.
+// `kubewire explain --probe` sends real requests to the destination that the user named. This file decides which HTTP
+// redirects it follows: only those that stay at that destination. A `ProbeCheck` describes one request. Its `kind` is
+// the scheme, `host` is the Host header, and `port` is the port to connect to.
 
 import type { ProbeCheck } from './commands.ts'
 
@@ -21,10 +23,12 @@ export function redirectOf(check: ProbeCheck, location: string): ProbeRedirect {
   const [from, to] = [new URL(base), new URL(location, base)]
   if (to.hostname !== from.hostname || !/^https?:$/.test(to.protocol)) return { kind: 'away' }
   const path = `${to.pathname}${to.search}`
-  // An absolute URL replaces the user's URL, and with it the TLS server name.
+  // `serverName` is a TLS server name that differs from the Host header. A relative redirect keeps it. An absolute one
+  // names the host itself, so it is dropped.
   const followed = { ...check, path, serverName: URL.canParse(location) ? undefined : check.serverName }
   if (to.origin === from.origin) return { kind: 'follow', check: followed }
   if (to.port !== '') return { kind: 'port' }
+  // `to` uses a default port, which is known to be reachable only if the current request used a default port too.
   if (check.port !== (check.kind === 'https' ? 443 : 80)) return { kind: 'unmapped' }
   const kind = to.protocol === 'https:' ? 'https' : 'http'
   return { kind: 'follow', check: { ...followed, kind, port: kind === 'https' ? 443 : 80, host: to.host } }

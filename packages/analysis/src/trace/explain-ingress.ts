@@ -66,6 +66,7 @@ export function explainIngress(
     throw new ArgumentError(
       `no handled Gateway ${httpRequest.gateway} (namespace/name) has a valid listener for ${httpRequest.url}`,
     )
+  // `trace` records how nginx processed the request, and `decision` is the outcome, with the chosen backends.
   const [{ trace, decision }] = branches
   const explanation =
     gatewayTrace === undefined ? explainAnswer(request, trace, model) : explainGateway(model, request, gatewayTrace)
@@ -82,6 +83,7 @@ export function explainIngress(
     }
   }
   const [target] = decision.targets
+  // Unlike a cluster, a set of files may be incomplete, so a Service that is missing from it may still exist.
   const lacksService = target !== undefined && target.backend.service === undefined
   const isServiceMissing = !input.isCluster && decision.kind === 'no-endpoints' && lacksService
   const caveat = isServiceMissing ? ', unless its Service, which is not in the files, is defined elsewhere' : ''

@@ -1,6 +1,7 @@
 // Selects the behaviour changes since an older ingress-nginx version that affect an input, for `audit` and `ingress
 // compare`. A change may have a `setting`: a ConfigMap key or flag that keeps the old behaviour, such as
-// `allow-snippet-annotations: true`. To see which Ingresses need a setting, they are translated with and without it.
+// `allow-snippet-annotations: true`. To see which Ingresses need a setting, they are translated into an nginx
+// configuration with and without it, and the problems of the two translations are compared.
 
 import { type ConfigMap, type Ingress, type Problem, printRef, snapshotOf } from '@kubewire/kube-model'
 import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
@@ -35,9 +36,9 @@ export function ingressChanges(
   const isSet = (change: VersionChange): boolean =>
     Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
   const unset = applicableChanges('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
-  // A change is testable if it has a `setting` but no `symptoms` (the differences that it explains in a `compare`
-  // command). Such a setting makes the controller accept more, so a translation reveals which Ingresses need it. The
-  // other changes are always returned, without Ingresses.
+  // Some settings make the controller accept what it would otherwise reject, so a translation can test which Ingresses
+  // need them. They are the settings of the changes without `symptoms`, a pattern for the differences in output that a
+  // change causes. A testable change is returned only if an Ingress needs it. Any other is returned with an empty list.
   const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
   const ingressesNeeding = settingTester(input, controller, ingresses, testable)
   const relevant = new Map<VersionChange, readonly string[]>()

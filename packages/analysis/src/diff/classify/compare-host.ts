@@ -1,6 +1,6 @@
 // Sends the same requests from the same clients to both sides of a diff (the old and the new configuration), and passes
-// each pair of answers to `classify`. An entry point is an Ingress class or Gateway that receives a request. Used by
-// `diff` and `ingress compare`.
+// each pair of answers to `classify`, which reports how they differ as findings. An entry point is an Ingress class or
+// Gateway that receives a request. Used by `diff` and `ingress compare`.
 //
 // A network path (`AccessPath`) is one way from a client through an entry point, with the source ranges and credentials
 // that it requires. It is not a URL path. `answerFor` gives the result for one client over a list of such paths.
@@ -47,6 +47,7 @@ export function classifyHost(
   baseContext: Pick<ClassifyContext, 'oldWorkloads' | 'isExact' | 'mayBeServedUnseen'>,
 ): readonly RequestFinding[] {
   const requestsByAddress = requests.flatMap((sample) => sendFromEachAddress(sample, sockets, evaluators))
+  // The kind `entry` makes `classify` compare whether an external client is admitted.
   const context: ClassifyContext = { kind: 'entry', ...baseContext }
   const findings: RequestFinding[] = []
   for (const { address, onAllSockets } of requestsByAddress)
@@ -132,6 +133,7 @@ function compareRequest(
     const findings = classify(answers.oldAnswer, answers.newAnswer, { ...context, isEntryPointGone })
     if (findings.length === 0) return []
     const paths = [...oldPaths, ...newPaths]
+    // A rule's `source` identifies it. A rule outside this set answers at an entry point that is not compared here.
     const comparedRules = new Set(paths.map(({ answer }) => answer.rule?.source))
     const isAtOneAddress = pathsOfBoth(sent).some(({ answer: { rule } }) => rule && !comparedRules.has(rule.source))
     return findings.map((finding) => ({ request: sent.request, ...answers, finding, paths, isAtOneAddress }))
@@ -147,7 +149,7 @@ interface PathComparison {
 
 /**
  * Pairs the old paths with the new ones. A client can choose its entry point, so each is compared separately. Otherwise
- * an open one would hide a change at another.
+ * an entry point that admits the client on both sides would hide a change at another.
  */
 function pathsToCompare({ before, after }: SentRequest): readonly PathComparison[] {
   const comparisons: PathComparison[] = []

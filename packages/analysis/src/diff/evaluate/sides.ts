@@ -32,12 +32,13 @@ import { toInput } from '../../input/to-input.ts'
 import { vendorAnnotations } from '../../input/vendor-objects.ts'
 
 /**
- * One input of a diff, prepared for simulation. The inherited fields describe the main controller, which also serves
- * the Gateways.
+ * One input of a diff, prepared for simulation. The inherited fields describe the main controller: the simulated
+ * ingress controller that serves one Ingress class and all Gateways.
  */
 export interface DiffSide extends InferredController {
   /** The original input, without the objects that were added. */
   readonly input: Input
+  /** The main controller's model of the nginx configuration. */
   readonly model: Model
   /**
    * The model for Gateways of another implementation. It is built without the controller's ConfigMap, which they would
@@ -80,9 +81,11 @@ export function completeSides(
 ): readonly [DiffSide, DiffSide] {
   const ingresses = inputs.flatMap(({ snapshot }) => [...snapshot.ingresses])
   const hasSettings = inputs.some(({ snapshot }) => controllerConfigMaps(snapshot).length > 0)
+  // `vendorAnnotations` lists the keys of the annotations that a controller may act on.
   const hasSnippet = ingresses.some((one) => vendorAnnotations(one).some((key) => key.endsWith('-snippet')))
   const added: KubeObject[] = [...assumedServices(inputs), ...assumedSecrets(inputs)]
   if (hasSnippet && !hasSettings) added.push(permissiveSettings)
+  // `isReadKind` keeps the API groups and kinds that Kubewire analyses, which excludes a Knative Service, for example.
   if (isMigration)
     for (const one of inputs.flatMap(({ objects }) => appliedObjects(objects.filter(isReadKind))))
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
@@ -96,9 +99,10 @@ export function completeSides(
 }
 
 function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): DiffSide {
+  // Of two objects with the same kind and name the last one counts, so the input's own objects override the added ones.
   const completed = added.length === 0 ? input : toInput([...added, ...input.objects.filter(isReadKind)])
-  // The first translation shows which classes and Gateways the controller handles with the given options. The second
-  // one, below, also serves the Gateways of every other class.
+  // `findController` translates the objects into an nginx model. `initialController` shows which classes and Gateways
+  // are handled with the given options. `controller`, below, serves the Gateways of every class (`assumedClasses`).
   const initialController = findController(completed, options)
   const classes = options.ingressClass === undefined ? nginxClasses(initialController) : []
   // If the controller accepts no Ingress, the first other class that appears to be ingress-nginx becomes the main one.

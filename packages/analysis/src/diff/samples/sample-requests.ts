@@ -26,6 +26,7 @@ export interface SchemePort {
   readonly port: number
 }
 
+/** The parts of a request other than its host and path. `query` includes the leading `?`. */
 type Conditions = Pick<SimulatedRequest, 'method' | 'headers'> & { readonly query?: string }
 
 /** The sample requests for one hostname. Each request is sent to every scheme and port in `sockets`. */
@@ -73,7 +74,8 @@ function exampleHosts(hostname: string): readonly string[] {
 }
 
 /**
- * Returns the requests for the samples of one host: each path, the first path with each condition, then similar paths.
+ * Returns the requests for one host, without duplicates. Each sample gives a plain request for each of its paths, and a
+ * request to its first path for each of its conditions. Requests for similar paths (`nearMisses`) come last.
  */
 function distinctRequests(samples: readonly Sample[]): readonly Omit<SimulatedRequest, 'host'>[] {
   const exactPaths = new Set(samples.flatMap(({ paths, isExact }) => (isExact ? paths : [])))
@@ -101,7 +103,7 @@ export function pathSample(host: string, path: string, isRegex: boolean, hasTls:
 
 /**
  * Converts an nginx server name to the hostname of its samples. A regex or trailing wildcard is replaced by an example
- * that matches it.
+ * that matches it. The empty name and `_`, the default server, become `anyHostname` (`*`).
  */
 export function hostnameOf(name: string): string {
   if (name === '' || name === '_') return anyHostname
@@ -167,6 +169,7 @@ export function serverSamples(model: Model, isWanted: (server: Server) => boolea
   for (const { host, aliases, locations, snippet = '' } of model.servers.filter(isWanted))
     for (const name of [host, ...aliases]) {
       for (const { route, features } of locations) {
+        // Here `route` describes an nginx location, not a Gateway API route. Only Ingress rules are sampled.
         if (route.ingress === undefined) continue
         const conditions = [...canaryConditions(canaryOf(route.backend)), ...corsConditions(features['cors'])]
         samples.push({ ...sampleOn(name, { path: route.rulePath, isRegex: route.match === 'regex' }), conditions })
@@ -197,7 +200,7 @@ function canaryConditions(backend: Backend | undefined): readonly Conditions[] {
   ])
 }
 
-/** Returns a sample for each match of a route, on the port of its listener. */
+/** Returns a sample for each match of a Gateway API route, on the port of its listener. */
 export function routeSamples(rules: readonly ServedRule[]): readonly Sample[] {
   return rules.map(({ route, listener: { object }, hostname, match, target }) => ({
     hostname,
@@ -229,7 +232,7 @@ function matchConditions({ method, headers, queryParams }: ResolvedMatch): reado
     ...(headers.length > 0 ? { headers: examples(headers) } : {}),
     query: queryParams.length > 0 ? `?${new URLSearchParams(examples(queryParams))}` : '',
   }
-  // POST and DELETE serve as examples of methods that do not match.
+  // POST and DELETE are sent too, so that at least one request has a method that does not match.
   return method === undefined
     ? [matchingConditions]
     : [method, 'POST', 'DELETE'].map((one) => ({ ...matchingConditions, method: one }))

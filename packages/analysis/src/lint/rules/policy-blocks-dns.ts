@@ -26,7 +26,7 @@ metadata: {name: tea, namespace: shop}
 spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
 `,
   check: (snapshot, objects = []) => {
-    // `policyIndex` takes a whole input, so the fields that a rule does not get are left empty.
+    // `policyIndex` also expects the problems and file positions of the input, which a lint rule does not receive.
     const policies = policyIndex({ objects, snapshot, problems: [], positions: new Map() })
     if (policies.all.length === 0) return []
     // Each policy is reported once, for the first Pod that it affects.
@@ -36,9 +36,11 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
       // `isAllowed` is true, false, or a text that says why the result is undecided. `isolating` lists the policies
       // that select the Pod for egress. Each of `rules` says whether its `peers` and `ports` match the query.
       const { isAllowed, isolating, rules, undecidedPolicy } = policies.decide(query, 'egress')
+      // If no policy has an egress rule, the Pod is taken to be isolated on purpose.
       const policy = isolating.find((one) => rulesOf(one, 'egress')?.length)
       if (policy === undefined || findings.has(policy)) continue
       if (isAllowed === true || pod.spec.hostNetwork) continue
+      // Policies of other APIs, such as Cilium's, are not evaluated, and one of them might allow DNS.
       const mayOtherPolicyKindDecide = undecidedPolicy !== undefined && undecidedPolicy.kind !== 'NetworkPolicy'
       const hasDnsRule = rules.some(({ rule, peers, ports }) => (peers === true && ports === true) || mayAllowDns(rule))
       if (mayOtherPolicyKindDecide || hasDnsRule) continue
@@ -63,6 +65,7 @@ function mayAllowDns({ peers, ports }: PolicyRule): boolean {
   })
   const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
     if (ipBlock !== undefined) return true
+    // Such a peer selects Pods in the policy's own namespace, which is assumed not to run the DNS Pods.
     if (namespaceSelector === undefined) return false
     const name =
       namespaceSelector.matchLabels?.['kubernetes.io/metadata.name'] ?? namespaceSelector.matchLabels?.['name']

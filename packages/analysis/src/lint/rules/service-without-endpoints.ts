@@ -1,5 +1,6 @@
 // Lint rule `service-without-endpoints`: reports a Service without usable endpoints, unless it is headless or an
-// ExternalName. Its name resolves, but connections to it are refused.
+// ExternalName. Its name resolves, but connections to it are refused. As in kube-proxy, an endpoint is usable if it is
+// ready, or terminating but still serving.
 
 import { sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
