@@ -21,14 +21,16 @@ export interface AuditResult {
 }
 
 /**
- * Lists the ingress-nginx annotations, ConfigMap keys and implicit behaviours in use, with how ingress-ts treats each
- * and its equivalent in Gateway API. Pass the entries to `printAudit` for a report.
+ * Lists the ingress-nginx annotations, ConfigMap keys and implicit behaviours in use, with how ingress-ts (Kubewire's
+ * ingress controller) treats each and its equivalent in Gateway API. Pass the entries to `printAudit` for a report.
  *
  * @param source - Manifest text, an array of objects, or the result of `readManifests` or `clusterInput`.
  * @param options - The controller's flags, such as its Ingress class and ConfigMap.
  */
 export function audit(source: Source, options: IngressOptions = {}): AuditResult {
   const input = toInput(source)
+  // `translation.value` is the model that the controller builds from the Ingresses of its class. The Ingresses of any
+  // other class, or of none, are in `ignoredIngresses`.
   const { snapshot, translation, ignoredIngresses } = findController(input, options)
   const otherClassNote = `the annotation values of Ingresses of another class or of none (see --ingress-class): ${listNames(ignoredIngresses.map(keyOf))}`
   const skippedManifests = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest')

@@ -1,4 +1,7 @@
 // Formats the result of `dns compare`, `proxy compare` or `ingress compare` as text, Markdown or JSON.
+// These commands evaluate samples (DNS queries, packets or HTTP requests) for both the running program and Kubewire. A
+// sample's `question` is its text, its `subject` is the host or Service that it is addressed to, and `running` and
+// `kubewire` are the two results.
 
 import { escapeLine, groupBy } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
@@ -26,6 +29,8 @@ export function printComparison(result: Comparison, format: 'text' | 'markdown' 
       return printGroup(title, isVerbose ? group : { ...group, witnesses: mergeEqualResults(firstPerSubject) })
     }),
   )
+  // `changes` are the behaviour changes since the running version. One with a `setting` can be undone by that ConfigMap
+  // key or flag.
   return [
     printList(head, inputNotes).trimStart(),
     printList("Settings that keep today's behaviour:", changes.filter(({ setting }) => setting).map(printAdvice)),

@@ -12,12 +12,13 @@ import { controllerPods, gatewayOfService, servicesOf } from './controller-pods.
 type Objects = Pick<Input, 'snapshot' | 'objects'>
 
 /**
- * Groups the LoadBalancer and NodePort Services by what they expose. The key is a Gateway's printed reference,
- * `controller` for the ingress controller, or `other` for anything else. Cached for each input and set of controller
- * options.
+ * Groups the LoadBalancer and NodePort Services by what they expose. The key is like `Gateway shop/edge` for a Gateway,
+ * `controller` for the ingress controller, or `other` for anything else. Called as `exposedServices(input)(options)`;
+ * each `oncePer` caches its result by its argument.
  */
 const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
   oncePer(({ ingressClass }: Model['options']) => {
+    // `true` looks for the Pods of an nginx-based controller, as opposed to another product such as Traefik.
     const pods = controllerPods({ snapshot, pods: podIndex(objects) }, ingressClass, true)
     const controllerServices = servicesOf({ snapshot }, pods)
     const exposed = [...snapshot.services].filter(
@@ -31,16 +32,19 @@ const exposedServices = oncePer(({ snapshot, objects }: Objects) =>
   }),
 )
 
-/** Returns the LoadBalancer and NodePort Services of `gateway`, or those of the controller if the Gateway has none. */
+/**
+ * Returns the LoadBalancer and NodePort Services through which clients reach nginx: those of `gateway` if it is given
+ * and has any, and otherwise those of the ingress controller.
+ */
 export function frontServices(input: Objects, { options }: Model, gateway?: ObjectRef): readonly Service[] {
   const services = exposedServices(input)(options)
   return (gateway && services.get(printRef(gateway))) ?? services.get('controller') ?? []
 }
 
 /**
- * Returns the Services behind which nginx sees a node's address instead of the client's. Excludes AWS load balancers
- * with IP targets, which bypass kube-proxy. Returns none if nginx takes the address from the PROXY protocol or a
- * header.
+ * Returns the Services behind which nginx may see a node's address instead of the client's. Excludes AWS load
+ * balancers with IP targets, which bypass kube-proxy. Returns none if nginx takes the address from the PROXY protocol
+ * or a header.
  */
 export function servicesWithSnat(services: readonly Service[], { settings }: Model): readonly Service[] {
   if (settings['use-proxy-protocol'] || settings['use-forwarded-headers'] || settings['enable-real-ip']) return []

@@ -20,7 +20,9 @@ export function serverNameMismatch(serverName: string, host: string, port: numbe
 
 /**
  * Adds a note if the URL's host differs from the Host header. The simulation uses the Host header as the TLS server
- * name, but most clients use the URL's host.
+ * name, but most clients use the URL's host. The request's `serverName` is the URL's host, and is set only if it
+ * differs from the Host header (`host`). `publicPort` is the port that the client connects to, if the controller's
+ * Service maps it to another `port`.
  */
 export function noteServerName({ notes }: ExplainContext, { serverName, host, port, publicPort }: WebRequest): void {
   if (serverName === undefined) return
@@ -40,6 +42,7 @@ export function missingTlsSecret(
   const object = refOf(ingress, 'Ingress')
   const { namespace } = object
   const entries = ingress.spec?.tls ?? []
+  // `hostRank` is undefined unless the TLS entry's host, which may be a wildcard, matches.
   const index = entries.findIndex(({ hosts }) => hosts?.some((one) => hostRank(one, host) !== undefined))
   const name = entries[index]?.secretName
   if (!name || !hasAll('Secret', namespace) || snapshot.secrets.get(name, namespace)) return undefined

@@ -1,5 +1,7 @@
-// Defines the `Plan` that each step of `explain` returns. A plan lists finished hops (results), steps still to run
-// (`PendingStep`) and branches (`Fork`). Steps never call each other; `follow` in hops.ts runs the plan.
+// `kubewire explain` follows a connection in steps, such as the DNS lookup, the Service and the NetworkPolicy check.
+// This file defines what the steps take and return. Steps never call each other. Each returns a `Plan`, which lists
+// finished results (`Hop`), steps still to run (`PendingStep`) and branches (`Fork`); `follow` in hops.ts runs it.
+// A `Flow` is one connection, and a `Peer` is one of its ends.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Privacy } from '../input/access.ts'
@@ -10,12 +12,15 @@ import type { SimulatedLookup } from './look-up.ts'
 import type { ConnectionTarget } from './read-question.ts'
 import type { BackendReference, WebRequest } from './web-request.ts'
 
-/** The input of each step, by step name. `stepHandlers` in hops.ts says what each step does. */
+/** The input of each step, by step name. */
 export interface StepInputs {
+  /** Chooses the address that the client would use for a destination given as `svc/NAMESPACE/NAME`. */
   readonly namedService: { readonly from: Peer; readonly target: ConnectionTarget; readonly namespace: string }
+  /** Evaluates the client's DNS lookup. */
   readonly name: { readonly from: Peer; readonly target: ConnectionTarget; readonly lookup: SimulatedLookup }
+  /** Finds the Ingress class, Gateway or Service that publishes a name which the cluster DNS does not answer. */
   readonly publicName: { readonly from: Peer; readonly target: ConnectionTarget; readonly name: string }
-  /** `named` is the Service whose DNS name resolved to the address. */
+  /** Finds what an IP address belongs to. `named` is the Service whose DNS name resolved to the address. */
   readonly address: {
     readonly from: Peer
     readonly target: ConnectionTarget
@@ -24,20 +29,24 @@ export interface StepInputs {
   }
   /** The client connects to an ingress controller or Gateway. `entryPoint` is the Ingress class or Gateway. */
   readonly entryPoint: { readonly from: Peer; readonly entryPoint: EntryPoint; readonly request: WebRequest }
+  /** Applies kube-proxy's rules, and finds the endpoints. */
   readonly service: ServiceCall
+  /** Applies NetworkPolicy. `call`, here and in `endpoint`, is the connection to the Service that led to the flow. */
   readonly policy: {
     readonly flow: Flow
     readonly directions: readonly Direction[]
     readonly call?: ServiceCall | undefined
   }
+  /** Checks the Pod or address that receives the connection. */
   readonly endpoint: { readonly flow: Flow; readonly call?: ServiceCall | undefined }
-  /** `visited` lists the earlier requests of a redirect chain. */
+  /** Routes the request in the controller. `visited` lists the earlier requests of a redirect chain. */
   readonly route: {
     readonly entryPoint: EntryPoint
     readonly controller: Peer
     readonly request: WebRequest
     readonly visited?: readonly string[]
   }
+  /** Resolves the Service port that a rule refers to. */
   readonly backend: { readonly from: Peer; readonly reference: BackendReference }
 }
 
@@ -84,7 +93,7 @@ export interface EntryPoint {
   readonly name: string
   /** True for a class or Gateway that the main controller does not serve. */
   readonly hasOtherController: boolean
-  /** True if the main controller serves it on that controller's own address. */
+  /** True if the main controller serves this class or Gateway, and does so on the controller's own address. */
   readonly sharesAddress: boolean
   /**
    * How closely it matches the host: 0 for an exact host, 1 for a wildcard, 2 for a rule without a host, and higher for
@@ -137,6 +146,7 @@ export interface SentRequest {
 
 /** A step that is still to be run, with its input. */
 export interface PendingStep<Name extends keyof StepInputs = keyof StepInputs> {
+  /** The name of the step, not a finished `Hop`. */
   readonly hop: Name
   readonly stepInput: StepInputs[Name]
 }
@@ -186,8 +196,8 @@ export function after(plan: Plan, then: (hops: readonly Hop[]) => Plan): Fork {
  */
 export function toEndpoint(flow: Flow, call?: ServiceCall, seenAs?: Peer): Plan {
   const { from, to } = flow
-  // NetworkPolicy cannot block a Pod's connection to itself. Through a cluster IP, that depends on the network plugin,
-  // so the policies are still checked.
+  // NetworkPolicy cannot block a Pod's connection to itself, whether direct or through a headless Service. Through a
+  // cluster IP, that depends on the network plugin, so the policies are still checked.
   const isSelf = from.kind === 'pod' && to.kind === 'pod' && from.pod === to.pod
   const skipsPolicies = isSelf && (call === undefined || call.service.spec?.clusterIP === 'None')
   const policies =

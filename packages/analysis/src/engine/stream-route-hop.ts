@@ -35,7 +35,7 @@ export function throughStreamRoutes(
   const object = parent.gateway.ref
   const isTls = (listener?.object.protocol ?? 'TLS') === 'TLS'
   const routes = listener === undefined ? [] : bestRoutes(listener, request.host)
-  // `lacksUrl` means that the user gave `HOST:PORT` instead of a URL. A plain HTTP URL cannot use a TLS listener.
+  // `lacksUrl` means that the user gave `HOST:PORT` or a Service, not a URL. An http URL cannot use a TLS listener.
   if (isTls && !request.lacksUrl && request.scheme === 'http') return [noListener(context, parent, request, 'HTTP')]
   const routeHostnames = parent.routes.flatMap(({ hostnames }) => hostnames).filter((name) => name !== anyHostname)
   // A connection to an IP address does not show which TLS server name the client sends. The route is then unknown,
@@ -76,6 +76,7 @@ export function throughStreamRoutes(
  */
 function bestRoutes({ object, routes }: ResolvedListener, serverName: string): readonly ResolvedRoute[] {
   if (object.protocol !== 'TLS') return routes
+  // `coveringHostnames` lists the most specific first: for `a.example.org`, itself, `*.example.org`, `*.org`, any host.
   const byName = coveringHostnames(serverName).map((name) => routes.filter(({ hostnames }) => hostnames.includes(name)))
   return byName.find(({ length }) => length > 0) ?? []
 }
@@ -89,6 +90,7 @@ function throughRoute(
 ): Plan {
   const object = parent.gateway.ref
   const backends = printBackendRefs(route.object.spec?.rules?.flatMap(({ backendRefs = [] }) => backendRefs))
+  // `isAssumed` means that the Gateway is not in the input, so its real listeners are not known.
   const parentName = parent.isAssumed ? printRef(object) : `listener ${listener.object.name} of ${printRef(object)}`
   return andThen(
     [
@@ -100,6 +102,10 @@ function throughRoute(
   )
 }
 
+/**
+ * Explains why the listener has no route for the connection. If a route was meant for it but did not attach, reports
+ * that route. Otherwise the result is a failure only if the input has all routes of the kind (`hasAll`).
+ */
 function noRoute(
   context: ExplainContext,
   parent: ParentGateway,
@@ -108,8 +114,8 @@ function noRoute(
 ): Hop {
   const { ref: object, listeners } = parent.gateway
   const kind = `${listener.protocol}Route`
-  // Reports whether a route was probably meant for this listener: it names the listener, or names no existing one and
-  // is of the matching kind.
+  // A route was probably meant for this listener if its hostnames cover the host, and one of its parentRefs either
+  // names the listener (by section name or port), or names no existing listener while the route is of the right kind.
   const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean =>
     (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
       const named = listeners.find((one) => one.object.name === sectionName || one.object.port === port)

@@ -1,12 +1,13 @@
-// Determines whether an input is complete for a kind of object. A missing object proves nothing unless it is, because
-// files may describe only part of a cluster, and RBAC may hide objects. The file also has the caching helper `oncePer`.
+// Determines whether an input (the objects read from manifest files or a live cluster) has every object of a kind. If
+// it does not, a missing object may still exist: files may describe only part of a cluster, and RBAC may hide objects.
+// The file also has the general caching helper `oncePer`.
 
 import type { Input } from './input.ts'
 
 /**
  * Reports whether the input contains every object of a kind in `namespace`, or in all namespaces if none is given.
  *
- * @param isComplete - whether the user declared that the files describe the whole cluster
+ * @param isComplete - whether the user declared that the files describe the whole cluster. Ignored for a live cluster.
  */
 export function hasAllOfKind(
   { isCluster, partial }: Input,

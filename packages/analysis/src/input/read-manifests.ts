@@ -42,6 +42,7 @@ export interface ReadOptions {
   readonly namespace?: string
   /** Checks an object against its schema. The default only drops null fields, as the API server does. */
   readonly validate?: (placed: ManifestObject) => CheckedObject
+  /** Called before each file is parsed. */
   readonly onFile?: (file: ManifestFile) => void
 }
 
@@ -58,6 +59,7 @@ export function readManifests(source: string | readonly ManifestFile[], options:
     options.onFile?.(file)
     const parsed = parseManifests(file.text, file.name)
     // A file that was found by scanning a directory, and not named by the user, may be something other than a manifest.
+    // `roleOf` recognizes kustomizations and their patches, and `whySkipFile` examines the file's content.
     const reason = file.isDiscovered ? (kustomizations.roleOf(file.name) ?? whySkipFile(file, parsed)) : undefined
     if (reason !== undefined) {
       state.skipped.push(skippedFile(file, reason))
@@ -108,11 +110,15 @@ function readObject(placed: ManifestObject, file: ManifestFile, options: ReadOpt
     state.placed.push({ ...placed, object, directory, cluster })
   }
   for (const problem of problems) state.problems.push(problem)
-  // The code is replaced because, in this package, a `MODEL_` code means that input could not be read.
+  // A duplicate key is reported with a problem code that starts with `MODEL_`. In this package, that prefix means that
+  // input could not be read, which is not the case here, so the code is replaced.
   for (const problem of duplicateKeyProblems(placed)) state.problems.push({ ...problem, code: 'CLI_DUPLICATE_KEY' })
 }
 
-/** Validates an object. `isReadKind` is true for the kinds that are analysed; others only have their type checked. */
+/**
+ * Validates an object. `isReadKind` is true for the kinds that are analysed. For other kinds, `validate` is not called,
+ * and only a removed or misspelt apiVersion or kind is reported.
+ */
 function checkObject(placed: ManifestObject, { validate }: ReadOptions): CheckedObject {
   const { object, positionOf } = placed
   const checked = isReadKind(object) && validate ? validate(placed) : { object: receivedObject(object), problems: [] }
@@ -184,8 +190,8 @@ function inputOf({ placed, problems, skipped }: ReadState, borrowed: readonly Re
   const repeated = [...groupBy(analysed, nameOf).values()].filter((copies) => copies.length > 1)
   const inferred = manifestSnapshot([...borrowed, ...analysed].map(({ object }) => object))
 
-  // If two directories define the same object, they are taken to be different environments. A repeated Namespace object
-  // does not count.
+  // If two directories define the same object, they are taken to be different environments, such as staging and
+  // production, and the result also offers one input per directory. A repeated Namespace object does not count.
   const hasEnvironments = repeated.some(
     (copies) => copies[0]?.object.kind !== 'Namespace' && groupBy(copies, directoryAt).size > 1,
   )

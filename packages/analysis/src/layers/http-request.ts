@@ -46,8 +46,8 @@ export function requestOf(
 }
 
 /**
- * Describes the steps that nginx takes for a request. If `model` is given, it adds what is chosen at run time: the
- * certificate, the backend and the endpoints.
+ * Describes the steps that nginx takes for a request, as recorded by the simulator in `trace`. If `model` (the
+ * controller's view of the cluster) is given, adds what is chosen at run time: the certificate, backend and endpoints.
  */
 export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: Model): Explanation {
   const explanation = explainRequest(trace)
@@ -55,7 +55,8 @@ export function explainAnswer(request: SimulatedRequest, trace: Trace, model?: M
   const { outcome } = trace
 
   const serving = model === undefined ? [] : decideRequest(model, request, trace).backends
-  // There is no TLS handshake to describe if nothing listens on the port, or if nginx passes TLS through.
+  // nginx chooses no certificate or HTTP backend (`dataPlaneSteps`) if nothing listens on the port (`refused`), or if
+  // it passes TLS through, which shows as the outcome `other` without a `server` block.
   const hasNoHandshake = outcome.kind === 'refused' || (outcome.kind === 'other' && trace.server === undefined)
   const dataPlaneSteps = model === undefined || hasNoHandshake ? [] : explainDataPlane(model, serving, request)
   const { scheme = 'http', method = 'GET', host, path = '/' } = request
@@ -73,7 +74,7 @@ export function printAnswer(model: Model, outcome: RequestOutcome, serving: read
   return printOutcome({ ...outcome, upstream: printServing(model, outcome.upstream, serving) })
 }
 
-// Header steps are numerous and rarely of interest, so they are listed after the backend.
+// Steps of the kind `detail` are mostly headers. They are rarely of interest, so `explainAnswer` lists them last.
 function isHeader({ kind }: Explanation): boolean {
   return kind === 'detail'
 }

@@ -107,8 +107,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
   // Policies with a field that the API does not define, such as a misspelt one.
   const malformed = all.filter((policy) => unknownField(policy) !== undefined)
-  // Inputs that were not rendered. `policiesIn` is the namespace in which one may define NetworkPolicies, or `*` for
-  // any.
+  // Sources that were skipped, such as a Helm chart that was not rendered. `policiesIn` is the namespace in which such
+  // a source may define NetworkPolicies, or `*` for any.
   const unrendered = (input.skipped ?? []).filter(({ policiesIn }) => policiesIn !== undefined)
   // Objects that generate NetworkPolicies, such as a Capsule Tenant. In a live cluster, the generated policies are
   // already in the input.
@@ -181,6 +181,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     const undecidedIndex = results.findIndex((one) => one !== false)
     if (undecidedIndex >= 0)
       return { isAllowed: results[undecidedIndex] ?? false, undecidedPolicy: rules[undecidedIndex]?.policy }
+    // Whether NetworkPolicy applies to a hostNetwork Pod depends on the network plugin.
     if (pod.spec.hostNetwork) return { isAllowed: hostNetworkCaveat(pod), undecidedPolicy: policies[0] }
     // The Pod is isolated and no rule matches, which leaves only connections from its own node.
     const isAllowed = direction === 'ingress' && isOwnNode(input, pod, other)
@@ -217,6 +218,7 @@ type PartialDecision = Pick<PolicyDecision, 'isAllowed' | 'undecidedPolicy'>
  * be decided, returns the reason as a string.
  */
 function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatch {
+  // A hostNetwork client has its node's address, so the result is undecided unless it is known to run on another node.
   if (client.kind === 'pod' && client.pod.spec.hostNetwork) {
     const { nodeName } = client.pod
     const isElsewhere = pod.nodeName !== undefined && nodeName !== undefined && pod.nodeName !== nodeName
@@ -225,7 +227,8 @@ function isOwnNode({ snapshot }: Input, pod: KnownPod, client: Peer): PolicyMatc
   const isClient = (node: Node | undefined): boolean =>
     node?.status?.addresses?.some(({ address }) => address === client.ip?.text) === true
   if (pod.nodeName !== undefined) return isClient(snapshot.nodes.get(pod.nodeName))
-  // The Pod's node is not known, so the result is undecided if the client is any node.
+  // The Pod's node is not known, so the result is undecided if the client is any node. A node's address that only
+  // replaces the real client's after SNAT (`isMasquerade`) does not count here.
   const node = client.kind === 'address' && !client.isMasquerade ? [...snapshot.nodes].find(isClient) : undefined
   if (node === undefined) return false
   return `it is allowed only if ${printRef(pod.ref)} runs on node ${keyOf(node)}`
@@ -237,6 +240,7 @@ export function otherApiPolicyRef(policy: KubeObject): ReturnType<typeof refOf> 
   return otherPolicyKinds.some((one) => one.kind === kind && !one.isNamespaced) ? { kind, name } : refOf(policy)
 }
 
+/** Collects what rules are matched against: the labels of namespaces and, for `ipBlock`, the Pod CIDRs. */
 function environmentOf(input: Input, isComplete: boolean): PolicyEnvironment {
   const namespaces = new Map(
     input.objects

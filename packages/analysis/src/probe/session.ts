@@ -1,6 +1,6 @@
-// Runs the commands of one `explain --probe` through a function that the caller supplies. It adds ephemeral containers
-// to Pods that lack tools, and records what could not be run. A "check" is one DNS lookup, TCP connection or HTTP
-// request.
+// Runs the commands of one `explain --probe`, which tests a connection in a live cluster. The caller supplies the
+// function that executes a command. The session can add ephemeral containers to Pods that lack tools, and records what
+// could not be run. A "check" is one DNS lookup, TCP connection or HTTP request.
 
 import { printRef } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -84,7 +84,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
   ): Promise<ProbeCommandResult> {
     const existing = await containers.get(pod)
     const result = await run(command(existing))
-    // Either the container runtime could not start the program, or the script found no tool for its first check.
+    // Either the container runtime could not start the program, or the shell script that runs the checks found no tool,
+    // such as curl, for the first one. `outputOf` extracts the output of one check by its index.
     const lacksProgram =
       missingProgramError.test(result.stderr + result.stdout.slice(0, 300)) || lacksTool(outputOf(result.stdout, 0))
     const canAddContainer = mayAddContainer && settings.image && !existing
@@ -121,7 +122,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
     },
     async sockets(pod, mayAddContainer) {
       const result = await exec(pod, (container) => socketsCommand(settings, pod, container), mayAddContainer)
-      // grep exits with 2 if the IPv6 tables are missing, as on a kernel without IPv6.
+      // The command greps the socket tables in /proc/net. grep exits with 2 if the IPv6 tables are missing, as on a
+      // kernel without IPv6, but the IPv4 sockets are still listed.
       const isComplete = result.failure === undefined || /exit code 2\b/.test(result.stderr)
       const sockets = isComplete ? parseSockets(result.stdout) : undefined
       const noGrep = missingToolMessage(pod, 'grep to list its sockets')
@@ -140,7 +142,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       // kubectl accepts the local connection before it connects to the Pod, so a refusal shows only on its stderr.
       if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
       const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)
-      // A container runtime that cannot forward ports also closes the connection, which says nothing about the Pod.
+      // kubectl also reports an error if the container runtime cannot forward ports, which says nothing about the Pod.
+      // A reset or a broken pipe is not such an error, because it shows that a connection was made.
       const isError =
         /error (?:creating|forwarding)/.test(result.stderr) && !/reset by peer|broken pipe/.test(result.stderr)
       // A refusal on the local port means that kubectl was not listening.

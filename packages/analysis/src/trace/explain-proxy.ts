@@ -33,6 +33,7 @@ export interface Connection extends ProxySettings, NodeDetails {
  */
 export function explainProxy(source: Source, connection: Connection): Explained & { readonly trace: Trace } {
   const input = toInput(source)
+  // `rules`, if given, holds the iptables or nftables rules saved from a node.
   const { protocol = '', rules } = connection
   const namespace = connection.namespace || input.namespace
   // Each end is normalized to a `text` that `packetOf` can parse; a workload, for example, becomes one of its Pods. If
@@ -46,7 +47,8 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const withNode = { ...connection, node: connection.node || nodeForPacket(ends, snapshot) }
   const node = nodeOf(snapshot, withNode)
   const packet = packetOf(ends, snapshot, node)
-  // If the source Pod's address was assumed, make kube-proxy treat that address as part of the Pod network.
+  // Manifests rarely give a Pod's address, so one may have been assumed, which a note then reports. In that case, make
+  // kube-proxy treat the source address as part of the Pod network.
   const isSourceAssumed = from.notes.length > 0 || assumedAddressNote(from.text, snapshot).length > 0
   const settings = isSourceAssumed ? withAssumedPod(withNode, node, packet.source) : withNode
   const { trace, explanation, problems } = traceRules(inputWithEnds, { ...connection, ...settings }, packet)
@@ -55,15 +57,16 @@ export function explainProxy(source: Source, connection: Connection): Explained 
   const alwaysReachesEndpoint = isDnat && accepted.length === trace.outcomes.length
   // The hints are derived from the manifests, so they do not apply to saved rules.
   const failureHints = alwaysReachesEndpoint || rules !== undefined ? [] : packetHints(inputWithEnds, settings, packet)
-  // At most one step, for a NetworkPolicy that denies the accepted packets or may. It leads the summary.
+  // If a NetworkPolicy denies, or may deny, the packets that kube-proxy accepts, this is one step that says so. Its
+  // text then starts the summary (`what`).
   const policySteps = policyHints(
     input,
     packet,
     accepted.map((one) => one.packet),
   )
   const [firstPolicyStep] = policySteps
-  // If the user named no node, a note says which one was used: the node derived from the packet's source or
-  // destination, or else (`settings.node` is empty) the first of several Nodes.
+  // If the user named no node, a note says which one was used. `settings.node` is then the node of the packet's source
+  // or destination. If it is empty, the first Node is used, which needs a note only if there are several.
   const hadChoice = settings.node === '' ? snapshot.nodes.size > 1 : snapshot.nodes.size > 0
   const isNodeChosen = !connection.node && hadChoice
   return {

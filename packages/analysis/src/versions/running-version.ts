@@ -1,5 +1,6 @@
 // Detects the running version of ingress-nginx, CoreDNS or kube-proxy, and selects and formats the entries of
-// `versionChanges` that apply to it. Used by `audit`, the `compare` commands and `explain`.
+// `versionChanges` that apply to it. Each entry describes a behaviour (`was`) that the versions from `since` up to, but
+// excluding, `until` have and that Kubewire does not. Used by `audit`, the `compare` commands and `explain`.
 
 import { type KubeObject, type ObjectRef, printRef, quoteFound, refOf } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -24,6 +25,7 @@ export interface Advice {
   readonly objects: readonly string[]
 }
 
+/** Matches each program's container image and captures its version. `-a\w+64` is a suffix like `-amd64` or `-arm64`. */
 const images: { readonly [P in Program]: RegExp } = {
   'ingress-nginx': /(?:ingress-nginx[/-]|nginx-ingress-)controller[\w-]*:v?([01]\.\d+(?:\.\d+)?)/,
   CoreDNS: /coredns:v?(1\.\d+\.\d+)/,
@@ -31,7 +33,8 @@ const images: { readonly [P in Program]: RegExp } = {
 }
 
 /**
- * Returns the version in `flagValue`, or else the versions in the program's image tags, oldest first.
+ * Returns the version in `flagValue` (the value of `--running-version`), or else the versions in the program's image
+ * tags, oldest first.
  *
  * @throws ArgumentError if `flagValue` is neither empty nor a version
  */

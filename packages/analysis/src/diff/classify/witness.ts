@@ -73,9 +73,10 @@ export function printRequest(request: SimulatedRequest): {
 }
 
 /**
- * Returns the address to pass to `explain --from` for a client, or `undefined` if none would get the same result.
- * `explain` infers from the address whether a client is on the private network, so the address must agree with
- * `isOnPrivateNetwork` as well as with the source ranges.
+ * Returns an address for which `explain --from` gets the same result as the client, or `undefined` if none is found.
+ * This is the client's own address, unless one of the network `paths` is reachable only from the private network.
+ * `explain` infers from the address whether a client is on that network, so the address must then agree with
+ * `isOnPrivateNetwork`, and be in the same allowlists and denylists as the client's.
  */
 export function addressToExplain(
   { address, isOnPrivateNetwork }: Client,
@@ -109,6 +110,7 @@ function changedFields(inputs: readonly [Input, Input], refs: readonly ObjectRef
     .flatMap((name) => {
       const [oldObject, newObject] = inputs.map((input) => objectsByName(input).get(name))
       if (oldObject === undefined || newObject === undefined) return `${name} (${oldObject ? 'removed' : 'added'})`
+      // `leafDigests` maps the path of each field to a digest of its value.
       const paths = differingPaths(leafDigests(relevantPart(oldObject)), leafDigests(relevantPart(newObject)))
       return paths.map((path) => `${name} ${path}`)
     })
@@ -120,7 +122,7 @@ const harmlessNames = new Set([
   ...Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [key] : [])),
 ])
 
-/** Returns the fields of an object that can affect access. */
+/** Returns the fields of an object that can affect access, that is, which clients can reach which backends. */
 function relevantPart(object: KubeObject & { readonly spec?: unknown; readonly data?: object }): unknown {
   const template = podTemplateOf(object)
   if (template !== undefined) {
@@ -129,8 +131,10 @@ function relevantPart(object: KubeObject & { readonly spec?: unknown; readonly d
     const pod = { metadata: { labels: template.metadata?.labels }, spec }
     return object.kind === 'Pod' ? pod : { spec: { template: pod } }
   }
+  // `harmlessNames` has annotation names without a prefix such as `nginx.ingress.kubernetes.io/`.
   const withoutHarmless = (values: object = {}): object =>
     Object.fromEntries(Object.entries(values).filter(([key]) => !harmlessNames.has(key.replace(/^nginx\..*\//, ''))))
+  // The labels of a Namespace matter because namespace selectors, as in a NetworkPolicy, match them.
   const labels = object.kind === 'Namespace' ? object.metadata?.labels : undefined
   return {
     metadata: { labels, annotations: withoutHarmless(trafficAnnotations(object)) },

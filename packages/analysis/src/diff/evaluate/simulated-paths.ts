@@ -45,7 +45,7 @@ import { type Exposure, gatewayExposure, ingressExposure, policyGuards, vendorFi
 /** A request and the controller that it was simulated against. */
 export interface Simulation {
   readonly input: Input
-  /** The objects that the controller sees, including assumed Services. */
+  /** The objects that the controller sees, including placeholders for backend Services that the input lacks. */
   readonly snapshot: ClusterSnapshot
   readonly model: Model
   readonly request: SimulatedRequest
@@ -90,7 +90,8 @@ function branchPaths(matchedRequest: MatchedRequest, branch: RequestBranch): rea
   const { rule, filters } = matched
   const { protections, certificateMode, ...authPolicy } = accessOf(model, request, branch, gateway)
   const isInternal = matched.isInternal || (frontingServices.length > 0 && frontingServices.every(isInternalBalancer))
-  // What a client must satisfy to use the path. With TLS passthrough, nginx does not apply the source ranges.
+  // What a client must satisfy to use the path. `simulatedFilter` records the source ranges that the simulator has
+  // already applied. With TLS passthrough, nginx does not apply them.
   const conditions = {
     ...authPolicy,
     ...(!isPassthrough(branch) && { simulatedFilter: protections }),
@@ -98,6 +99,8 @@ function branchPaths(matchedRequest: MatchedRequest, branch: RequestBranch): rea
     filters,
   }
   const objects = involvedObjects(matchedRequest, branch)
+  // `decision.backends` has only the backends of a proxied HTTP request, so TLS passthrough uses `decision.targets`.
+  // Reaching the controller's default backend does not count as being served.
   const servingBackends = (isPassthrough(branch) ? decision.targets : decision.backends).filter(
     ({ backend }) => backend.service !== undefined && backend.name !== defaultBackendName,
   )
@@ -245,6 +248,7 @@ function ingressMatchOf({ input, model, request }: Simulation, { decision }: Req
   const exposure = ingressExposure(ingress)
   const prefix = `${model.options.annotationsPrefix}/`
   const annotations = Object.keys(ingress.metadata?.annotations ?? {}).map((key) => key.replace(prefix, ''))
+  // The exact host, its wildcard, and `_`, which is the name of nginx's catch-all server.
   const hostnames = [request.host, request.host.replace(/^[^.]+/, '*'), '_']
   const tls = ingress.spec?.tls?.find(({ hosts }) => hosts?.some((host) => hostnames.includes(host)))
   const path = location?.route.rulePath ?? ''
@@ -338,6 +342,7 @@ function certificateDetail({ scheme }: SimulatedRequest, isPassed: boolean): Acc
   return isPassed && scheme === 'https' ? { "the client's certificate": 'is sent in ssl-client-cert' } : {}
 }
 
+/** Returns the controller's ConfigMap, if it has one. */
 function settingsObjects({ options }: Model): readonly ObjectRef[] {
   const [namespace = '', name] = (options.configMap ?? '').split('/')
   return name === undefined ? [] : [{ kind: 'ConfigMap', namespace, name }]
@@ -365,6 +370,7 @@ const changedSettings = oncePer(({ plain }: Model) => {
  */
 const omittedHeader = /^(x-real-ip|x-forwarded-for|strict-transport-security|vary|access-control-.*)$/
 
+/** Returns the request and response headers of a proxied request, and the protocol that nginx uses to the backend. */
 function proxyDetails({ outcome, responseHeaders }: Trace): AccessAnswer['details'] {
   if (outcome.kind !== 'proxy') return {}
   const details: Record<string, string> = {}

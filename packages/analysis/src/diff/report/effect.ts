@@ -40,11 +40,11 @@ export interface EffectChange {
    */
   readonly verdict?: 'lost-protection' | 'different' | 'implementation-specific'
   readonly curl?: string
-  /** The environment of kubewire.yaml in which the change occurs. */
+  /** The environment in which the change occurs, such as `staging`, as named in the project file kubewire.yaml. */
   readonly environment?: string
   /** A URL that matches the host and path, if they are newly exposed, are no longer reachable, or lose a protection. */
   readonly url?: string
-  /** For a change of access: an example request that demonstrates it. */
+  /** For a change of access (which clients can reach which backends): an example request that demonstrates it. */
   readonly witness?: Witness
   /** True if the change is recorded in the file of accepted changes, so that it does not fail a CI check. */
   readonly isAccepted?: boolean
@@ -87,6 +87,7 @@ export function diffEffects(
     const [oldEffect, newEffect] = [oldEffects.get(key), newEffects.get(key)]
     if (isSame(oldEffect, newEffect)) continue
     const change = changeOf(effect, oldEffect, newEffect)
+    // `change` omits `subjectPart`, so equal changes in different parts of a subject have the same text.
     const text = JSON.stringify(change)
     const { settingGroup } = effect
     const group = byChange.get(text) ?? { change, parts: [], ...(settingGroup === undefined ? {} : { settingGroup }) }
@@ -220,7 +221,7 @@ function witnessLines({ witness, question, before, after, environment }: EffectC
 function headingOf({ question, because = [] }: EffectChange): string {
   if (because.length === 0) return question
   const causes = because.join('; ')
-  // The cause may already end with the path of the Ingress rule, which is then not repeated.
+  // The question may start with a path, as in `/tea: ...`. That path is dropped if the causes already end with it.
   const [, path, rest] = /^(\/\S*): (.*)/s.exec(question) ?? []
   return `${causes}: ${path !== undefined && causes.endsWith(` ${path}`) ? rest : question}`
 }

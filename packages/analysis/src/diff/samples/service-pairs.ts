@@ -1,7 +1,7 @@
 // Chooses the connections from workloads (clients) to Service ports (callees) that a change of NetworkPolicies or
-// labels may affect. Only workloads and ports that exist on both sides of the diff are paired. Called by
-// access/connections.ts. A `Workloads` value has the clients, callees and policies of one side: the old or the new
-// input.
+// labels may affect. A `Workloads` value has the clients, callees and policies of one side of the diff: the old or the
+// new input. Clients and callees from the input are paired only if they exist on both sides. A "partner" of a changed
+// client is a callee that it is paired with, and vice versa.
 
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { commonCallees } from '../../engine/connections.ts'
@@ -21,8 +21,8 @@ const minPartners = 10
  * Returns the pairs in which at least one end has changed. If the pairs had to be sampled, `limit` is the number of
  * partners taken for each changed end.
  *
- * @param pairBudget - limits the number of pairs, which grows quadratically. Beyond it, each changed end gets only some
- * partners, preferably from its own namespace.
+ * @param pairBudget - the approximate limit on the number of pairs, which otherwise grows quadratically. Each changed
+ * end may take an equal share of it, or `minPartners` if that is more. Partners from its own namespace are preferred.
  */
 export function servicePairs(
   before: Workloads,
@@ -50,13 +50,14 @@ export function servicePairs(
   for (const calleeKey of changedCallees) {
     const neighbours = clientsByNamespace.get(calleeNamespace(calleeKey)) ?? []
     for (const clientName of samplePartners(clientNames, neighbours, limit)) add(calleeKey, clientName)
-    // One client that is not in the input. `isExposed` means a NodePort or LoadBalancer Service.
+    // Also test one client that is not in the input: an external one for a NodePort or LoadBalancer Service
+    // (`isExposed`), and otherwise a Pod of another namespace.
     add(calleeKey, after.callees.get(calleeKey)?.isExposed ? outsideClient : otherNamespacesClient)
   }
   for (const clientName of changedClients) {
     const neighbours = calleesByNamespace.get(clientNamespace(clientName)) ?? []
     for (const calleeKey of samplePartners(calleeKeys, neighbours, limit)) add(calleeKey, clientName)
-    // The cluster DNS and the internet.
+    // Also test the client's connections to the cluster DNS and the internet.
     for (const calleeKey of commonCallees.keys()) add(calleeKey, clientName)
   }
   const isSampled =
@@ -84,7 +85,10 @@ function calleeProfile(side: Workloads, calleeKey: string): unknown {
   return side.callees.get(calleeKey)?.endpoints.map(({ peer, port }) => [port, policyProfile(side, peer, 'ingress')])
 }
 
-/** Returns a Pod's labels, ports and selecting NetworkPolicies, for comparison between the two sides. */
+/**
+ * Returns the properties of a Pod that affect NetworkPolicy decisions. An end of a connection counts as changed if they
+ * differ between the two sides. Returns `undefined` for a peer that is not a Pod of the input.
+ */
 export function policyProfile({ context: { policies } }: Workloads, peer: Peer, direction: Direction): unknown {
   if (peer.kind !== 'pod') return undefined
   const { labels, namespace, spec } = peer.pod

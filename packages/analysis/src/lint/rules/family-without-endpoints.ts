@@ -1,5 +1,5 @@
-// Lint rule `family-without-endpoints`: reports a dual-stack Service whose endpoints are all in one IP family.
-// Connections over the other family are refused.
+// Lint rule `family-without-endpoints`: reports a Service whose endpoints are all in one IP family, but which has a
+// cluster IP in the other, as a dual-stack Service does. Connections over that other family are refused.
 
 import { type IpFamily, parseIp, type Service, sortedObjects } from '@kubewire/kube-model'
 import { slicesOf, usableEndpoints } from '../../input/slices-of.ts'
@@ -45,6 +45,7 @@ endpoints: [{addresses: [10.244.1.11]}]
     }),
 }
 
+/** Returns the IP families of a Service's cluster IPs. A headless Service has none. */
 function familiesOf({ spec = {} }: Service): readonly IpFamily[] {
   const texts = spec.clusterIPs ?? [spec.clusterIP ?? '']
   const families = texts.flatMap((text) => parseIp(text)?.family ?? [])

@@ -1,5 +1,7 @@
 // Lint rule `shadowed-path`: reports two Ingress rules with the same host and path. The controller serves the older
-// one. The rule relies on the `NGX_CONFLICT` problem that the controller reports for the other.
+// one. `translationOf` runs the controller's translation of Ingresses into nginx servers, which reports each path that
+// loses as an `NGX_CONFLICT` problem. In it, `object` is the Ingress that loses and `related` the one that wins. They
+// are the same if one Ingress repeats a path.
 
 import { printRef } from '@kubewire/kube-model'
 import type { LintRule } from '../lint-rule.ts'
