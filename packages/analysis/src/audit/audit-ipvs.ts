@@ -6,7 +6,7 @@ import { ipvsChanges, loopbackWarnings } from '@kubewire/iptables-gen/internal'
 import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
-/** One consequence of leaving IPVS mode. The fields match those of `AuditEntry`, so that both fit in one report. */
+/** One consequence of leaving IPVS mode. The field names are shared with the ingress-nginx entries of the audit. */
 export interface IpvsEntry {
   readonly kind: 'ipvs'
   /** The affected field of the KubeProxyConfiguration. */
@@ -14,6 +14,7 @@ export interface IpvsEntry {
   readonly object: ObjectRef
   /** The support status in Kubewire, which has no IPVS mode. */
   readonly here: 'changed'
+  /** What changes. */
   readonly detail: string
   /** The action that the operator should take. */
   readonly elsewhere: string
@@ -27,6 +28,7 @@ export interface ProxyConfigurationText {
 
 /** Extracts the KubeProxyConfiguration documents from a YAML or JSON text, such as kubeadm's configuration. */
 export function proxyConfigurationsIn(text: string, object: ObjectRef): readonly ProxyConfigurationText[] {
+  // Matches `kind` in YAML or JSON. The lookbehind skips escaped JSON inside a string.
   const kind = /^kind: *["']?KubeProxyConfiguration\b|(?<!\\)"kind": *"KubeProxyConfiguration"/m
   return text.split(/^---.*$/m).flatMap((document) => (kind.test(document) ? [{ object, text: document }] : []))
 }

@@ -1,8 +1,10 @@
-// Explains the differences that `compareIngress` finds: whether one is intended or caused by a version change, and how
-// to fix it. `theirs` is the running ingress-nginx, and `ours` is Kubewire. The findings come from the code of `diff`,
-// so `oldAnswer` is that of ingress-nginx, and `newAnswer` that of Kubewire. A result's `witness` is the example that
-// the report shows, and `knownAs` adds the version changes that explain it. ingress-ts is Kubewire's controller, and a
-// request's `owner` is the Ingress whose location matched it.
+// Explains why a running ingress-nginx and ingress-ts (Kubewire's ingress controller) handle a request differently, for
+// `ingress compare`: whether the difference is intended or caused by a version change, and how to fix it.
+//
+// - `theirs` and `oldAnswer` describe what ingress-nginx does; `ours` and `newAnswer` describe what ingress-ts does.
+// - A request's `owner` is the Ingress whose location matched it.
+// - `translation` has the model that ingress-ts builds from the objects, and the problems that it finds in them.
+// - A result's `witness` is the example that the report shows. `knownAs` adds the version changes that explain it.
 
 import { type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { backendsByName, type Model, settings } from '@kubewire/nginx-gen'
@@ -47,6 +49,7 @@ export function explainRequestDifference(
   if (problem !== undefined) return explainRejection(problem, sample, context)
   const intended = intendedCause(requestFinding, theirs, ours, decision, context)
   if (intended !== undefined) return { verdict: 'different', ...intended, witness: sample }
+  // Before 1.12, ingress-nginx omits the port from the redirect of `from-to-www-redirect`.
   if (model.wwwRedirects.some(({ from }) => from === hostname) && differInRedirectPort(theirs, ours)) {
     const { running, kubewire } = sample
     return explainDirectiveDifference({ name: 'redirect port', running, kubewire }, sample, context)
@@ -77,6 +80,7 @@ function intendedCause(
   decision: Decision,
   context: IngressCompareContext,
 ): DifferenceCause | undefined {
+  // ingress-nginx ignores `block-cidrs` on an Ingress that has its own source ranges. ingress-ts applies both.
   const blockedCidrs = context.translation.value.settings['block-cidrs']
   if (newAnswer.deniedBy === 'source ranges' && isListed(blockedCidrs, client.address))
     return { cause: 'block-cidrs also applies beside source ranges', intended: stricterLink }
@@ -113,8 +117,9 @@ function isCanary(owner: ObjectRef | undefined, { snapshot, translation }: Infer
 }
 
 /**
- * Reports whether a directive differs because of a documented improvement of ingress-ts. These concern a canary's
- * settings, error pages that ingress-nginx loses when there is a sign-in page, and a header that it sets twice.
+ * Reports whether a directive differs because of a documented improvement of ingress-ts. There are three cases:
+ * ingress-nginx lacks an error page on a path with a sign-in page, the path belongs to a canary Ingress, or
+ * ingress-nginx sets a globally configured request header twice.
  */
 function isImprovement(name: string, theirs: ConfigResult, context: InferredController): boolean {
   if (name.startsWith('error_page'))
@@ -136,20 +141,20 @@ function rejectionOf(
   owner: ObjectRef | undefined,
   { translation, snapshot }: InferredController,
 ): Problem | undefined {
-  const serves = (ref: ObjectRef): boolean =>
+  const isCandidate = (ref: ObjectRef): boolean =>
     owner === undefined
       ? claimsOf(snapshot.ingresses.get(ref.name, ref.namespace) ?? {}).some(({ name }) => name === host)
       : printRef(ref) === printRef(owner)
-  const rejected = translation.refused.filter(serves).map(printRef)
+  const rejected = translation.refused.filter(isCandidate).map(printRef)
   return translation.problems.find(
     ({ severity, object }) => severity === 'error' && rejected.includes(printRef(object)),
   )
 }
 
 /**
- * Returns the changes between ingress-nginx versions that make ingress-ts reject a value of this Ingress unless a
- * compatibility `setting` (a key and its value) is used. Omits `strict-validate-path-type`, which affects only the
- * admission webhook and no response.
+ * Returns the changes since the running ingress-nginx version that affect this Ingress. A change's `setting` is the key
+ * and value that keep the old behaviour. `strict-validate-path-type` is omitted, because it affects only the admission
+ * webhook and no response.
  */
 function changesAffecting(
   ingress: ObjectRef | undefined,
@@ -183,6 +188,7 @@ function explainRejection(
   return { verdict: 'different', ...cause, witness: sample }
 }
 
+/** Summarizes a difference that has no more specific explanation. */
 function causeOf(
   { oldAnswer, newAnswer, finding: { section, protection, isDetail } }: RequestFinding,
   theirs: ConfigResult,

@@ -1,5 +1,6 @@
 // The `backend` step of `explain`: resolves the Service and port that an Ingress, a route or a `tcp-services` or
-// `udp-services` ConfigMap refers to.
+// `udp-services` ConfigMap refers to. In such a reference, `owner` is the referring object, and `field` is the path of
+// the reference within it.
 
 import { keyOf, printRef, type ServicePort } from '@kubewire/kube-model'
 import { nameOfObject } from '../input/environments.ts'
@@ -44,6 +45,7 @@ function missingPortHop(context: ExplainContext, reference: BackendReference, po
   const { owner, field, service, port, protocol = 'TCP' } = reference
   const portList = ports.map((one) => (one.name ? `${one.port} (${one.name})` : one.port)).join(', ')
   const protocolPrefix = protocol === 'TCP' && ports.length > 0 ? '' : `${protocol} `
+  // Suggest the ports whose `targetPort` the reference names by mistake, or the Service's only port.
   const likelyPorts = ports.filter(({ targetPort }) => targetPort === port || ports.length === 1)
   return fails('service', {
     what: `${printRef(service)} has no ${protocolPrefix}port ${port}${portList && `, only ${portList}`}`,
@@ -51,6 +53,7 @@ function missingPortHop(context: ExplainContext, reference: BackendReference, po
     field,
     fix: "name one of the Service's ports, not its targetPort",
     edits: likelyPorts.flatMap(({ port: number }) => {
+      // An Ingress writes `port: {number: 80}`, and a route writes `port: 80`.
       const value = owner.kind === 'Ingress' ? { number } : number
       return editsOf(context, reference, 'port', value, `name the Service's port ${number}`)
     }),

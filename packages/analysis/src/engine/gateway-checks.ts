@@ -2,8 +2,9 @@
 // ranges, reported status and vendor policies. Each check returns hops (steps of the connection) that fail or are
 // `unknown`, and nothing if it passes. `context.hasAll(kind)` says whether the input has all objects of that kind.
 //
-// ingress-ts is Kubewire's controller, and only its Gateways are simulated. A Gateway's parameters are the ConfigMap in
-// its `spec.infrastructure.parametersRef`.
+// ingress-ts is Kubewire's controller. Only its Gateways are simulated, so only they have a `model`. A Gateway's
+// parameters are the ConfigMap in its `spec.infrastructure.parametersRef`. The `'route'` argument of a hop names the
+// stage of the connection to which the hop belongs.
 
 import { type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import {
@@ -77,8 +78,8 @@ export function listenerHops(
   const [missingSecret] = secrets.filter(
     ({ name, namespace }) => name !== vendorCertificate && !context.snapshot.secrets.get(name, namespace),
   )
-  // Only a live cluster shows that the Secret is missing. One that manifest files lack may still be created by
-  // cert-manager or a secret store.
+  // Report a missing Secret only for a live cluster. If manifest files lack it, cert-manager or a secret store may
+  // still create it.
   if (missingSecret !== undefined && context.input.isCluster && context.hasAll('Secret', missingSecret.namespace))
     return [
       missingObjectHop(context, 'route', missingSecret, {
@@ -284,6 +285,7 @@ export function notAttached(
   const bySelector =
     failure.reason === 'NotAllowedByListeners' &&
     gateway.listeners.some(({ object }) => object.allowedRoutes?.namespaces?.from === 'Selector')
+  // A namespace selector cannot be evaluated if the labels of the route's Namespace are unknown.
   if (bySelector && context.policies.environment.namespaceLabels(route.ref.namespace ?? '') === undefined)
     return unknown('route', {
       ...problem,
@@ -313,6 +315,7 @@ export function routeStatusHops(route: GatewayRoute | undefined, gateway: Object
     .flatMap(({ conditions = [] }) => conditions.filter(({ type }) => type === 'Accepted'))
   const [first] = accepted
   if (route === undefined || first === undefined) return []
+  // A route may refer to several listeners of the Gateway. It is rejected only if none of them accepts it.
   const isRejected = accepted.every((condition) => condition.status === 'False')
   if (!isRejected) return []
   return [

@@ -11,8 +11,8 @@ import type { ExplainContext } from './explain-context.ts'
 const snippetKeys = ['allow-snippet-annotations', 'annotations-risk-level']
 
 /**
- * For each controller, caches its copies with older defaults. The key is the number of defaults that differ, which is
- * enough to tell the copies apart.
+ * For each controller, caches the copies of it that use older defaults. The map's key is the number of snippet defaults
+ * that have changed since the older release. Releases with the same number have the same defaults.
  */
 const variantCache = oncePer((_: InferredController) => new Map<number, InferredController>())
 
@@ -28,13 +28,15 @@ export function withVersionDefaults(
   // Read the version from the image tag of the first Pod.
   const pod = { kind: 'Pod', spec: pods[0]?.spec }
   const [version] = runningVersions('ingress-nginx', [pod])
-  const defaults = applicableChanges('ingress-nginx', version, '').filter(({ setting }) =>
+  // A change's `setting` is the ConfigMap key and value that restore the old behaviour. The empty string stands for the
+  // configuration, on which the changes of snippet defaults do not depend.
+  const snippetChanges = applicableChanges('ingress-nginx', version, '').filter(({ setting }) =>
     snippetKeys.includes(setting?.[0] ?? ''),
   )
-  if (version === undefined || defaults.length === 0) return controller
+  if (version === undefined || snippetChanges.length === 0) return controller
   const minorVersion = version.number.split('.', 2).join('.')
   notes.add(`the controller is ingress-nginx ${minorVersion}, so its defaults for snippets apply`)
-  const older = variantCache(controller).get(defaults.length) ?? withSettings(input, controller, defaults)
-  variantCache(controller).set(defaults.length, older)
+  const older = variantCache(controller).get(snippetChanges.length) ?? withSettings(input, controller, snippetChanges)
+  variantCache(controller).set(snippetChanges.length, older)
   return older
 }

@@ -1,7 +1,10 @@
 // The Service step of `explain`. It checks the port and the load balancer, simulates kube-proxy's rules, and continues
 // to each endpoint. A hop is the result of one step, which passes, fails or is `unknown`. A `Plan` lists hops and the
-// steps still to run: `split` divides the connections among branches, and `oneOf` follows alternatives of which the
-// input does not show which applies.
+// steps still to run. In a plan, `split` divides the connections among branches, and `oneOf` follows every alternative
+// when the input does not show which one applies.
+//
+// `call` is the connection to the Service. Its `via` says how the client addresses the Service: by `clusterIP`,
+// `loadBalancer` or `nodePort`, or by connecting directly to its `endpoints`, as an ingress controller does.
 import { printRef, refOf, type Service } from '@kubewire/kube-model'
 import { isInternalBalancer, isInternalName } from '../input/access.ts'
 import { neverReady } from '../input/never-ready.ts'
@@ -112,6 +115,7 @@ export function serviceHop(context: ExplainContext, call: ServiceCall): Plan {
 function balancerHops(context: ExplainContext, { service, via, from, purpose, ip }: ServiceCall): readonly Hop[] {
   if (via !== 'loadBalancer' || service.spec?.type !== 'LoadBalancer') return []
   const object = refOf(service, 'Service')
+  // `ip` is the destination address. It is undefined unless the client connects to a specific one.
   if (ip === undefined && isExternalClient(context, from) && isInternalBalancer(service))
     return [
       fails('service', {
@@ -124,7 +128,8 @@ function balancerHops(context: ExplainContext, { service, via, from, purpose, ip
   // Ignore `spec.loadBalancerIP`, which requests an address but does not show that one was assigned.
   const { loadBalancerIP: _, ...spec } = service.spec
   if (!context.input.isCluster || externalAddresses({ ...service, spec }).length > 0) return []
-  // An ingress controller may still be reachable through host ports or node ports, as in a kind cluster.
+  // `entryPoint` means that the endpoints are an ingress or Gateway controller. It may still be reachable through host
+  // ports or node ports, as in a kind cluster.
   return [
     (purpose?.kind === 'entryPoint' ? unknown : fails)('service', {
       what: `the load balancer of ${printRef(object)} is pending: it has no address`,

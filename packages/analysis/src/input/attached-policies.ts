@@ -23,17 +23,17 @@ interface Target {
 const accessKeywordPattern = /auth|jwt|oidc|oauth|rbac|apikey|security|\biap\b|waf/i
 
 /**
- * Returns the vendor policies among the objects: those that have a target and are of a kind that kubewire does not
- * analyse (`isReadKind`).
+ * Returns the vendor policies among the objects: those that have a target and are not of a kind that Kubewire analyses
+ * itself (`isReadKind`). The result is cached for each list of objects.
  */
 const policiesIn = oncePer((objects: readonly KubeObject[]) =>
   objects.filter((object) => !isReadKind(object) && targetsOf(object).length > 0).map(withDefaultNamespace),
 )
 
-/** Returns the manifest of a route or Gateway, or a stub with only its name if it is not in the input. */
+/** Returns the manifest of a route or Gateway, or a stub with its kind, namespace and name if the input lacks it. */
 export function targetManifest(snapshot: GatewaySnapshot, ref: ObjectRef): KubeObject {
-  const written = ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
-  return { metadata: ref, ...written, kind: ref.kind }
+  const manifest = ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
+  return { metadata: ref, ...manifest, kind: ref.kind }
 }
 
 /**

@@ -158,12 +158,13 @@ function templateOf(object: KubeObject): Pod | undefined {
 }
 
 function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
+  // `isReadKind` skips the kinds that Kubewire does not analyse, such as a custom resource that is also called Job.
   const relevant = inputObjects.filter(
     (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
-  // A workload with a uid comes from a cluster. If the input also has Pods, it is assumed to list that workload's real
-  // Pods, so none are inferred.
+  // A workload with a uid was read from a cluster. If the input also has Pods, they are assumed to include that
+  // workload's real Pods, so none are inferred for it.
   const isWorkloadFromCluster = ({ kind, metadata }: KubeObject): boolean =>
     kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')

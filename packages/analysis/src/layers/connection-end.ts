@@ -5,7 +5,10 @@ import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { type ConnectionEnd, PlaceError, parsePlace as parse } from '@kubewire/kube-model/internal'
 import { ArgumentError } from '../errors.ts'
 
-/** Calls `read`, and rethrows a `PlaceError` (a malformed, ambiguous or unknown object name) as an `ArgumentError`. */
+/**
+ * Calls `read`, and rethrows a `PlaceError` (an address or object reference that cannot be resolved) as an
+ * `ArgumentError` (a mistake in the caller's arguments).
+ */
 export function asArgument<T>(read: () => T): T {
   try {
     return read()
@@ -17,7 +20,7 @@ export function asArgument<T>(read: () => T): T {
 /**
  * Resolves an address or an object reference to an IP address and an optional port.
  *
- * @throws ArgumentError when the text is malformed, or names an object that is not in the snapshot
+ * @throws ArgumentError when the text is malformed, or the snapshot lacks the named object, its address or its port
  */
 export function parseConnectionEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   return asArgument(() => parse(text, snapshot))

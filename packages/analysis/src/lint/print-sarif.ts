@@ -5,7 +5,7 @@ import { printJson } from '../report/escape.ts'
 import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** Returns a log with one run, which lists every rule and has one result for each finding. */
+/** Returns a log with one run, which lists every rule and has one result for each finding. `version` is Kubewire's. */
 export function printSarif(findings: readonly RuleFinding[], version?: string): string {
   const rules = lintRules.map(({ id, severity, summary, docs }) => ({
     id,
@@ -29,6 +29,7 @@ function resultOf({ rule, severity, object, path, message, position, suppression
     position === undefined || position.file === 'standard input'
       ? undefined
       : {
+          // `encodeURI` leaves `#`, `?` and `:`, which would be read as URI syntax instead of part of the file name.
           artifactLocation: { uri: encodeURI(position.file).replaceAll(/[#?:]/g, encodeURIComponent) },
           region: { startLine: position.line },
         }

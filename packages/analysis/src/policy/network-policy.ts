@@ -243,6 +243,7 @@ function matchAddress(ipBlock: IpBlock, other: Peer, { podNetworks }: PolicyEnvi
   const ip = other.kind === 'pod' && other.pod.isAddressAssumed ? undefined : other.ip
   if (ip !== undefined) return contains(block, ip) && !excepted.some((exception) => contains(exception, ip))
   const isPod = other.kind !== 'address'
+  // Without an address, assume the family of the first Pod network for a Pod, and IPv4 otherwise.
   const family = other.ip?.family ?? (isPod ? podNetworks[0]?.family : 4)
   if (block.family !== family) return false
   const coverages = isPod
@@ -267,6 +268,7 @@ function coverage(range: Cidr, block: Cidr, excepted: readonly Cidr[]): 'all' | 
 export const privateNetworks: readonly Cidr[] = ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/7'].flatMap(
   (text) => parseCidrSloppy(text) ?? [],
 )
+/** The private ranges, plus the carrier-grade NAT, link-local and IPv4 loopback ranges. */
 const notPublic = [
   ...privateNetworks,
   ...['100.64.0.0/10', '169.254.0.0/16', '127.0.0.0/8', 'fe80::/10'].flatMap((text) => parseCidrSloppy(text) ?? []),
@@ -274,9 +276,9 @@ const notPublic = [
 
 /** Reports how much of the public address space lies in an `ipBlock`. */
 function publicCoverage(block: Cidr, excepted: readonly Cidr[]): 'all' | 'none' | 'some' {
-  const isPrivate = (range: Cidr): boolean => notPublic.some((one) => within(range, one))
-  if (isPrivate(block)) return 'none'
-  return block.text.endsWith('/0') && excepted.every(isPrivate) ? 'all' : 'some'
+  const isNotPublic = (range: Cidr): boolean => notPublic.some((one) => within(range, one))
+  if (isNotPublic(block)) return 'none'
+  return block.text.endsWith('/0') && excepted.every(isNotPublic) ? 'all' : 'some'
 }
 
 /** A typical CoreDNS Pod, which is assumed when the input has no DNS Pods. */

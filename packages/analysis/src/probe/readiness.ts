@@ -78,7 +78,8 @@ export function readinessOf(pod: KnownPod, ip: Ip): Readiness | undefined {
 
 /**
  * Explains why the readiness probe fails, as a hop (one step of the diagnosis). Returns undefined if the observations
- * do not show it. `reply` is the result of the probe's request through a port-forward.
+ * do not show it. `sockets` are the Pod's listening sockets, if known. `reply` is the result of repeating the probe's
+ * request through a port-forward.
  */
 export function diagnoseReadiness(
   pod: KnownPod,
@@ -97,12 +98,14 @@ export function diagnoseReadiness(
   if (check === undefined || reply === undefined) return undefined
   const request = `the request of its readiness probe, GET ${check.path} on port ${port}`
   const slownessFix = `see its logs and its CPU use${cpuLimit ? `, which is limited to ${cpuLimit}` : ''}; if it is only slow, raise timeoutSeconds`
+  // `silent` means that the connection succeeded, but no response came within `checkSeconds`.
   if (reply.outcome === 'silent')
     return fails('backend', {
       what: `${name} does not answer ${request}, within ${checkSeconds} s; the kubelet waits ${timeoutSeconds} s`,
       ...probeLocation,
       fix: slownessFix,
     })
+  // Success is not conclusive: a port-forward connects over loopback, and the kubelet may allow less time.
   if (isSuccess(reply))
     return unknown('backend', {
       what: `${name} answers ${reply.status} to ${request}, on loopback; the kubelet uses ${check.address} and waits ${timeoutSeconds} s`,

@@ -125,8 +125,8 @@ function printBranch({ trace: { outcome }, target }: GatewayBranch): string {
 }
 
 /**
- * Returns the explanation steps for one weighted backend. `isExempt` means that the route's rule is exempt from an
- * access rule because it only answers ACME challenges.
+ * Returns the explanation steps for one weighted backend. `isExempt` means that the route's rule only answers ACME
+ * challenges, and therefore bypasses allowlists and the Gateway's authentication.
  */
 function branchSteps(
   model: Model,
@@ -136,8 +136,8 @@ function branchSteps(
   if (target === undefined) return []
   const failure = model.gateway?.denied ?? target.failure
   if (failure !== undefined) return [{ where: 'why', what: failure }]
-  // Skip the steps in which nginx selects the server and the settings class (a named location shared by routes with
-  // equal settings). The rule shown above summarizes them.
+  // nginx selects a server and then jumps to a named location, which routes with equal settings share. The trace marks
+  // that jump as `enters-class`. Skip the steps up to it, because `explainGateway` shows the matched rule instead.
   const laterSteps = trace.steps.slice(trace.steps.findIndex(({ fact }) => fact === 'enters-class') + 1)
   // The scheme `http` suppresses the step for the certificate, which `explainGateway` has already shown.
   const { steps = [] } = explainAnswer(

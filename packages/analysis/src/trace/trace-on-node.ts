@@ -30,7 +30,11 @@ export interface NodeDetails {
   readonly ipSets?: string
 }
 
-/** Returns the trace and its explanation. For saved rules, the summary line lists the assumptions. */
+/**
+ * Traces the packet `sent` through the ruleset, and explains the result. If the rules were saved from a node
+ * (`details.rules`), the explanation's summary line (`what`) also lists the assumptions. `problems` are the lines of
+ * those rules that could not be read.
+ */
 export function traceOnNode(
   { value: ruleset, problems }: WithProblems<Ruleset>,
   sent: Packet,
@@ -39,8 +43,8 @@ export function traceOnNode(
 ): { readonly trace: Trace; readonly explanation: Explanation } {
   const { rules, nodeAddresses = [], ipSets = '' } = details
   const { packet, localAddresses: nodeCidrs } = packetOnNode(sent, node, details)
-  // Saved rules may test conditions that the packet does not determine, such as a rate limit. Assume the usual case for
-  // each.
+  // Saved rules may test conditions that the packet does not determine, such as a rate limit. `presumptions` maps the
+  // name of each such condition to a description of its usual case. The simulator assumes those listed in `presumes`.
   const presumes = rules === undefined ? [] : [...presumptions.keys()]
   const machine: Machine = { localAddresses: nodeCidrs, ipSets: parseIpSets(ipSets), presumes }
   const trace = simulatePacket(ruleset, packet, machine)
@@ -55,18 +59,18 @@ export function traceOnNode(
     )
     if (what !== explanation.what) parts.push(`or, if ${text} is an address of this node (--node-address), ${what}`)
   }
-  // Mention an assumption only if the result changes without it.
+  // Mention the assumptions without which the result changes. If they matter only in combination, mention them all.
   const resultDiffersAssuming = (names: typeof presumes): boolean =>
     explainPacket(simulatePacket(ruleset, packet, { ...machine, presumes: names })).what !== explanation.what
   if (resultDiffersAssuming([])) {
-    const needed = presumes.filter((name) => resultDiffersAssuming(presumes.filter((other) => other !== name)))
-    const mentioned = needed.length > 0 ? needed : presumes
+    const decisive = presumes.filter((name) => resultDiffersAssuming(presumes.filter((other) => other !== name)))
+    const mentioned = decisive.length > 0 ? decisive : presumes
     parts.push(`assuming ${mentioned.map((name) => presumptions.get(name)).join(' and ')}`)
   }
   if (/^# Warning: ip6?tables-legacy tables present/m.test(rules.text))
     parts.push('assuming that the iptables-legacy rules of this node do not apply')
   if (problems.length > 0) parts.push('assuming that the unreadable lines do not apply')
-  // The input is `iptables -S` output, which may cover only some tables.
+  // `listingToSave` returns a value only for the output of `iptables -S`, which may cover only some tables.
   if (listingToSave(rules.text) !== undefined)
     parts.push(`assuming no tables other than ${Object.keys(ruleset.tables).join(', ')}`)
   return { trace, explanation: { ...explanation, what: parts.join('; ') } }

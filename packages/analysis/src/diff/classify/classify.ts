@@ -1,5 +1,5 @@
-// Classifies the difference between the old and the new answer to one access check, for the comparisons in diff/access.
-// The main classes are:
+// `kubewire diff` tries the same request or connection against an old and a new set of manifests. This file compares
+// the two answers and assigns each difference to a section of the report. The main sections are:
 //
 // - `exposed`: an external client reaches something for the first time;
 // - `lostProtections`: a protection no longer applies, or is weaker;
@@ -7,9 +7,10 @@
 // - `opened`: NetworkPolicy now allows a connection inside the cluster.
 //
 // An answer is the result for one client on one side (the old or the new input). Its `outcome` is `admitted`,
-// `not-admitted`, `partly` or `unknown`, and its `rule` is the Ingress path or route rule that matched, if any.
-// `deniedBy` names the protection that stopped the client, and `guards` are the protections that still apply to an
-// admitted client, such as a rate limit.
+// `not-admitted`, `partly` (only some connections succeed) or `unknown` (the input does not determine it). Its `rule`
+// is the Ingress path, Gateway API route rule or port that matched, if any. `deniedBy` names the protection that
+// stopped the client, and `guards` are the protections that still apply to an admitted client, such as a rate limit.
+// `details` are the headers and settings that do not affect access.
 
 import { type AccessAnswer, type Guard, matchingGuard, mayBeAdmitted, type ReachedBackend } from '../evaluate/answer.ts'
 import { printBackend } from '../evaluate/backends.ts'
@@ -81,6 +82,7 @@ export function classify(
   ]
   if (schemes && isOnlyDefaultCertificate(oldAnswer, newAnswer, schemes)) return []
   if (context.isEntryPointGone) return mayBeAdmitted(oldAnswer) || hasLostRedirect(oldAnswer, newAnswer) ? cut() : []
+  // `uncertainties` are the reasons for an `unknown` outcome. A new one may mean that the connection is cut.
   const hasNewUncertainty = newAnswer.uncertainties?.some((reason) => !oldAnswer.uncertainties?.includes(reason))
   if (mayBeAdmitted(oldAnswer) && hasNewUncertainty) return [findingOf(oldAnswer, newAnswer, 'doubtful')]
   if (oldAnswer.outcome === newAnswer.outcome) {
@@ -175,8 +177,8 @@ function hasMovedToTls(
 }
 
 /**
- * Reports whether a redirect that clients rely on was removed. A redirect to HTTPS does not count if no rule matched
- * the request, or if a protection now denies the client.
+ * Reports whether a redirect that clients rely on was removed. A redirect to another URL (`elsewhere`) always counts. A
+ * redirect to HTTPS counts only if an old rule matched the request and no protection now denies the client.
  */
 function hasLostRedirect(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolean {
   if (oldAnswer.redirect === undefined || newAnswer.redirect !== undefined) return false
@@ -192,6 +194,7 @@ function isOnlyDefaultCertificate(
   newAnswer: AccessAnswer,
   schemes: NonNullable<ClassifyContext['schemes']>,
 ): boolean {
+  // HTTPS can be ignored unless it is the only scheme over which the client is admitted.
   const isIgnorable = (overHttps: AccessAnswer, overHttp: AccessAnswer): boolean =>
     overHttps.rule?.lacksCertificate === true && (mayBeAdmitted(overHttp) || !mayBeAdmitted(overHttps))
   // The rule must exist on only one side.
@@ -235,6 +238,7 @@ function involvesRoute(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolea
 function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly Omit<DiffFinding, 'section'>[] {
   const isWeakened = (guard: Guard): boolean => {
     const counterpart = matchingGuard(guard, newAnswer)
+    // Between two Ingresses, a change of such a guard is deliberate tuning. A migration can drop it unnoticed.
     if (guard.onlyWithRoutes && !involvesRoute(oldAnswer, newAnswer)) return false
     // If the guard that this one is part of is gone too, only that loss is reported.
     if (guard.partOf !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.partOf)) return false
@@ -280,6 +284,7 @@ function reachesMore(
   than: AccessAnswer,
   oldWorkloads?: ClassifyContext['oldWorkloads'],
 ): boolean {
+  // `isAbsent` marks a reference to a port that the Service does not have.
   const present = ({ backends = [] }: AccessAnswer): readonly ReachedBackend[] =>
     backends.filter(({ isAbsent }) => !isAbsent)
   return present(answer).some((backend) => isOtherBackend(backend, present(than), oldWorkloads))

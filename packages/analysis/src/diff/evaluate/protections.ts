@@ -49,9 +49,11 @@ export function guardsOf({
     const text = certificateLevel === 0 ? 'is required' : 'is verified if the client sends one'
     guards.push({ name: 'client certificate', level: certificateLevel, text })
   }
-  // Its removal already shows as a client without a session being admitted. Other guards refer to it by `partOf`.
+  // The guard is implicit, because `diff` already reports removed authentication when an anonymous client gets in. It
+  // exists so that other guards can name it in `partOf`.
   if (protections.authUrl !== undefined) guards.push({ name: 'external authentication', isImplicit: true })
   const hasAuthentication = protections.passwords !== undefined || protections.authUrl !== undefined
+  // `allowed` is the allowlist of source ranges.
   if (hasAuthentication || protections.allowed.length > 0) guards.push(satisfyGuard(protections))
   for (const header of protections.authHeaders)
     guards.push({
@@ -94,6 +96,7 @@ export function identityGuard({ outcome }: Trace, certificateMode: string): read
 export function backendTlsGuards({ outcome, server, location }: Trace): readonly Guard[] {
   if (outcome.kind !== 'proxy' || !/^(https|grpcs):/.test(outcome.target)) return []
   const encrypted = { name: 'TLS to the backend' }
+  // The location's directives come last, so that they override those of the server block.
   const nodes = [server ?? [], location].flat().flatMap(({ children }) => children)
   const isVerified = nodes.findLast(({ name }) => /^(?:proxy|grpc)_ssl_verify$/.test(name))?.args[0] === 'on'
   return isVerified
@@ -115,8 +118,8 @@ export function clientAddressGuard(snatServices: readonly Service[]): Guard {
 }
 
 /**
- * Returns a guard for nginx's `satisfy` mode. A change from `all` to `any` is reported in addition to the entries for
- * the newly admitted clients, because programs that read the report look for the name `satisfy`.
+ * Returns a guard for nginx's `satisfy` mode. `diff` already lists the clients that a change from `all` to `any`
+ * admits. This guard also reports the change under the name `satisfy`, which programs that read the report look for.
  */
 function satisfyGuard({ satisfiesAny }: Protections): Guard {
   const text = satisfiesAny ? 'one check suffices' : 'every check must pass'

@@ -1,10 +1,14 @@
-// Lists every setting of an ingress controller's model (per location, per host and global) as an "effect", which
-// ingress-effects.ts compares between the two sides of a diff. An effect pairs a setting's name (`question`) with its
-// value (`answer`). The model is flattened into leaves such as `proxy.bodySize`, so a new annotation or ConfigMap key
-// is compared without any change to this file.
+// Lists every setting of an ingress controller (per location, per host and global), so that `kubewire diff` can compare
+// the settings before and after a change. The controller's model is flattened into leaves, which are dotted paths such
+// as `proxy.bodySize`, so a new annotation or ConfigMap key is compared without any change to this file.
 //
-// An effect's `subject` and `subjectPart` say where it applies, such as a host and one of its paths. `isDefault` makes
-// it equal to a missing effect, and `because` returns the annotations or ConfigMap that caused it.
+// Each setting becomes an "effect", which has these fields:
+//
+// - `question` and `answer`: the setting's name and value.
+// - `subject` and `subjectPart`: where it applies, such as a host and one of its paths.
+// - `settingGroup`: settings of one group that are added or removed together are reported in one line.
+// - `isDefault`: the value is the default, so it is no change if the other side lacks the setting.
+// - `because`: returns the annotations or ConfigMap that set the value.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
 import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
@@ -90,6 +94,7 @@ function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string
   const byName = new Map(model.backends.map((backend) => [backend.name, backend]))
   return new Map(
     model.backends.flatMap(({ name, alternatives }): [string, AttachedCanary][] => {
+      // `alternatives` has the names of the backend's canaries.
       const canaryBackend = byName.get(alternatives[0] ?? '')
       if (canaryBackend === undefined) return []
       const leaves = flattenValue({ canary: { backend: canaryBackend.name, ...canaryBackend.canary } })
@@ -108,6 +113,7 @@ function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly 
     .map(({ metadata }) => ({ kind: 'Ingress', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }))
 }
 
+/** Returns the settings of a host, without those of its locations. The certificate is shown with a shortened ID. */
 function serverEffects(server: Server, model: Model): readonly ObservedEffect[] {
   const { host, locations: _locations, certificate, ...rest } = server
   const subject = `host ${host}`
@@ -131,6 +137,7 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
   ]
 }
 
+/** Returns the settings that come from the controller's ConfigMap. */
 function globalEffects({ settings: values, global, options }: Model): readonly ObservedEffect[] {
   const because = (): readonly string[] => (options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`])
   // The default value of each ConfigMap key.

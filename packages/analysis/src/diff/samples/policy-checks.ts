@@ -1,7 +1,7 @@
 // Chooses the sample connections for comparing the NetworkPolicies of one workload in two inputs (the old and the new
 // side): one for each combination of Pod group or address range and port that the policies distinguish. A `Party` is
-// one end of a connection. Unlike service-pairs.ts, this file also covers workloads without a Service. Called by
-// access/connections.ts.
+// one end of a connection, and its `peers` are the Pod or address that represents it on the old and on the new side.
+// A workload is covered even if it has no Service.
 
 import { deepEqual, type Ip, keyOf, parseIp } from '@kubewire/kube-model'
 import { isListed } from '../../engine/client.ts'
@@ -36,6 +36,7 @@ const directions = ['ingress', 'egress'] as const
 export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
   const [before, after] = sides
   if (before.context.policies.all.length + after.context.policies.all.length === 0) return []
+  // `clients` maps the name of each workload to a Pod that represents it.
   const ofWorkloads = [...after.clients].flatMap(([name, pod]) => {
     const oldPod = before.clients.get(name)
     if (oldPod === undefined) return []
@@ -74,6 +75,7 @@ function absentSubjects(sides: WorkloadSides): readonly Party[] {
     const selector = policy.spec?.podSelector ?? {}
     if (sides.some(({ context }) => context.pods.select(namespace, selector).length > 0)) return []
     const versions = [oldPolicies, newPolicies].flatMap((side) => side?.get(keyOf(policy)) ?? [])
+    // The synthetic Pod declares the named ports of the ingress rules, so that those rules can match it.
     const names = portNames(versions.flatMap((one) => rulesOf(one, 'ingress') ?? []))
     return labelSets(selector).map(({ labels }) => syntheticParty(namespace, labels, names))
   })
@@ -110,8 +112,9 @@ function portNames(rules: readonly PolicyRule[]): readonly string[] {
 /**
  * Returns one address from each group that the `ipBlock` peers distinguish.
  *
- * An address is marked `isExcluded` if an `except` on the old side contains it, or if no block other than a `/0` does.
- * If only the new side admits such an address, `diff` reports a lost protection.
+ * `isExcluded` marks an address that was not meant to be allowed: it is in an `except` of the old side, or outside
+ * every block that is narrower than `/0`. If only the new side admits such an address, `diff` reports a lost
+ * protection.
  */
 function addressClasses(peers: readonly PolicyPeer[], oldPeers: readonly PolicyPeer[]): readonly Party[] {
   const blocks = peers.flatMap(({ ipBlock }) => ipBlock ?? [])

@@ -20,6 +20,7 @@ spec: {externalIPs: [198.51.100.7], ports: [{port: 80}]}
 `,
   check: (snapshot) =>
     sortedObjects(snapshot.services)
+      // kube-proxy ignores ExternalName Services.
       .filter(({ spec }) => (spec?.externalIPs ?? []).length > 0 && spec?.type !== 'ExternalName')
       .map((service) => {
         const addresses = (service.spec?.externalIPs ?? []).join(', ')

@@ -25,10 +25,13 @@ export const plainHttpDespiteTls: LintRule = {
     sortedObjects(snapshot.ingresses)
       .filter((ingress) => annotationOf(ingress, 'ssl-redirect') === 'false')
       .flatMap((ingress) => {
+        // The model is the controller's configuration for these objects. `tls.hosts` has the hosts with a certificate.
         const { value: model } = translationOf(snapshot)
         return (ingress.spec?.rules ?? []).flatMap(({ host = '', http }): LintFinding[] => {
           const [first] = http?.paths ?? []
           if (first === undefined || !Object.hasOwn(model.tls.hosts, host)) return []
+          // Simulate a request for the rule's first path, to confirm that it reaches a backend without a redirect. For
+          // a wildcard host, `*.example.org` is requested as `any.example.org`.
           const request = { scheme: 'http', host: host.replace(/^\*/, 'any'), path: first.path ?? '/' } as const
           const outcome = outcomeOf(snapshot, request)
           return outcome.kind === 'proxy'

@@ -1,5 +1,5 @@
 // Lint rule `selector-too-wide`: reports a Service that selects some Pods that declare its numeric targetPort and
-// others that do not.
+// others whose containers do not mention that port at all. Each Service is reported at most once.
 
 import { printRef, sortedObjects } from '@kubewire/kube-model'
 import { podIndex } from '../../input/pod-index.ts'
