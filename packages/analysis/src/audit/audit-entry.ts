@@ -1,9 +1,9 @@
-// The entries that `audit` returns. Each names one ingress-nginx feature that an object uses, how ingress-ts treats the
-// feature, and its equivalent in Gateway API.
+// The entries that `audit` returns. Each names one ingress-nginx feature that an object uses, how ingress-ts (this
+// project's replacement for ingress-nginx) treats the feature, and its equivalent in Gateway API.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 
-/** How ingress-ts treats an ingress-nginx feature. */
+/** How an ingress-nginx feature is treated "here", that is, in ingress-ts. */
 export type HereStatus =
   /** The feature behaves as in ingress-nginx 1.15. */
   | 'supported'
@@ -18,13 +18,14 @@ export type HereStatus =
 
 /** One object's use of an ingress-nginx annotation, ConfigMap key or implicit behaviour. */
 export interface AuditEntry {
+  /** A `setting` is a key of the controller's ConfigMap. */
   readonly kind: 'annotation' | 'setting' | 'behaviour'
   /** The name of the annotation (without its prefix), ConfigMap key or behaviour. */
   readonly name: string
   readonly object: ObjectRef
   /**
-   * The value of the annotation or key. The behaviours `server-block` and `host-ownership` put the host here, and
-   * `version-change` the program and its version. Other behaviours have no value.
+   * The value of the annotation or key. For a behaviour, it depends on `name`: the host for `server-block` and
+   * `host-ownership`, the program and its version for `version-change`, and absent otherwise.
    */
   readonly value?: string
   /** How ingress-ts treats the feature. */

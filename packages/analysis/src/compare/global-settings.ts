@@ -15,16 +15,18 @@ const hstsKeys = ['hsts-max-age', 'hsts-include-subdomains', 'hsts-preload'] as 
 
 /**
  * Compares the settings in the `init_by_lua_block` of the running ingress-nginx with Kubewire's. Returns an empty list
- * for ingress-nginx 1.12 and later, which keeps them outside nginx.conf.
+ * for ingress-nginx 1.12 and later, which keeps them outside nginx.conf. Kubewire's values come from the second
+ * argument, which holds the controller's ConfigMap settings and flags (`options`).
  */
 export function luaDifferences(
   running: Config,
   { translation, options }: InferredController,
 ): readonly DirectiveDifference[] {
   const { settings } = translation.value
-  // The reader of nginx.conf has removed all whitespace from this code.
+  // Parsing nginx.conf has removed all whitespace from the Lua code, so the patterns below contain none.
   const code = effectiveDirectives([httpLevel(running)], 'init_by_lua_block')[0]?.code ?? ''
   if (!code.includes('set_config(')) return []
+  // The Lua names use underscores, such as `hsts_max_age` for the ConfigMap key `hsts-max-age`.
   const compared = [...luaKeys, ...(settings.hsts ? hstsKeys : [])].map((name) => ({
     name,
     running: luaValue(code, name.replaceAll('-', '_')) ?? '',
@@ -50,6 +52,7 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
   const mapsOf = (config: Config): Config =>
     ['map', 'geo'].flatMap((name) => effectiveDirectives([httpLevel(config)], name))
   const comparableMaps = (config: Config, other: Config): ReadonlyMap<string, string> => {
+    // The last argument of a `map` or `geo` block is the variable that it defines.
     const names = new Set(['$block_ua', '$block_ref', ...mapsOf(other).map(({ args }) => args.at(-1))])
     // The two controllers compute these variables differently, so their definitions are not comparable.
     for (const name of ['$slashless_uri', '$forwarded_for_proxy_protocol', '$full_x_forwarded_for', '$loggable'])
@@ -62,7 +65,7 @@ export function mapDifferences(running: Config, ours: Config): readonly Directiv
 
 /**
  * Returns a difference for each TCP or UDP port whose Service or directives differ. Kubewire's additional listeners for
- * SSL passthrough and Gateways are ignored.
+ * SSL passthrough and Gateways are ignored, unless the running configuration has the same port.
  */
 export function streamDifferences(running: Config, ours: Config, { stream }: Model): readonly DirectiveDifference[] {
   const backends = new Map(
@@ -73,6 +76,8 @@ export function streamDifferences(running: Config, ours: Config, { stream }: Mod
     ]),
   )
   const theirs = streamPorts(running, new Map())
+  // `backends` has only the ports of the tcp-services and udp-services ConfigMaps. Any other port of Kubewire is one of
+  // its additional listeners.
   const ourPorts = [...streamPorts(ours, backends)].filter(([port]) => backends.has(port) || theirs.has(port))
   return differingDirectives(theirs, new Map(ourPorts))
 }

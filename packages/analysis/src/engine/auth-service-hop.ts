@@ -12,11 +12,13 @@ import type { WebRequest } from './web-request.ts'
 
 type Field = Pick<HopProblem, 'object' | 'field'>
 
+/** Whether the objects show that the controller is ingress-nginx. The result is cached for each list of objects. */
 const isIngressNginx = oncePer(runsIngressNginx)
 
 /**
  * Returns a failing hop (step of the connection) if the client is stopped by a broken auth Service, or by a sign-in
- * page behind the same authentication. The hop has `needsLogin` set, because the URL is still protected.
+ * page behind the same authentication. The hop has `needsLogin` set, because the URL is still protected. Otherwise
+ * returns undefined, and may add a note to `context`.
  *
  * @param fields - The fields that configure `auth-url` and `auth-signin`, to report as the cause.
  */
@@ -35,6 +37,7 @@ export function authServiceHop(
     if (!satisfiesAny) return fails('route', { ...fields.url, what, fix: error.fix, needsLogin: true })
     context.notes.add(`for clients that need a session, ${what}`)
   }
+  // Simulate the request without credentials, to see whether its sign-in URL is protected by the same `auth-url`.
   const page = protectedSignIn(...simulationOf(model, { ...request, credentials: [] }))
   if (page === undefined) return undefined
   const what = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
@@ -57,6 +60,7 @@ export function authServiceHop(
  */
 function serviceError(context: ExplainContext, url: string): ReturnType<typeof describeAuthError> | undefined {
   const service = authServiceOf(context.snapshot, url)
+  // `hasAll` tells whether the input has every Service of the namespace, so that a missing one does not exist.
   const mayExistElsewhere = service?.error === 'absent' && !context.hasAll('Service', service.ref.namespace)
   if (service === undefined || mayExistElsewhere) {
     context.notes.add(`the authentication service at ${url} is not in the input, and is assumed to answer`)
@@ -65,9 +69,9 @@ function serviceError(context: ExplainContext, url: string): ReturnType<typeof d
   if (service.error === undefined) return undefined
   const error = describeAuthError(service)
   if (service.error !== 'short name') return error
-  // ingress-nginx cannot resolve a short Service name, but ingress-ts can. `isAffected` is undefined if the input does
-  // not show which of them runs.
-  const isAffected = isIngressNginx(context.input.objects)
-  if (isAffected === undefined) context.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
-  return isAffected ? error : undefined
+  // ingress-nginx cannot resolve a short name such as `auth.shop.svc`, but its replacement ingress-ts can.
+  // `usesIngressNginx` is undefined if the input does not show which of them runs.
+  const usesIngressNginx = isIngressNginx(context.input.objects)
+  if (usesIngressNginx === undefined) context.notes.add(`${error.what}, although ingress-ts does; ${error.fix}`)
+  return usesIngressNginx ? error : undefined
 }

@@ -53,8 +53,8 @@ export interface ExplainContext {
   readonly policies: PolicyIndex
   readonly notes: Set<string>
   /**
-   * The stage and objects of each note that `noteAssumption` added, keyed by the note. `--probe` drops such a note once
-   * it has observed that stage.
+   * The notes that state an assumption, each with the stage of the connection (such as `backend`) and the objects that
+   * it concerns. `--probe` drops such a note once it has observed that stage.
    */
   readonly unobserved: Map<string, Pick<Hop, 'stage' | 'objects'>>
   /** True if an external client can also reach internal Ingresses and Gateways. */
@@ -65,8 +65,8 @@ export interface ExplainContext {
 }
 
 /**
- * Creates the context. If `question` has credentials and the input is an incomplete set of files, missing
- * authentication Secrets are assumed to exist.
+ * Creates the context. `question` is the connection to explain. If its client has credentials and the input is an
+ * incomplete set of files, missing authentication Secrets are assumed to exist.
  */
 export function createExplainContext(
   originalInput: Input,
@@ -114,6 +114,7 @@ export function missingObjectHop(
   problem: Partial<HopProblem> & { readonly fix: string },
   hint = '',
 ): Hop {
+  // The cluster provides these two Services itself, so their absence from files does not show that they are missing.
   const isBuiltIn = ['Service default/kubernetes', 'Service kube-system/kube-dns'].includes(printRef(ref))
   if (isBuiltIn && !context.input.isCluster)
     return unknown(stage, {
@@ -151,6 +152,7 @@ export function isNode({ snapshot }: ExplainContext, peer: Peer): boolean {
 export function isExternalClient(context: ExplainContext, peer: Peer): boolean {
   if (peer.kind !== 'address') return false
   const { ip } = peer
+  // An address peer without an IP stands for any address outside the cluster.
   if (ip === undefined) return true
   const { podNetworks } = context.policies.environment
   return !isPrivate(ip) && !isNode(context, peer) && !podNetworks.some((network) => contains(network, ip))

@@ -12,7 +12,8 @@ import { fails, type Hop, unknown } from './hop.ts'
 
 /**
  * Returns a failing hop (one step of the connection, with its verdict) that names the cause. The verdict is `unknown`
- * instead if the input may lack the Pods or EndpointSlices, which `context.hasAll` tells for a kind and namespace.
+ * instead if the cause depends on Pods or EndpointSlices that the input may lack. The input is either manifest files or
+ * a live cluster (`isCluster`), and `context.hasAll` tells whether it has all objects of a kind in a namespace.
  */
 export function whyNoBackend(context: ExplainContext, service: Service, port?: ServicePort): Hop {
   const object = refOf(service, 'Service')
@@ -118,7 +119,8 @@ function explainReadyPod(unserved: UnservedPort, readyPod: KnownPod): Hop {
   }
   if (areSlicesUnreadable(unserved))
     return unknownEndpointsHop(unserved, 'EndpointSlice', 'its EndpointSlices cannot be read')
-  // The EndpointSlices do not agree with the Pod or workload, for example because they are out of date.
+  // For a real Pod, the EndpointSlices disagree with it, for example because they are out of date. For a workload,
+  // readiness was only assumed, so the missing endpoint is taken to mean that none of its Pods is ready.
   const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
   if (readyPod.ref.kind === 'Pod')
     return fails('backend', {
@@ -193,8 +195,8 @@ function explainSelector(unserved: UnservedPort, selectsWorkload: boolean): Hop 
             object: withField(service, 'spec.selector', nearMatch.selector),
           },
         ]
-  // For a workload in the same namespace, `selectorMiss` omits the corrected selector only if the differing label is
-  // probably set at run time, such as a database's `role`.
+  // A near match in the same namespace without a corrected selector means that the differing label is probably set at
+  // run time, such as a database's `role`.
   const isSetAtRunTime =
     nearMatch !== undefined && nearMatch.selector === undefined && nearMatch.pod.namespace === namespace
   // A label that is set at run time shows only on a real Pod object. Without one, the result is unknown.
@@ -214,6 +216,7 @@ function explainSelector(unserved: UnservedPort, selectsWorkload: boolean): Hop 
     else if (isSetAtRunTime) fix = 'check what sets that label at run time'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }
+  // The Pods cannot be read, but the cluster's EndpointSlices show that there is no ready endpoint.
   if (context.input.isCluster && slicesOf(context.snapshot, service).length > 0)
     return fails('backend', {
       what,

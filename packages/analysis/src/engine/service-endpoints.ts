@@ -34,8 +34,9 @@ export function slicesFor(context: ExplainContext, service: Service): readonly E
 }
 
 /**
- * Returns the endpoints that receive connections to a Service port. Each has a `peer`: a known Pod, a plain address, or
- * `unseen` if the endpoint may be a Pod that is not in the input.
+ * Returns the endpoints that receive connections to a Service port: the ready ones or, if there are none, those that
+ * are terminating but still serving. Each has a `peer`, the owner of its address: a known Pod, a plain address, or
+ * `unseen` if it may be a Pod that is not in the input (the manifests or cluster being analysed).
  */
 export function endpointsOf(
   context: ExplainContext,
@@ -72,7 +73,7 @@ export function endpointsOf(
 
 /**
  * Prints the number of endpoints and the first three, for example `2 ready endpoints (10.0.0.1:80, 10.0.0.2:80)`. A Pod
- * whose address is only assumed is shown by name.
+ * for which the input gives no address is shown by name. If that applies to all, `assumed` replaces `ready`.
  */
 export function printServiceEndpoints(backends: readonly ServiceEndpoint[]): string {
   const isAssumed = ({ peer }: ServiceEndpoint): boolean => peer.kind === 'pod' && peer.pod.isAddressAssumed

@@ -9,7 +9,7 @@ import { builtInVersions, byKind, groupOf, isOtherGroup } from '@kubewire/kube-m
 
 export { builtInVersions }
 
-/** The API group of each custom resource kind that is analysed. */
+/** The API group of each custom resource kind that is analysed. `byKind` inverts a table into a map keyed by kind. */
 const customGroups = byKind({
   'multicluster.x-k8s.io': 'ServiceImport',
   [gatewayGroup]: Object.keys(gatewayKinds).join(' '),
@@ -34,7 +34,7 @@ const unanalysedVersions = byKind({
   'storage.k8s.io/v1': 'CSIDriver CSINode CSIStorageCapacity StorageClass VolumeAttachment',
 })
 
-/** The current APIs, both as `GROUP/VERSION` and as `GROUP/VERSION/KIND`. */
+/** The current built-in APIs for `helm template --api-versions`, both as `apps/v1` and as `apps/v1/Deployment`. */
 export const currentApis: readonly string[] = [
   ...new Set([...builtInVersions, ...unanalysedVersions].flatMap(([kind, version]) => [version, `${version}/${kind}`])),
 ]
@@ -47,22 +47,24 @@ export function isReadKind({ apiVersion = '', kind = '' }: KubeObject): boolean 
 }
 
 /**
- * Returns an error if the object's apiVersion or kind is known to be removed or misspelt. Custom resources are not
- * checked, except the kind names of Gateway API.
+ * Returns an error if the object's apiVersion or kind is known to be removed or misspelt. Of custom resources, only the
+ * kind names of Gateway API are checked.
  */
 export function typeMetaError({
   apiVersion = '',
   kind = '',
 }: KubeObject): { readonly path: string; readonly message: string } | undefined {
   const current = builtInVersions.get(kind) ?? unanalysedVersions.get(kind)
-  // HorizontalPodAutoscaler is also still served as `autoscaling/v1`.
+  // `autoscaling/v1` is still served for HorizontalPodAutoscaler. It is accepted here whatever the kind.
   if (apiVersion === current || apiVersion === '' || apiVersion === 'autoscaling/v1') return undefined
   const group = groupOf(apiVersion)
   if (group === gatewayGroup) return misspeltKind(kind, Object.keys(gatewayKinds))
-  // A group without a dot is always built in. One with a dot counts as built in only if it is the kind's own group or,
-  // for an unknown kind, the networking group.
+  // Skip custom resources. A group is taken to be built in if it has no dot, like `apps`, or is the kind's own group.
+  // An unknown kind has no group of its own, so `networking.k8s.io` is used, which catches a typo such as `Ingres`.
   const expectedGroup = current === undefined ? 'networking.k8s.io' : groupOf(current)
   const isBuiltIn = !group.includes('.') || group === expectedGroup
+  // `isOtherGroup` is true for a custom resource that only shares a built-in kind, such as a Knative Service. It is
+  // false for a misspelt group, such as `networking.io`.
   const isMisspeltGroup = builtInVersions.has(kind) && !isOtherGroup({ apiVersion, kind })
   if (!isBuiltIn && !isMisspeltGroup) return undefined
   if (kind === 'PodSecurityPolicy')

@@ -12,7 +12,7 @@ import {
 import { InputError } from '../errors.ts'
 import { type ProxySettings, proxyOptionsOf } from './proxy-input.ts'
 
-/** Reports whether the settings select nftables mode. */
+/** Reports whether the settings select nftables mode. Choosing a table layout implies that mode. */
 export function usesNftables({ configuration, nftablesLayout }: ProxySettings): boolean {
   return nftablesLayout !== undefined || configuration?.mode === 'nftables'
 }
@@ -33,6 +33,7 @@ export function nftOptionsOf(
   return {
     ...proxyOptionsOf(snapshot, settings, family),
     serviceCidrs,
+    // The `kube-proxy` layout has chains for each Service port. The alternative, `flat`, stores Services in maps.
     layout: settings.nftablesLayout ?? 'kube-proxy',
   }
 }

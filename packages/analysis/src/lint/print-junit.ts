@@ -6,8 +6,8 @@ import { lintRules } from './registry.ts'
 import type { RuleFinding } from './rule-finding.ts'
 
 /**
- * Returns a document with one suite. A rule fails if it has an unsuppressed error or warning, and is skipped if all its
- * findings are suppressed.
+ * Returns a document with one suite. A rule fails if it has an unsuppressed error or warning, is skipped if it has
+ * findings and all are suppressed, and passes otherwise.
  */
 export function printJunit(findings: readonly RuleFinding[]): string {
   const ids = new Set([...lintRules.map(({ id }) => id), ...findings.map(({ rule }) => rule)])

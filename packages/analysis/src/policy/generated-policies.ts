@@ -1,6 +1,5 @@
 // Finds the objects from which an operator generates NetworkPolicies, such as a Kyverno policy with a `generate` rule.
-// The generated policies are not in the files, so policy-index.ts reports the connections that they could affect as
-// unknown.
+// The generated policies are not in the files, so the connections that they could affect are reported as unknown.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { isReadKind } from '../input/api-versions.ts'
@@ -18,28 +17,32 @@ export interface PolicyGenerator {
 export function policyGenerators(objects: readonly KubeObject[]): readonly PolicyGenerator[] {
   return objects.flatMap((object): readonly PolicyGenerator[] => {
     const { apiVersion = '', kind, metadata, spec } = object as KubeObject & { readonly spec?: unknown }
+    // The kinds that Kubewire analyses (`isReadKind`), such as Deployment or NetworkPolicy, generate no policies.
+    // Neither does a CustomResourceDefinition, even if its schema mentions one.
     if (isReadKind(object) || kind === 'CustomResourceDefinition') return []
-    // These have no embedded NetworkPolicy object: a Capsule Tenant lists only policy specs, and a Kyverno
-    // GeneratingPolicy builds policies in CEL.
+    // Two kinds generate policies without embedding a NetworkPolicy object, so their whole spec counts as the template:
+    // a Capsule Tenant lists only policy specs, and a Kyverno GeneratingPolicy builds policies in CEL.
     const isIndirect =
       (kind === 'Tenant' || kind === 'GeneratingPolicy') && /networkpolicies/i.test(JSON.stringify(spec))
     const templates = isIndirect ? [spec] : templatesIn(spec)
     if (templates.length === 0) return []
     // A template without a `podSelector` clones a policy defined elsewhere, which may restrict egress too.
-    const hasEgress = templates
+    const mayRestrictEgress = templates
       .map((template) => JSON.stringify(template))
       .some((text) => /egress/i.test(text) || !text.includes('podSelector'))
+    // A Kyverno Policy, unlike a ClusterPolicy, applies only to its own namespace.
     const isNamespaced = kind === 'Policy' && apiVersion.startsWith('kyverno.io/')
     return [
       {
         object,
         namespace: isNamespaced ? (metadata?.namespace ?? 'default') : undefined,
-        directions: hasEgress ? ['ingress', 'egress'] : ['ingress'],
+        directions: mayRestrictEgress ? ['ingress', 'egress'] : ['ingress'],
       },
     ]
   })
 }
 
+/** Returns the objects nested at any depth of `value` whose kind ends in `NetworkPolicy`, like CiliumNetworkPolicy. */
 function templatesIn(value: unknown): readonly unknown[] {
   if (typeof value !== 'object' || value === null) return []
   const { apiVersion, kind } = value as { readonly apiVersion?: unknown; readonly kind?: unknown }

@@ -1,16 +1,20 @@
-// Parses the output of the tools that `explain --probe` runs: curl, bash, nc, openssl, getent and the Node.js script.
-// Response bodies are only searched for known messages, and never kept.
+// Parses the output of `explain --probe`, which tests a real connection with a shell script (using curl, bash, nc,
+// openssl and getent) or a Node.js script. Response bodies are only searched for known messages, and never kept.
 //
-// The probe's scripts add lines of their own, such as `no tool`, `exit N`, `timed out`, `cut N` (N more bytes of the
-// previous line were dropped) and `proxy except NO_PROXY` (an HTTP proxy is configured).
+// The scripts add lines of their own to the tools' output:
+// - `no tool`: the container lacks a program for the check.
+// - `exit N` or `timed out`: how the program ended.
+// - `cut N`: N more bytes of the previous line were dropped.
+// - `proxy except LIST`: an HTTP proxy is configured, and LIST is the value of NO_PROXY.
 
 import { type Ip, ipOf, parseIp } from '@kubewire/kube-model'
 
 /** The result of one connection attempt. */
 export interface ProbeReply {
   /**
-   * `open` means that the connection succeeded and nothing was sent. `silent` (timeout) and `closed` mean that it
-   * succeeded but no HTTP response came.
+   * Without a connection: `unresolved` (DNS failed), `refused`, `unreachable` or `dropped` (connecting timed out).
+   * With one: `open` (nothing was sent), `silent` (no HTTP response in time), `closed` (it ended without an HTTP
+   * response) or `answered`.
    */
   readonly outcome: 'unresolved' | 'refused' | 'unreachable' | 'dropped' | 'open' | 'silent' | 'closed' | 'answered'
   readonly status?: number
@@ -90,6 +94,7 @@ const badHost = /Invalid Host header|DisallowedHost|Blocked hosts?:|host .* is n
  */
 export function parseReply(output: string, kind: string): ProbeReply | undefined {
   const text = output.replaceAll('\r', '')
+  // Find the final status line, skipping interim 1xx responses. curl prefixes received header lines with `< `.
   const response = /^(?:< )?HTTP\/[\d.]+ ([2-5]\d\d)\b/m.exec(text)
   const beforeResponse = text.slice(0, response?.index)
   const certificate = certificateError(beforeResponse)
@@ -145,7 +150,7 @@ function bytesOfHead(head: string): number {
   const sizes = head.split(/\n(?!cut \d+$)/m).map((entry) => {
     const [line = '', cut] = entry.split('\ncut ')
     if (!line.startsWith(prefix)) return 0
-    // `cut N` counts the bytes that were truncated from a long line, including its CR but not its LF.
+    // `cut N` counts the bytes that were truncated from a long line, including its CR, so only the LF is added.
     const unseenBytes = cut ? Number(cut) + 1 : crlfBytes
     return line.length - prefix.length + unseenBytes
   })
@@ -154,6 +159,8 @@ function bytesOfHead(head: string): number {
 
 /** Returns why curl or openssl rejected the certificate. A name mismatch or expiry is preferred to other errors. */
 function certificateError(text: string): string | undefined {
+  // curl exits with 51 or 60 if verification fails, and 77 if it cannot read the CA certificates. `verify error` is
+  // openssl's message.
   const errors = [...text.matchAll(/^(?:curl: \((?:51|60|77)\) |verify error:num=\d+:)(.*)/gm)].map(([, why]) => why)
   // The default certificate of ingress-nginx has "Fake Certificate" in its subject.
   if (errors.length > 0 && text.includes('Fake Certificate')) return "it is the controller's default certificate"
@@ -188,6 +195,7 @@ export function parseLookup(text: string): ObservedLookup {
  */
 export function parseSockets(text: string): readonly ListeningSocket[] | undefined {
   if (!/^\/proc\/net\/tcp:.*local_address/m.test(text)) return undefined
+  // Captures the protocol, local address, local port and state of each socket that has no remote address.
   const rows = text.matchAll(
     /^\/proc\/net\/(tcp|udp)6?: *\d+: ([\dA-F]{8}|[\dA-F]{32}):([\dA-F]{4}) 0+:0000 (0[A7]) /gm,
   )

@@ -33,6 +33,7 @@ export interface DnsLookup {
 export async function explainDns(source: Source, lookup: DnsLookup): Promise<Explained> {
   const input = toInput(source)
   const { name, type = 'A' } = lookup
+  // `client` becomes a full name, such as `pod/shop/tea-0`. The snapshot may gain a Pod to represent a workload.
   const {
     text: client,
     snapshot,
@@ -43,20 +44,22 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     const listener = plainListener(server)
     const answer = await simulateLookup(listener, snapshot, { name, type, client })
     const explanation = explainNameAnswer(answer)
-    const last = answer.tried.at(-1)
+    // The client's search list can turn one name into several queries. The hints are about the last one.
+    const lastAttempt = answer.tried.at(-1)
     const hints =
-      last === undefined
+      lastAttempt === undefined
         ? []
         : [
-            ...aliasHints(last.explanation),
-            ...(await serverBlockHints(listener, snapshot, last.query, last.explanation)),
+            ...aliasHints(lastAttempt.explanation),
+            ...(await serverBlockHints(listener, snapshot, lastAttempt.query, lastAttempt.explanation)),
             ...(await nameHints(
               createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile }),
               name,
-              last.explanation,
+              lastAttempt.explanation,
             )),
           ]
-    const isNotFound = last?.explanation.outcome === 'failure'
+    const isNotFound = lastAttempt?.explanation.outcome === 'failure'
+    // Manifest files, unlike a live cluster, may lack a Service that exists.
     const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(answer.tried, snapshot)
     const caveat = isServiceMissing ? ', unless the Service is defined outside these files' : ''
     return {
@@ -69,7 +72,10 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
   }
 }
 
-/** Reports whether at least one query is for a Service name, and none of the queried Services is in the snapshot. */
+/**
+ * Reports whether at least one query is for `NAME.NAMESPACE.svc.cluster.local`, and none of those Services is in the
+ * snapshot. Other cluster domains are not recognized.
+ */
 function namesOnlyMissingServices(
   queries: readonly { readonly name: string }[],
   { services }: ClusterSnapshot,

@@ -1,12 +1,14 @@
-// Simulates a packet against kube-proxy's nftables table for `explainProxy`, and states the assumptions made about the
-// node.
+// Simulates a packet against the nftables table of kube-proxy on one node, for `kubewire proxy explain`.
 
 import { type NftTrace, type Packet, type ParsedNftRuleset, traceNftPacket } from '@kubewire/iptables-gen'
 import type { Node } from '@kubewire/kube-model'
 import { hostPrefix, packetOnNode } from '../layers/packet-on-node.ts'
 import type { NodeDetails } from './trace-on-node.ts'
 
-/** Returns the trace and its explanation, whose summary line lists the assumptions. */
+/**
+ * Returns the trace and its explanation, whose summary line (`what`) lists the assumptions made in parsing the table.
+ * `details` is what the user supplied about the node beyond its Node object, such as addresses and interfaces.
+ */
 export function traceNftOnNode(
   { table, assumptions }: ParsedNftRuleset,
   sent: Packet,
@@ -17,8 +19,8 @@ export function traceNftOnNode(
   const { trace, explanation } = traceNftPacket(table, packet, { localAddresses })
   const parts = [explanation.what]
   const { text } = packet.destination
-  // If the user supplied a saved ruleset (`details.rules`) but no Node or node addresses, the destination may be the
-  // node itself, so trace that case too. A cluster IP is never a node's address.
+  // With a saved ruleset (`details.rules`) but no Node or node addresses, the destination may be the node itself. Trace
+  // that case too, and report it if the outcome differs. A cluster IP is never a node's address.
   const mayBeLocal = details.rules !== undefined && node === undefined && !details.nodeAddresses?.length
   if (mayBeLocal && !table.sets.get('cluster-ips')?.elements.includes(text)) {
     const { what } = traceNftPacket(table, packet, {

@@ -1,11 +1,13 @@
-// Compares external HTTP access on the two sides of a diff: which clients an Ingress or route admits, with which
-// credentials, and to which backend. It sends sample requests to both sides and turns the differences into entries for
-// `diff` and `diffIngress`.
+// Compares external HTTP access on the two sides of a diff (the old and the new manifests): which clients an Ingress or
+// route admits, with which credentials, and to which backend. `compareRequests` simulates sample requests on both
+// sides. `requestEntries` and `requestChanges` turn the differences into entries of the report.
 //
-// An "answer" is the result of one request on one side, and its `rule` is the Ingress path or route rule that matched.
-// A rule's `source` names it, and `isBySpecification` means that its controller is not simulated, so that only the API
-// specification was applied. A "finding" is one difference between two answers, and its `section` is the part of the
-// report that lists it. An entry is headed by its `subject` (the host) and `question` (the path or request).
+// - An "answer" is the result of one request on one side. Its `rule` is the Ingress path or route rule that matched.
+// - A rule's `source` names it, such as `HTTPRoute shop/web spec.rules[0]`. `isBySpecification` means that its
+//   controller is not simulated, so that only the API specification was applied.
+// - A "finding" is one difference between two answers. Its `section` is the part of the report that lists it.
+// - A "protection" restricts access, as authentication or a source range does.
+// - An entry is headed by its `subject` (the host) and `question` (the path or request).
 
 import { groupBy, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { coveringHostnames } from '@kubewire/kube-model/gateway'
@@ -94,7 +96,7 @@ export function compareRequests(
     const hostRequests = hasRoute ? withOffloadedRequests(directRequests, proxies) : directRequests
     const context = {
       oldWorkloads: () => portsOfWorkloads(before.input),
-      mayBeServedUnseen: createUnseenCheck(sides, hostRequests.requests[0]?.host ?? ''),
+      mayBeServedUnseen: createServedElsewhereCheck(sides, hostRequests.requests[0]?.host ?? ''),
     }
     return firstOfEach(classifyHost(hostRequests, evaluators, context), dedupKeyOf)
   })
@@ -129,11 +131,11 @@ function recordingRules(evaluate: RequestEvaluator, reachedRules: Set<string>): 
 }
 
 /**
- * Returns a cached test for whether the new side may serve `host` without a matching rule: through an unrendered chart,
- * or through another product's object that names the host. The report then says that a client may lose access, instead
- * of that it does.
+ * Returns a cached test for whether the new side may serve `host` without a matching rule: through a chart that
+ * could not be rendered, or through another product's routing object that names the host. The report then says that a
+ * client may lose access, instead of that it does.
  */
-function createUnseenCheck([before, after]: Sides, host: string): () => boolean {
+function createServedElsewhereCheck([before, after]: Sides, host: string): () => boolean {
   let isServedElsewhere: boolean | undefined
   return () => {
     const { context } = workloadsOf(after.input)
@@ -207,8 +209,8 @@ export function requestEntries(
   const isMigration = isConversion(inputs)
   const lostProtections = (requestFinding: RequestFinding): readonly EffectChange[] => {
     const witness = requestWitness(inputs, requestFinding)
-    // `lostOnRule` gives entries of the form `PATH: PROTECTION`, and `lostOnRequest` one of the form `PROTECTION on
-    // REQUEST`.
+    // `lostOnRule` names the rule's path and the removed annotation or protection. `lostOnRequest` names the protection
+    // and one sample request, and is used only for simulated Gateway API routes.
     if (!matchesSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
     // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
     // what is lost.

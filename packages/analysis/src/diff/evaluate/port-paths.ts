@@ -16,7 +16,11 @@ import { backendAt, printBackend } from './backends.ts'
 import type { DiffSide } from './sides.ts'
 import { annotatedProtections, gatewayExposure } from './specified-paths.ts'
 
-/** A network path to an exposed port. `subject` and `portLabel` together identify the port on both sides. */
+/**
+ * A network path to an exposed port. It inherits `filters`, the source ranges that a client must pass, and `answer`,
+ * the result for a client that passes them. `subject` (such as `Service shop/web`) and `portLabel` together identify
+ * the port on both sides.
+ */
 export interface PortPath extends AccessPath {
   readonly subject: string
   /** Describes the port, such as `port 80/TCP on a node port`. */
@@ -39,7 +43,10 @@ export function portPaths(side: DiffSide): readonly PortPath[] {
   ]
 }
 
-/** Returns the result for a client that can connect. `guards` are the protections that still apply to it. */
+/**
+ * Returns the result for a client that can connect. `guards` are the protections that still apply to it, such as a rate
+ * limit. The rule's `path` is empty, because a port has no HTTP path.
+ */
 function admittedAnswer(
   servedBy: string,
   fields: Pick<AccessAnswer, 'backends' | 'guards' | 'objects' | 'nodePort'>,
@@ -137,8 +144,8 @@ function hostPortPaths({ objects }: Input): readonly PortPath[] {
 /** Returns a path for each backend of a TLSRoute, TCPRoute or UDPRoute. */
 function routeStreams(input: Input): readonly PortPath[] {
   if (routesOf(input.snapshot).length === 0) return []
-  // Resolve all Gateways, whichever controller they belong to: `undefined` excludes none. `assumed` has the
-  // placeholders for Gateways that a route refers to but the input lacks.
+  // The second argument has the Gateways to skip, so `undefined` resolves all Gateways. `assumed` has
+  // the placeholders for Gateways that a route refers to but the input lacks.
   const { resolution, assumed } = resolveOtherGateways(input.snapshot, undefined)
   return resolution.gateways.flatMap(({ ref, object, listeners }) => {
     // `filters` has the source ranges of the Gateway's load balancer, and `allowed` and `denied` those of its proxy.

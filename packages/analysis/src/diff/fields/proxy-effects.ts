@@ -55,11 +55,16 @@ export function proxyChanges(
   ]
 }
 
+/**
+ * Returns the effects of the Nodes and ServiceCIDRs. `leafEffects` makes one effect for each field of a nested value,
+ * with the field's path as the question.
+ */
 function nodeEffects(snapshot: ClusterSnapshot, settings: ProxySettings): readonly ObservedEffect[] {
   const nodes = [...snapshot.nodes].flatMap((node) => {
     const options = ([4, 6] as const).map((family) =>
       proxyOptionsOf(snapshot, { ...settings, node: keyOf(node) }, family),
     )
+    // `detector` is how kube-proxy recognizes traffic from Pods. If it uses a CIDR, that is the Pod network.
     const podNetworks = options.flatMap(({ detector }) => (detector?.kind === 'cidr' ? detector.cidr.text : []))
     return leafEffects(printRef(refOf(node)), {
       zone: options[0]?.zone,
@@ -87,8 +92,8 @@ function proxyEffects(
     // Builds the rules of one Service at a time, because each simulated packet would otherwise traverse the rules of
     // all Services.
     const serviceSnapshot = snapshotOf([{ ...service, kind: 'Service' }, ...slicesOf(snapshot, service)])
-    // If the Service's Pods are not in the input, compare the fields that determine its endpoints instead, such as the
-    // selector.
+    // If the Service's Pods are not in the input, `endpointDeterminingFields` returns the fields that decide its
+    // endpoints, such as the selector, so that those are compared instead.
     const spec = {
       trafficDistribution: service.spec?.trafficDistribution,
       ...endpointDeterminingFields(snapshot, service),
@@ -147,7 +152,7 @@ function packetEffects(
 ): readonly ObservedEffect[] {
   const { facts: servicePort } = view
   const protocol = servicePort.protocol.toLowerCase()
-  // `detector` is how kube-proxy recognizes traffic from Pods. A packet from a Pod is simulated only if that is a CIDR.
+  // A packet from a Pod is simulated only if kube-proxy recognizes Pods by a CIDR, which then supplies the source.
   const clients = [
     ...(detector?.kind === 'cidr' ? [{ from: 'from a pod', source: detector.cidr.address }] : []),
     { from: 'from outside', source: outsideAddress(family) },
@@ -172,7 +177,7 @@ function packetEffects(
 /** The node on which packets are simulated. */
 interface SimulatedNode {
   readonly ip: Ip | undefined
-  /** The text that follows `node port 30080 of` in the report. */
+  /** Names the node in the report, as in `node port 30080 of NAME`. */
   readonly name: string
   readonly localAddresses: ReturnType<typeof localAddresses>
 }
@@ -211,8 +216,10 @@ const fieldNames: { readonly [setting: string]: string } = {
   healthCheckNodePort: 'spec.healthCheckNodePort',
 }
 
+/** Returns one effect for each setting of a Service port. */
 function portSettingEffects({ facts: servicePort }: PortView, family: IpFamily): readonly ObservedEffect[] {
-  // Keep only the settings, such as session affinity. The simulated packets already cover the names and addresses.
+  // These two statements discard the names and addresses, which the simulated packets already cover. What remains in
+  // `policies` are settings such as session affinity.
   const { id, key, service, namespace, serviceName, portName, protocol, ...others } = servicePort
   const { clusterIp, externalIps, vips, port, nodePort, sourceRanges, ...policies } = others
   const ranges = sourceRanges.map(({ text }) => text)

@@ -16,13 +16,13 @@ export interface Party {
   /** The labels of the Pod's namespace, if the namespace is synthetic too. */
   readonly namespaceLabels?: Labels | undefined
   /**
-   * Set if the party stands for an arbitrary client, or for clients that the old side's policies explicitly excluded.
-   * If only the new side admits it, `diff` reports a lost protection.
+   * Set if the party stands for an arbitrary Pod in another namespace, or for Pods that the old policies excluded
+   * by `NotIn` or `DoesNotExist`. If only the new side admits such a party, `diff` reports a lost protection.
    */
   readonly isExcluded?: boolean
 }
 
-/** The workloads of the old and the new side. */
+/** The workloads of the old and the new side. Each side's `clients` holds them by kind, namespace and name. */
 export type WorkloadSides = readonly [before: Workloads, after: Workloads]
 
 const nameLabel = 'kubernetes.io/metadata.name'
@@ -87,8 +87,11 @@ function printLabels(labels: Labels): string {
 }
 
 /**
- * Returns sample Pods for each group that the `peers` of a namespace's policies distinguish. `oldPeers` is the subset
- * of `peers` that comes from the old side.
+ * Returns sample Pods for each group of Pods that the NetworkPolicies of `namespace` distinguish.
+ *
+ * @param peers - the entries of the policies' `from` or `to` lists
+ * @param oldPeers - the subset of `peers` that comes from the old side
+ * @param portNames - the port names that synthetic Pods declare
  */
 export function podClasses(
   sides: WorkloadSides,
@@ -116,7 +119,7 @@ export function podClasses(
 
 /** The Pods with certain labels in one namespace. */
 interface PodGroup {
-  readonly namespace: NamespaceClass
+  readonly namespace: SampleNamespace
   readonly labels: Labels
   /** Whether a policy of the old side explicitly excluded these Pods. */
   readonly isExcluded: boolean
@@ -153,13 +156,13 @@ function samplesOf(
   const examples = [...formerMembers.slice(0, maxExamples), ...newPods.slice(0, maxExamples)].map((pod) =>
     workloadParty(sides, pod),
   )
-  // A selector is wider than one that has the same labels and more: `app=web` matches more Pods than
-  // `app=web,tier=front`. The synthetic Pod reveals that difference, even if no workload of the input does.
+  // If another group has these labels and more, such as `app=web,tier=front` for `app=web`, the workloads may all be in
+  // both groups. A synthetic Pod with only `app=web` tells the two selectors apart.
   const isWider = allGroups.some(
     (other) => other.namespace.name === namespace.name && isProperSubset(labels, other.labels),
   )
-  const lacksSpecificPods = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
-  if (!lacksSpecificPods && !isWider && !isExcluded) return examples
+  const isEmptyOrUnlabelled = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
+  if (!isEmptyOrUnlabelled && !isWider && !isExcluded) return examples
   return [...examples, { ...syntheticParty(namespace.name, labels, portNames, namespace.namespaceLabels), isExcluded }]
 }
 
@@ -169,7 +172,7 @@ function isProperSubset(labels: Labels, superset: Labels): boolean {
 }
 
 /** A sample namespace. */
-interface NamespaceClass {
+interface SampleNamespace {
   readonly name: string
   /** Set only for a synthetic namespace. */
   readonly namespaceLabels?: Labels
@@ -185,7 +188,7 @@ function namespacesOf(
   { context }: Workloads,
   selector: LabelSelector | undefined,
   policyNamespace: string,
-): readonly NamespaceClass[] {
+): readonly SampleNamespace[] {
   if (selector === undefined) return [{ name: policyNamespace, isException: false }]
   return labelSets(selector).map(({ labels, isException }) => {
     const { [nameLabel]: selectedName, ...others } = labels
@@ -205,6 +208,7 @@ function namespacesOf(
 /**
  * Returns sample label sets for a selector: one that matches it, and one more for each value in its `matchExpressions`.
  * The sets for `NotIn` and `DoesNotExist` have the forbidden label, so they do not match, and are marked `isException`.
+ * `Exists` and `DoesNotExist` list no values, so the arbitrary value `any` is used.
  */
 export function labelSets({
   matchLabels = {},

@@ -25,6 +25,7 @@ spec:
       http: {paths: [{path: "/v[0-9]+/", pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
+    // `translationOf` gives the controller's view of the objects: its ConfigMap settings and its nginx servers.
     if (!translationOf(snapshot).value.settings['strict-validate-path-type']) return []
     const regexHosts = new Set(
       translationOf(snapshot).value.servers.flatMap(({ host, usesRegex }) => (usesRegex ? [host] : [])),
@@ -36,9 +37,11 @@ spec:
 // The same expression as in ingress-nginx's internal/ingress/inspector.
 const plainPath = /^\/[A-Za-z0-9._\-/]*$/
 
+/** `regexHosts` are the hosts whose paths nginx matches as regular expressions. They affect only the message. */
 function rejectedPaths(ingress: Ingress, regexHosts: ReadonlySet<string>): readonly LintFinding[] {
   return (ingress.spec?.rules ?? []).flatMap(({ host, http }, ruleIndex) =>
     (http?.paths ?? []).flatMap(({ path = '/', pathType = '' }, pathIndex): LintFinding[] => {
+      // A path without a leading slash is skipped, because the API server itself rejects it.
       if (!['Exact', 'Prefix'].includes(pathType) || plainPath.test(path) || !path.startsWith('/')) return []
       const literalMatchNote = regexHosts.has(host || catchAllHost)
         ? ''

@@ -1,5 +1,6 @@
-// Lint rule `route-shadowed-by-ingress`: reports a host that both an Ingress and a Gateway API route name. If they
-// share an address, the Ingress receives all of the host's requests.
+// Lint rule `route-shadowed-by-ingress`: reports a host that both an Ingress and a Gateway API route name. If the
+// Gateway and the Ingress share an address, the Ingress receives the host's requests, except for ACME challenges that
+// the route answers.
 
 import { hasIngressHost } from '@kubewire/nginx-gen/gateway'
 import type { RestrictedRoute } from '@kubewire/nginx-gen/internal'
@@ -15,6 +16,7 @@ export const routeShadowedByIngress: LintRule = {
   docs: 'If the Gateway shares the address of the Ingresses, the whole host stays with the Ingress. That is expected during a migration: remove the Ingress to switch the host over.',
   example: `${exampleRoute()}---\n${exampleIngress({ rules: [['shop.example.org', '/', 'tea']] })}`,
   check: (snapshot) => {
+    // The model is the controller's view of the objects. Routes without a parent Gateway in it are skipped.
     const { value: model } = translationOf(snapshot)
     return (model.gateway?.resolution.routes ?? []).flatMap(
       ({ object, hostnames, parents, challenges }: RestrictedRoute) =>
