@@ -2,7 +2,8 @@
 // so that they do not fail CI. `init --accept` writes the entries, and `diff` checks them.
 //
 // A diff compares an old and a new "side", such as two Git revisions, once for each environment (a named set of
-// manifests in kubewire.yaml). Its findings are grouped in sections, such as `exposed` and `cut`.
+// manifests in kubewire.yaml). Its findings are grouped in sections, such as `exposed` (access that the change opens)
+// and `cut` (access that it removes). An entry has a finding's section, environment and description, and a digest.
 
 import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
@@ -31,6 +32,7 @@ export function entriesFor(
   result: NetworkDiff,
   { pairs, outsideChanges, accepted }: DiffSides,
 ): readonly FindingEntry[] {
+  // The revisions or directories that precede file names in the findings, such as `main:`.
   const prefixes = (accepted?.prefixes ?? []).toSorted((a, b) => b.length - a.length)
   const digestByEnvironment = new Map<string | undefined, string>()
   for (const { before, after, environment } of pairs) {
@@ -83,7 +85,7 @@ const sha256 = (value: unknown): string => createHash('sha256').update(JSON.stri
 
 /**
  * Returns the result with its accepted findings marked. Only entries that the new side adds to the file can accept a
- * finding. `unused` counts those of them that match none.
+ * finding, so that an old entry cannot accept a later change. `unused` counts the added entries that match no finding.
  */
 export function withAccepted(
   result: NetworkDiff,
@@ -104,8 +106,8 @@ export function withAccepted(
 }
 
 /**
- * Returns the fields of the result that change if uncompared changes are accepted. Such changes are plain strings and
- * cannot be marked, so they move to `acceptedUncompared`.
+ * Moves the accepted items of `uncomparedChanges` to `acceptedUncompared`, because they are plain strings and cannot be
+ * marked with `isAccepted`. Returns only the fields to overwrite in the result.
  */
 function splitUncompared(
   result: NetworkDiff,

@@ -8,6 +8,10 @@ import { UsageError } from '../exit-code.ts'
 import { printTable } from '../output/print-table.ts'
 import { defineModelCommand } from './ingress-model-command.ts'
 
+/**
+ * The command builds the ingress controller's `Model` (its routes and backends) from the input, and passes it to `text`
+ * or `json`, depending on the output format. The optional NAME argument selects one backend.
+ */
 export const command: CliCommand = defineModelCommand({
   usage: '[NAME] -f FILE [flags]',
   takesArguments: true,
@@ -42,11 +46,12 @@ function balancingOf({ balancing, affinity }: Backend): string {
 
 /** Returns the `canary` column: for a canary, what selects it; for a main backend, the name of its canary. */
 function canaryOf({ canary, alternatives }: Backend): string {
+  // `alternatives` has the names of a main backend's canaries. Only the first of them receives traffic.
   if (canary === undefined) return alternatives.length === 0 ? '-' : `has ${alternatives[0]}`
-  const reasons = [
+  const criteria = [
     ...(canary.header === undefined ? [] : [`header ${canary.header}`]),
     ...(canary.cookie === undefined ? [] : [`cookie ${canary.cookie}`]),
     ...(canary.weight === 0 ? [] : [`weight ${canary.weight} of ${canary.weightTotal}`]),
   ]
-  return reasons.join(', ') || 'weight 0'
+  return criteria.join(', ') || 'weight 0'
 }

@@ -1,5 +1,5 @@
 // `kubewire init --accept` records the current findings of `kubewire diff` in the file of accepted changes, so that
-// they do not fail CI. It also updates the assertions that `init --ci` generated.
+// they do not fail CI. It also updates the test files that `init --ci` generated for `kubewire test`.
 
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -28,7 +28,8 @@ interface AcceptValues {
  * Compares the work tree with the target branch (the two "sides" of the diff), and records the findings. Writes nothing
  * unless both sides can be read.
  *
- * @param rendered - the environments of kubewire.yaml with their rendered manifests, from which the tests are generated
+ * @param rendered - the environments (named sets of manifests) of kubewire.yaml with their rendered objects, from which
+ * the tests are generated
  */
 export async function acceptChanges(
   config: Config,
@@ -38,6 +39,8 @@ export async function acceptChanges(
 ): Promise<ExitCode> {
   const { directory, settings } = config
   const name = settings.diff?.accepted ?? defaultAcceptedFile
+  // The arguments OLD and NEW of `kubewire diff`. For a branch, they are its merge base with HEAD and a Git tree of the
+  // current files, each as `REVISION:DIRECTORY`.
   const sideArgs = isDirectory(values.accept)
     ? [values.accept, directory]
     : pullRequestSides(values.accept).map((revision) => `${revision}:${directory}`)
@@ -47,7 +50,8 @@ export async function acceptChanges(
   // The entries of the target branch's file, or the error from reading it.
   const targetEntries = sides.accepted?.old ?? []
   if (targetEntries instanceof InputError) throw targetEntries
-  // Findings of the catch-all section `changes` are recorded only if that section would fail the diff.
+  // The diff groups its findings in sections. Those in the catch-all section `changes` need an entry only if that
+  // section makes the diff fail, which depends on the `failOn` setting.
   const recordsOtherChanges = failingSections(result, sides.settings?.failOn).includes('changes')
   const entries = entriesFor(result, sides)
     .map(({ entry }) => entry)
@@ -62,7 +66,8 @@ export async function acceptChanges(
   if (values['dry-run']) return exitCode.fine
 
   const file = join(directory, name)
-  // Start from the target branch's entries, which drops those that an earlier run recorded on this branch.
+  // Rewrite the file from the target branch's entries. This drops the entries that an earlier run added on this branch
+  // (`added`), even if there is nothing new to record.
   if (entries.length > 0 || sides.accepted?.added.length) writeAcceptedFile(file, [...targetEntries, ...entries])
   const lines = tests.files.flatMap(applyUpdate)
   noteLines(output, [
@@ -76,7 +81,9 @@ export async function acceptChanges(
 }
 
 /**
- * Writes or removes one generated test file (a scenario for `kubewire test`), and returns the messages for the user.
+ * Writes or removes one generated test file, and returns the messages for the user. `old` is the file's current text.
+ * `updated` has its new `text` and the number of hand-written assertions that were `kept`, or is `undefined` if the
+ * file cannot be edited automatically.
  */
 function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   if (updated === undefined)
@@ -97,7 +104,10 @@ function applyUpdate({ path, old, updated }: PlannedTests): readonly string[] {
   return [`updated ${path}`, ...handWrittenNotes]
 }
 
-/** Returns a message for each step that the existing GitHub workflow lacks or should not have. Lint is not required. */
+/**
+ * Returns a message for each step that the existing GitHub workflow lacks or should not have. It checks neither the
+ * lint step (`hasLint: false`) nor where kubewire is installed from (the `undefined` argument).
+ */
 function workflowNotes(config: Config): readonly string[] {
   const path = workflowIn(config)
   const steps = { hasLint: false, hasTests: hasTests(config) }

@@ -1,5 +1,6 @@
-// The list of all commands, for run-cli.ts and shell completion. A command's module is loaded on demand, so `kubewire
-// --help` loads none.
+// The commands of the `kubewire` CLI, for dispatch, help and shell completion. A command's module is loaded on demand,
+// so `kubewire --help` loads none. In the summaries, coredns-ts, kube-proxy-ts and ingress-ts are this project's
+// reimplementations of CoreDNS, kube-proxy and ingress-nginx.
 
 import type { CliCommand } from '../command.ts'
 

@@ -1,5 +1,5 @@
-// A rate-limited DNS client that only ever contacts one server. `kubewire dns compare` and the demo on unprivileged
-// ports use it.
+// A rate-limited DNS client that only ever contacts one server. `kubewire dns compare` uses it, and so does the demo
+// cluster of `kubewire up` when it runs without root.
 
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
@@ -20,9 +20,10 @@ export interface DnsClientOptions {
 
 export interface DnsClient {
   /**
-   * Sends a query, trying up to three times. Returns the reply, or an error message if there is none.
+   * Sends a query. Returns the reply, or an error message if three attempts fail.
    *
-   * @throws ClusterError when a query fails before the server has ever replied, or ten queries in a row fail
+   * @throws ClusterError when a query fails before the server has ever replied, ten queries in a row fail, or the
+   * client has been closed
    */
   ask(query: Query): Promise<Reply | string>
   close(): void
@@ -31,21 +32,23 @@ export interface DnsClient {
 const timeoutMs = 2000
 const maxAttempts = 3
 const maxFailuresInARow = 10
+// Every query advertises a UDP payload size of 1232 bytes, the usual limit for avoiding IP fragmentation.
 const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [] }
 
 /** Creates a client. No socket is opened until the first query. */
 export function createDnsClient(options: DnsClientOptions): DnsClient {
   const pools = { udp: poolOf('udp', options), tcp: poolOf('tcp', options) }
   const waitForTurn = pacer(options.queriesPerSecond)
-  // Starts at 1, so that a wrong address fails on the first query. Each reply resets it to `maxFailuresInARow`.
-  let failuresLeft = 1
+  // Counts down with each failed query, and `ask` throws when it reaches 0. It starts at 1, so that a wrong address
+  // throws on the first query. Each reply resets it to `maxFailuresInARow`.
+  let failedQueriesLeft = 1
   return {
     async ask(query) {
       let network: keyof typeof pools = options.usesTcp ? 'tcp' : 'udp'
       let error = ''
       // The retry over TCP after a truncated reply does not count as a failed attempt.
       let failedAttempts = 0
-      while (failedAttempts < maxAttempts && failuresLeft > 0) {
+      while (failedAttempts < maxAttempts && failedQueriesLeft > 0) {
         await waitForTurn()
         const result = await pools[network].exchange({ ...query, edns }, timeoutMs)
         if (result.kind === 'error') {
@@ -53,12 +56,12 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
           failedAttempts++
         } else if (result.reply.truncated && network === 'udp') network = 'tcp'
         else {
-          failuresLeft = maxFailuresInARow
+          failedQueriesLeft = maxFailuresInARow
           return result.reply
         }
       }
-      failuresLeft--
-      if (failuresLeft > 0) return error
+      failedQueriesLeft--
+      if (failedQueriesLeft > 0) return error
       const hint = options.usesTcp ? '' : '; kubectl port-forward needs --tcp'
       throw new ClusterError(
         `the DNS server ${joinHostPort(options.ip.text, options.port)} does not reply: ${error}${hint}`,
@@ -66,7 +69,7 @@ export function createDnsClient(options: DnsClientOptions): DnsClient {
     },
     close() {
       // This stops the retries of the queries in flight.
-      failuresLeft = 0
+      failedQueriesLeft = 0
       for (const pool of Object.values(pools)) pool.close()
     },
   }
@@ -97,6 +100,7 @@ function poolOf(network: 'udp' | 'tcp', options: DnsClientOptions): ConnectionPo
       maxConnections: 8,
       dial: (events) => (network === 'udp' ? dialUdp : dialTcp)(options, events),
       randomId: () => randomInt(65_536),
+      // This client keeps no metrics on connection reuse.
       countUse: () => {},
       nowMs: () => performance.now(),
       schedule(ms, run) {
@@ -104,6 +108,7 @@ function poolOf(network: 'udp' | 'tcp', options: DnsClientOptions): ConnectionPo
         return () => clearTimeout(timer)
       },
     },
+    // `maxIdle: 0` means no limit on the number of idle connections.
     { useTcp: network === 'tcp', timeoutMs, expireMs: 5000, maxIdle: 0 },
   )
 }
@@ -114,6 +119,7 @@ function dialUdp({ ip, port }: DnsClientOptions, events: UpstreamEvents): Upstre
   const connected = new Promise((resolve) => socket.once('connect', resolve).connect(port, ip.text))
   return {
     send(message) {
+      // The message is sent asynchronously, so copy it in case the caller reuses its buffer.
       const copy = message.slice()
       connected.then(() => socket.send(copy)).catch(events.onError)
     },

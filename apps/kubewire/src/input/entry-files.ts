@@ -1,5 +1,6 @@
-// Helpers for the lint baseline and the file of accepted changes. Both files are sorted lists of entries, and each
-// entry matches one finding.
+// Helpers for the two files that list findings which should not fail CI: the baseline of `kubewire lint`, and the
+// accepted changes of `kubewire diff`. Both are sorted lists of entries. An entry matches one finding with the same
+// key, a string that the caller derives from the finding.
 import { printJson } from '@kubewire/analysis/internal'
 import { compareText, groupBy } from '@kubewire/kube-model'
 import { printYaml } from '@kubewire/kube-model/manifest'

@@ -1,5 +1,6 @@
-// Reads the input of a command: files named with `-f` and `-k` as in kubectl, an environment of kubewire.yaml, or a
-// running cluster.
+// Reads the Kubernetes objects that a command works on, and defines the flags that select files. The objects come from
+// files named with `-f` and `-k` as in kubectl, from an environment (a named set of manifests in kubewire.yaml), or
+// from a running cluster.
 
 import type { Input } from '@kubewire/analysis'
 import { describeSkipped, isReadKind, selectInput } from '@kubewire/analysis/internal'
@@ -75,9 +76,10 @@ export function pathsOf({ filename, kustomize = [] }: FileValues): readonly stri
 /**
  * Reads the files or the cluster, and filters the objects by `-n` and `-l`.
  *
- * @param isAlsoRead - identifies further objects that the command uses, so that their kinds are not reported as ignored
- * @throws UsageError when neither or both are named, InputError when a path cannot be read or there is no object,
- * ClusterError when the API server does not respond
+ * @param isAlsoRead - for files, a note lists the kinds that kubewire does not analyse (`isReadKind` is false); this
+ * predicate keeps objects out of that note, for a command that uses them anyway
+ * @throws UsageError when both files and a cluster are named, or neither; InputError when a path cannot be read or
+ * there is no object; ClusterError when the API server does not respond
  */
 export async function readInput(
   values: InputValues,
@@ -99,6 +101,7 @@ export async function readInput(
   // An invalid object is already reported as a problem, so it is not listed as skipped too.
   const skipped = (input.skipped ?? []).filter(({ reason }) => reason !== 'invalid')
   noteLines(output, [
+    // Without `--verbose`, name at most three skipped items for each reason.
     ...describeSkipped(skipped, output.isVerbose ? Number.POSITIVE_INFINITY : 3),
     ...ignoredKindsNote(input.objects.filter((object) => !isReadKind(object) && !isAlsoRead?.(object))),
   ])
@@ -107,7 +110,8 @@ export async function readInput(
 }
 
 /**
- * With more objects than this, a synchronous step may block for seconds, so its progress message is shown beforehand.
+ * With more objects than this, the analysis may block the event loop for seconds. Its progress message is then shown at
+ * once, instead of after the usual delay.
  */
 export const manyObjects = 2000
 
@@ -141,7 +145,8 @@ export async function readFiles(values: SourceValues, output: Output): Promise<I
   const texts = new Map<string, string>()
   for (const path of values.filename) if (!isDirectory(path)) texts.set(path, await readText(path, output))
   const input = loadFiles({ ...values, variables: variablesOf(values.var) }, { texts, progress })
-  // `-k` downloads by default, so a remote base that was skipped because of an explicit `false` is an error.
+  // Like kubectl, `-k` fetches remote bases unless the user passes `--allow-downloads=false`. In that case a skipped
+  // remote base is an error, and not just a note.
   const remote = input.skipped?.find(({ reason }) => reason === 'remote')
   if (remote !== undefined && values['allow-downloads'] === false && values.kustomize?.length)
     throw new InputError(`cannot render ${remote.name}: --allow-downloads=false forbids fetching it`)

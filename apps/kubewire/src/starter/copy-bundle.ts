@@ -1,5 +1,5 @@
-// Collects the files of the running kubewire bundle, which `kubewire init --ci` copies into the user's repository for
-// the workflow to run.
+// Collects the files of the running kubewire bundle (the built CLI, with its dependencies compiled in). `kubewire init
+// --ci` copies them into the user's repository, so that the generated GitHub workflow can run that copy.
 
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -7,12 +7,14 @@ import { UsageError } from '../exit-code.ts'
 import { version } from '../version.ts'
 
 /**
- * Returns the contents of the bundle's files by relative path, without source maps.
+ * Returns the contents of the files to copy, by relative path: the bundle without its source maps, plus a generated
+ * package.json, .gitignore and .gitattributes.
  *
  * @throws UsageError when kubewire runs from source
  */
 export function bundleFiles(): ReadonlyMap<string, Buffer> {
   const directory = dirname(realpathSync(process.argv[1] ?? '.'))
+  // A bundle is recognized by its entry point and by the licence notices of its dependencies.
   if (!['main.js', 'third-party.txt'].every((name) => existsSync(join(directory, name))))
     throw new UsageError('only a bundled kubewire can copy itself; build it, or pass --install-from URL#COMMIT')
   const files = readdirSync(directory, { recursive: true, encoding: 'utf8' })

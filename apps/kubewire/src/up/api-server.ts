@@ -1,5 +1,5 @@
-// Starts the API server of `kubewire up`. It runs in this process on loopback, is filled from the user's manifests, and
-// follows their changes.
+// Starts a minimal Kubernetes API server for the demo cluster of `kubewire up`. It runs in this process on loopback.
+// The user's manifests are applied to it, and applied again whenever their files change.
 
 import { chown, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,8 +15,10 @@ import { missingSecrets, type TlsSecret } from './tls-secrets.ts'
 
 /** The running API server. */
 export interface DemoApi {
+  /** A client that is connected to the server. */
   readonly cluster: Cluster
   readonly port: number
+  /** The server's own TLS certificate and private key. */
   readonly certificate: { readonly cert: string; readonly key: string }
   /** The path of a kubeconfig for use on the host. */
   readonly kubeconfig: string
@@ -29,7 +31,7 @@ export interface DemoApi {
 
 /**
  * Starts the server, and resolves when the input's objects have been applied. It writes `kubeconfig` and `demo.crt`
- * (the generated certificates) to `stateDirectory`.
+ * to `stateDirectory`. `demo.crt` has the certificates of the generated Ingress Secrets, not that of the API server.
  */
 export async function startApi(
   stateDirectory: string,
@@ -42,6 +44,7 @@ export async function startApi(
     'kubernetes.default.svc',
     '127.0.0.1',
     demoNetwork.apiAddress,
+    // The cluster IP of the `kubernetes` Service.
     '10.96.0.1',
   ])
   const server = await createMiniApiServer({ certificate, serviceCidrs: demoNetwork.serviceNetworks })
@@ -50,6 +53,8 @@ export async function startApi(
   let follower: { close(): void } | undefined
   try {
     follower = followInput(server, input, report)
+    // Add the objects that the demo needs, such as the DNS Service. This comes second, because it creates only those
+    // that the user's manifests lack.
     addBaseObjects(server)
   } catch (error) {
     follower?.close()
@@ -60,7 +65,7 @@ export async function startApi(
   server.apply(...secrets.map(({ secret }) => secret))
   const kubeconfig = join(stateDirectory, 'kubeconfig')
   await writeFile(kubeconfig, server.kubeconfig(), { mode: 0o600 })
-  // Give the file to the user who ran sudo, so that they can run kubectl without it.
+  // Give the file to the user who ran sudo, so that they can run kubectl without sudo. -1 keeps the group.
   if (process.getuid?.() === 0) await chown(kubeconfig, Number(process.env['SUDO_UID'] ?? 0), -1)
   await writeFile(join(stateDirectory, 'demo.crt'), secrets.map((secret) => secret.certificate).join(''))
   const cluster = await connectCluster({ kubeconfig })
@@ -79,6 +84,7 @@ export async function startApi(
   }
 }
 
+/** Returns the EndpointSlice of the `kubernetes` Service, through which Pods reach the API server. */
 function apiServerSlice(address: string): KubeObject {
   const slice = {
     apiVersion: 'discovery.k8s.io/v1',

@@ -1,5 +1,6 @@
-// The interface through which the checks of `kubewire up` use the running demo: running programs in its network
-// namespaces, and calling its API server.
+// `kubewire up` starts a demo cluster and runs checks (smoke tests) against it. This file defines how a check runs
+// programs in the demo and calls its API server, and has two helpers for printing shell commands. The "full demo"
+// runs in network namespaces, which needs root. Otherwise a reduced demo listens on loopback.
 
 import { type CommandResult, runCommand } from '@kubewire/daemon-kit'
 import type { Query, Reply } from '@kubewire/dns-core'
@@ -10,18 +11,23 @@ import type { DemoNamespace, DemoPlan } from './plan.ts'
 
 /** A running demo, as the checks see it. */
 export interface DemoContext {
+  /** The demo's name, the names of its network namespaces, and its state directory. */
   readonly plan: DemoPlan
+  /** A client for the demo's API server. */
   readonly cluster: Cluster
   /** The manifests that the API server is filled from. */
   readonly input: DemoInput
-  /** Whether this is the full demo, with network namespaces and kube-proxy-ts. */
+  /** Whether this is the full demo, which is the only one with kube-proxy's rules. */
   readonly isFullDemo: boolean
   readonly hasIngress: boolean
   /** The loopback address of the DNS server, in the demo without root. */
   readonly dnsAddress?: string
   /** A built-in DNS client, present only if dig is not installed. Resolves with the reply or an error message. */
   readonly queryDns?: (query: Query, usesTcp: boolean) => Promise<Reply | string>
-  /** Converts a check's description, such as `[client] dig …`, into a command that the user can paste. */
+  /**
+   * Converts a check's description into a command that the user can paste. In the full demo, a leading `[client]` names
+   * a network namespace, so `[client] dig …` becomes `ip netns exec kubewire-client dig …`.
+   */
   commandLine(action: string): string
   /** Runs a program in a network namespace and waits for it. A non-zero exit status does not throw. */
   run(namespace: DemoNamespace, command: readonly [string, ...string[]]): Promise<CommandResult>

@@ -1,5 +1,6 @@
-// The reduced demo that `kubewire up` runs without root. coredns-ts and, if nginx is installed, ingress-ts listen on
-// unprivileged ports of the host. kube-proxy-ts does not run.
+// The reduced demo cluster that `kubewire up` runs without root. The DNS server (coredns-ts) and, if nginx is
+// installed, the ingress controller (ingress-ts) listen on unprivileged ("high") ports of the host. The Service proxy
+// (kube-proxy-ts) needs root, and does not run.
 
 import { chmod, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -18,7 +19,10 @@ import { startSliceRelay } from './slice-relay.ts'
 import { hasNginx } from './why-no-demo.ts'
 import { startWorkloads } from './workloads.ts'
 
-/** Starts the reduced demo. It has the same signature as `startDemo`. */
+/**
+ * Starts the reduced demo. Each part adds its cleanup function to `closers`, which run in reverse order when the demo
+ * is closed or fails to start. The result's `crashed` reports a crash of the DNS server or the ingress controller.
+ */
 export function startHighPortDemo(
   plan: DemoPlan,
   input: DemoInput,
@@ -28,20 +32,22 @@ export function startHighPortDemo(
   return startInOrder(async (closers) => {
     const stateDirectory = await mkdtemp(join(tmpdir(), 'kubewire-'))
     closers.push(() => rm(stateDirectory, { recursive: true, force: true }))
-    // If root runs this, nginx's unprivileged workers must be able to traverse the directory. Confidential files in it
-    // have their own modes.
+    // Root can run the reduced demo too. nginx's workers then run as another user, and must be able to traverse the
+    // directory. Confidential files in it have their own modes.
     await chmod(stateDirectory, 0o711)
     const ports = await findHighPorts()
     const api = await startApi(stateDirectory, input, report)
     closers.push(api.close)
+    // This controller creates the Pod objects of Deployments and other workloads.
     closers.push((await startWorkloads(api.cluster, report, signal)).close)
     const dns = await startHighPortDns(stateDirectory, api, ports.dns)
     closers.push(dns.close)
+    // The demo's checks reach it through `context`. Start from the full demo's context, and adapt it to these ports.
     const context = highPortContext(demoContext({ ...plan, stateDirectory }, api.cluster, input), ports, hasNginx())
     if (!context.hasIngress) return { context, api, crashed: dns.crashed }
 
-    // Without root, the mock Pods listen on loopback addresses instead of their Pod IPs. So ingress-ts reaches the API
-    // server through a relay that rewrites EndpointSlices to those addresses.
+    // The Pods are mock servers. Without root, they listen on loopback addresses instead of their Pod IPs. So
+    // ingress-ts reaches the API server through a relay that rewrites EndpointSlices to those addresses.
     const pods = loopbackPods(ports.endpoints)
     closers.push((await startPods(pods, api.cluster, report, signal)).close)
     const relay = await startSliceRelay(api, pods.rewriteSlice)

@@ -1,5 +1,6 @@
-// The demo's replacement for the controller manager, scheduler and kubelet. It computes the next steps for workloads
-// and Pods, and workloads.ts executes them. Pods get a numbered name and an address, and are ready at once.
+// Replaces the controller manager, scheduler and kubelet in the single-node demo cluster of `kubewire up`. This file
+// computes the next writes to the API server, and workloads.ts executes them. No containers run: starting a Pod only
+// gives it addresses and marks it ready.
 
 import { compareText, type KubeObject, keyOf, type Pod } from '@kubewire/kube-model'
 
@@ -34,7 +35,10 @@ export type WorkloadStep =
 /** Returns the label that links a Pod to its workload of this kind. The label's value is the workload's name. */
 export const ownerLabel = (kind = 'Deployment'): string => `demo.kubewire.example/${kind.toLowerCase()}`
 
-/** Returns the steps that reconcile the Pods with the workloads, or an empty list if they already match. */
+/**
+ * Returns the next steps that create, delete and start Pods and update the status of Deployments. A Pod is started only
+ * once it appears in `pods`, so the caller calls this again after each change, until the list is empty.
+ */
 export function planWorkloads(
   workloads: readonly Workload[],
   pods: readonly Pod[],
@@ -92,6 +96,7 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
   const steps: WorkloadStep[] = []
   for (const podName of existing) if (!wanted.has(podName)) steps.push({ kind: 'delete-pod', namespace, name: podName })
   for (const [podName, pod] of wanted) if (!existing.has(podName)) steps.push({ kind: 'create-pod', pod })
+  // A Pod counts as ready once it has an address, because `start-pod` sets both together.
   const ready = ownedPods.filter(
     (pod) => wanted.has(pod.metadata?.name ?? '') && pod.status?.podIP !== undefined,
   ).length
@@ -101,7 +106,8 @@ function workloadSteps(workload: Workload, pods: readonly Pod[], nodeName: strin
 }
 
 // Returns a step for each Pod that has no address and is not being deleted, until the addresses run out. The addresses
-// are .100 to .199 in the node's Pod networks, a range that examples/shop does not use.
+// are 10.244.1.100 to 10.244.1.199, which the sample manifests in examples/shop do not use. Each Pod also gets the IPv6
+// address that ends in the same digits.
 function startSteps(pods: readonly Pod[]): WorkloadStep[] {
   const used = new Set(pods.flatMap((pod) => pod.status?.podIP ?? []))
   const steps: WorkloadStep[] = []

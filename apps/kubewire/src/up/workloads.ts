@@ -1,5 +1,6 @@
-// The demo's workload controller. It watches workloads and Pods, and executes the steps from `planWorkloads` against
-// the API server: creating, starting and deleting Pods, and updating the status of Deployments.
+// The workload controller of the demo cluster (`kubewire up`), which has no controller manager, scheduler or kubelet.
+// It watches workloads and Pods, and executes the steps from `planWorkloads` against the API server: creating, starting
+// and deleting Pods, and updating the status of Deployments. Starting a Pod only binds it and sets its status.
 
 import { createSyncLoop } from '@kubewire/daemon-kit'
 import { type Cluster, createInformer, defineResource } from '@kubewire/informer'
@@ -9,7 +10,10 @@ import { demoNetwork } from './plan.ts'
 import { demoWorkloadKinds, planWorkloads, type Workload, type WorkloadStep } from './plan-workloads.ts'
 import { whenAborted } from './until-signal.ts'
 
-/** Starts the controller. Resolves when the Pods of the initial workloads are running, or when `signal` aborts. */
+/**
+ * Starts the controller. It waits for the informers to sync, and then resolves when the sync loop is first idle or
+ * `signal` aborts.
+ */
 export async function startWorkloads(
   cluster: Cluster,
   logError: (text: string) => void,
@@ -31,8 +35,8 @@ export async function startWorkloads(
   const pods = createInformer(cluster.source(Pods)).start()
   const informers = [...workloads.map(({ informer }) => informer), pods]
   await Promise.all(informers.map((informer) => informer.synced()))
-  // After each `markDirty`, the loop calls `snapshot`, `plan` and `apply`. If `plan` returns undefined, it applies
-  // nothing.
+  // `markDirty` schedules a run of the loop, which passes the result of `snapshot` to `plan`, and that of `plan` to
+  // `apply`. Here `snapshot` already computes the steps, and `plan` only skips `apply` if there are none.
   const loop = createSyncLoop<readonly WorkloadStep[], readonly WorkloadStep[]>({
     snapshot: () => planWorkloads(listWorkloads(), [...pods.store], demoNetwork.nodeName),
     plan: (steps) => (steps.length === 0 ? undefined : steps),

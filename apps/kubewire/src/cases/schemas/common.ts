@@ -1,11 +1,12 @@
-// Keys and helpers that the schemas of all scenario files (connections, dns, proxy, ingress) share.
+// Keys and helpers that the schemas of all scenario files (connections, dns, proxy, ingress) share. A scenario file is
+// a YAML test for `kubewire test`: it has Kubernetes objects, and steps that change them or assert on traffic.
 import { sequenceOf } from '@kubewire/manifests/internal'
 import * as v from 'valibot'
 import { lenientMapping, text, withoutBlanks } from './values.ts'
 
 /**
  * Keys for remarks to human readers. They may have any value, and are ignored. `beyondOriginal` marks behaviour that
- * the replaced program does not have.
+ * the program that kubewire reimplements (CoreDNS, kube-proxy or ingress-nginx) does not have.
  */
 export const remarks = { note: v.unknown(), beyondOriginal: v.unknown() }
 
@@ -27,7 +28,10 @@ export const fileKeys = {
   cluster: withoutBlanks(sequenceOf(manifest)),
 }
 
-/** The keys with which a step changes the cluster. */
+/**
+ * The keys with which a step changes the cluster. A "blank" is an empty value, `false` or `0`. `withoutBlanks` drops
+ * blank list items, and `lenientMapping(required, optional)` drops an optional key with an invalid blank value.
+ */
 export const changeKeys = {
   apply: withoutBlanks(sequenceOf(manifest)),
   delete: withoutBlanks(sequenceOf(lenientMapping({ kind: text, name: text }, { apiVersion: text, namespace: text }))),

@@ -74,12 +74,11 @@ export interface Engine {
   readonly summary: ClusterSummary
   /** Traces a request. Rejects if the request is malformed or names something that is not in the input. */
   trace(traceRequest: TraceRequest): Promise<PathAnswer>
-  /**
-   * Determines which Pods may call a Service, and the verdict of `explain` for each of its entry points from outside.
-   */
+  /** Determines which Pods may call a Service, and whether an internet client reaches each of its entry points. */
   survey(service: MapService): Promise<ServiceSurvey>
   /** Returns the problems found in the input files, the Corefile, the Services and the Ingresses. */
   problems(): readonly Problem[]
+  /** Returns the findings of `kubewire lint`, which the server computed. */
   findings(): readonly RuleFinding[]
   /**
    * Returns an object of the input, or else one that was inferred from the manifests, such as an EndpointSlice. Returns
@@ -90,7 +89,9 @@ export interface Engine {
 
 /** One version of the input, and the models of it that the traces share. Each function caches its result. */
 interface EngineContext {
+  /** The JSON that the UI server sent: the Kubernetes objects, and the flags of `kubewire ui`. */
   readonly document: ClusterDocument
+  /** The same objects for the analysis library. Its `snapshot` indexes them by kind, and includes assumed ones. */
   readonly input: Input
   /** Finds the objects that own an IP address. */
   readonly index: () => ObjectIndex
@@ -107,6 +108,8 @@ export function createEngine(document: ClusterDocument): Engine {
   const { snapshot, problems: assumptions } = document.isCluster
     ? { snapshot: snapshotOf(objects), problems: [] }
     : manifestSnapshot(objects)
+  // `objects` has the kinds that the DNS, proxy and ingress simulators read. `document.others` has the rest, such as
+  // workloads and policies.
   const input: Input = {
     objects: [...objects, ...document.others],
     snapshot,
@@ -116,6 +119,7 @@ export function createEngine(document: ClusterDocument): Engine {
     skipped: document.skipped ?? [],
     ...(document.partial ? { partial: document.partial } : {}),
   }
+  // Omit the problems that are also lint findings, so that the page does not list them twice.
   const inputProblems = [...document.problems.filter((problem) => !isReportedByLint(problem)), ...assumptions]
   const context: EngineContext = {
     document,
@@ -190,7 +194,8 @@ function traceConnection(context: EngineContext, traceRequest: ConnectionTraceRe
   const { document, input, index, rulesets } = context
   const { objects, flags } = document
   const { snapshot } = input
-  // Resolving a workload's name gives the name of a Pod (`text`), and a snapshot in which that Pod exists.
+  // Either end may name a workload. Resolving it gives the name of a Pod (`text`), and a snapshot in which that Pod
+  // exists. The snapshots are chained, so `to.snapshot` has the Pods of both ends.
   const from = resolveClientOrDestination(traceRequest.from, input)
   const to = resolveClientOrDestination(traceRequest.to, { objects, snapshot: from.snapshot })
   const resolvedRequest = { ...traceRequest, from: from.text, to: to.text }
@@ -214,7 +219,8 @@ function traceUrl({ document, input, ingress, index }: EngineContext, traceReque
   const request = requestOf([traceRequest.method, traceRequest.url], traceRequest.headers, '192.0.2.99')
   const { value: model } = ingress()
   // `gatewayTrace` is set if a Gateway of this controller handles the request. Otherwise either another controller
-  // does, or this controller's Ingresses do.
+  // does, or this controller's Ingresses do. `branches` has one outcome for each weighted backend of a Gateway route,
+  // and exactly one for an Ingress.
   const { gateway: gatewayTrace, branches } = simulateController(model, request)
   if (gatewayTrace === undefined) {
     const diagnosis = explainOtherController(input, model, request, document.flags.ingressOptions)
@@ -230,13 +236,14 @@ function traceUrl({ document, input, ingress, index }: EngineContext, traceReque
 }
 
 /**
- * Returns the verdict for a client on the internet. `unknown` is replaced with `login` if the route requires
- * authentication, or with `restricted` if it admits only some source ranges.
+ * Returns whether a client on the internet (`from: ''`) reaches `to`. The verdict `unknown` is replaced with `login` if
+ * the route requires authentication, or with `restricted` if it admits only some source ranges.
  */
 async function verdictFromOutside({ document, input }: EngineContext, to: string): Promise<Conclusion> {
   const options = explainOptionsOf(document)
   const found = await explainVerdict(input, { from: '', to }, options)
   if (found.verdict !== 'unknown') return found
+  // Authentication applies only if the destination is an HTTP request.
   const auth = readTarget({ to }).request ? explainAuth(input, { to }, options) : undefined
   if (auth?.login === 'required') return { ...auth.diagnosis, verdict: 'login' }
   const isRestricted = found.hops.some(({ ranges }) => ranges !== undefined)
@@ -247,6 +254,7 @@ async function verdictFromOutside({ document, input }: EngineContext, to: string
 function gatewayRoutes({ input: { snapshot }, ingress }: EngineContext): Pick<ServedRoutes, 'rules' | 'streams'> {
   if (routesOf(snapshot).length === 0) return { rules: [], streams: [] }
   const { value: model } = ingress()
+  // A "resolution" lists Gateways with the routes attached to their listeners. `own` is that of this controller.
   const own = model.gateway?.resolution
   // `missingGateways` has the keys of the Gateways that are not in the input.
   const { resolution: others, assumed: missingGateways } = resolveOtherGateways(snapshot, own)
@@ -270,6 +278,7 @@ function findObject({ objects, snapshot }: Input, { kind, namespace, name }: Obj
 /** Returns the problems that the DNS server, kube-proxy and the ingress controller find in the input. */
 function generatorProblems({ document, input: { snapshot }, dns, ingress }: EngineContext): readonly Problem[] {
   const families: readonly IpFamily[] = [4, 6]
+  // An empty node name selects the first Node by name.
   const settings = proxySettingsOf(document.flags, '')
   const proxyProblems = families.flatMap(
     (family) => buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, family)).problems,

@@ -7,11 +7,13 @@ import { h, s } from './element.ts'
 
 export interface PageHead {
   readonly element: HTMLElement
+  /** Updates the header from the page's state. */
   show(state: PageState): void
   /** Shows or hides the "not connected" notice. */
   showLive(isLive: boolean): void
 }
 
+/** Creates the header. `h(tag, attributes, ...children)` creates an HTML element, and `s` an SVG element. */
 export function createPageHead(): PageHead {
   const source = h('p', { class: 'source' })
   const counts = h('p', { class: 'counts' })
@@ -45,6 +47,8 @@ export function createPageHead(): PageHead {
       document.title = summary === undefined ? 'kubewire' : `${summary.source} · kubewire`
       setCurrent(map, view === 'map')
       setCurrent(findings, view === 'findings')
+      // The badge counts the lint findings that are neither suppressed nor notes. The empty list leaves out the other
+      // problems of the input. The rows are sorted by severity, so the first gives the badge its colour.
       const rows = findingRows(lintFindings ?? [], [])
       const counted = rows.filter(({ suppression, severity }) => suppression === undefined && severity !== 'note')
       badge.textContent = counted.length === 0 ? '' : String(counted.length)

@@ -1,5 +1,6 @@
-// The web UI's Web Worker. It fetches the input from the server, creates the analysis engine, and answers the requests
-// of page.ts.
+// The Web Worker of `kubewire ui`, which keeps the analysis off the page's thread. It fetches the Kubernetes objects
+// (the "input") from the server, and answers the page's messages: `load` fetches the input again, `ask` traces a DNS
+// query, connection or HTTP request, `check` lists problems and lint findings, and `read-object` prints one object.
 
 import { printRef } from '@kubewire/kube-model'
 import type { ClusterDocument } from '../cluster-document.ts'
@@ -7,6 +8,7 @@ import { createEngine, type Engine } from '../engine/create-engine.ts'
 import type { EngineReply, EngineRequest } from '../engine/engine-messages.ts'
 import { printYaml } from '../view/print-yaml.ts'
 
+// The analysis engine of the latest `load`. It is a promise, so that requests that arrive during the load wait for it.
 let currentEngine: Promise<Engine> | undefined
 
 self.addEventListener('message', (event: MessageEvent<EngineRequest>) => {
@@ -62,6 +64,7 @@ async function surveyServices(loading: Promise<Engine>): Promise<void> {
   }
 }
 
+/** Runs one trace. The reply repeats `sequenceNumber`, so that the page can discard outdated replies. */
 async function trace(
   engine: Engine,
   { sequenceNumber, traceRequest }: EngineRequest & { readonly kind: 'ask' },

@@ -1,6 +1,6 @@
-// Converts a DNS trace into the web UI's diagram. Each name of the search list that was tried gets a row, with one card
-// (box) per plugin of the server block. Wires (lines) connect the cards. The cards and wires on the query's path are
-// highlighted (`isLit`).
+// Converts a simulated DNS lookup into the web UI's diagram. Each name that the client queried, for example through its
+// search list, gets a row of cards (boxes): the question, each plugin of the Corefile's server block, and the outcome.
+// A card's `layer` is its column. Wires (lines) connect the cards. Those on the query's path are highlighted (`isLit`).
 
 import { explainNameAnswer, type NameLookupResult } from '@kubewire/analysis/internal'
 import { isUnder, type Listener, type QueryExplanation, type RunningBlock } from '@kubewire/dns-core'
@@ -42,19 +42,20 @@ function drawRow(
   index: ObjectIndex,
 ): { readonly cards: Card[]; readonly wires: Wire[] } {
   const reached = reachedPlugins(explanation)
+  // The block's plugins, including those that the query did not reach, followed by any other plugin that it reached.
   const names = [...new Set([...blockPlugins(listener, name), ...reached.keys()])]
-  const start = `question ${row}`
-  const cards: Card[] = [{ ...plainCard, id: start, kind: 'question', label: type, title: name, layer: 0, row }]
+  const questionId = `question ${row}`
+  const cards: Card[] = [{ ...plainCard, id: questionId, kind: 'question', label: type, title: name, layer: 0, row }]
   const wires: Wire[] = []
-  // The answer comes from the last plugin that did more than pass the query on.
+  // A step's `result` is `next` if the plugin only passed the query on. The last plugin with another result answered.
   const answering = [...reached].findLast(([, step]) => step.result !== 'next')?.[0]
-  let lastLit = start
+  let lastLit = questionId
   for (const [at, plugin] of names.entries()) {
     const step = reached.get(plugin)
     const id = `plugin ${row} ${plugin}`
     cards.push(pluginCard(plugin, step, plugin === answering, { id, row, layer: at + 1 }))
-    const before = at === 0 ? start : `plugin ${row} ${names[at - 1]}`
-    wires.push({ from: before, to: id, isLit: step !== undefined && lastLit === before })
+    const previousId = at === 0 ? questionId : `plugin ${row} ${names[at - 1]}`
+    wires.push({ from: previousId, to: id, isLit: step !== undefined && lastLit === previousId })
     if (step !== undefined) lastLit = id
   }
   const end = outcomeCard(explanation, index, { id: `outcome ${row}`, row, layer: names.length + 1 })
@@ -89,6 +90,7 @@ function pluginCard(
 function pluginNote(step: Explanation | undefined, isAnswering: boolean): string {
   if (step === undefined) return 'not reached'
   if (isAnswering) return 'answers'
+  // A plugin with another result, such as `cache` on a miss, called the next plugin and returned its response.
   return step.result === 'next' ? 'passes the query on' : 'calls the next plugin'
 }
 
@@ -121,7 +123,7 @@ function outcomeTitle(code: string, records: readonly string[]): string {
   return records.length === 1 ? dataOf(records[0] ?? '') : `${records.length} records`
 }
 
-/** Returns the first step of each plugin that the query reached, in order. */
+/** Walks the tree of trace steps, and returns the first step of each plugin that the query reached, in order. */
 function reachedPlugins(explanation: Explanation): ReadonlyMap<string, Explanation> {
   const reached = new Map<string, Explanation>()
   const walk = (step: Explanation): void => {
@@ -138,6 +140,7 @@ function blockPlugins(listener: Listener, name: string): readonly string[] {
   let best: RunningBlock | undefined
   let bestLength = -1
   for (const block of listener.blocks) {
+    // A block's keys are what precedes its braces in the Corefile, such as `cluster.local:53`.
     for (const { zone } of block.plan.facts.keys) {
       if (!isUnder(name.toLowerCase(), zone) || zone.length <= bestLength) continue
       best = block
@@ -148,8 +151,8 @@ function blockPlugins(listener: Listener, name: string): readonly string[] {
 }
 
 /**
- * Parses the response code and records from the text that `explainQuery` writes, such as `A x. → NOERROR, x. 30 IN A
- * 10.96.0.1 | …`.
+ * Parses the response code and records from a trace's summary line, which has the form
+ * `QUESTION → CODE, RECORD | RECORD`. An example is `A x. → NOERROR, x. 30 IN A 10.96.0.1`.
  */
 function readReply(explanation: QueryExplanation | undefined): {
   readonly code: string

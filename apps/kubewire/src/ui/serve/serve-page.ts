@@ -1,6 +1,6 @@
-// The HTTP server of `kubewire ui`, for a browser on this machine only. It serves the static files, the input as JSON,
-// and a long poll for changes. A request whose Host header is not a loopback name is rejected, so that another site
-// cannot read the cluster through DNS rebinding.
+// The HTTP server of `kubewire ui`, for a browser on this machine only. It serves the static files, the Kubernetes
+// objects as JSON, and a long poll for changes. A request whose Host header is not a loopback name is rejected, so that
+// another site cannot read the cluster through DNS rebinding.
 
 import { type EndpointHandler, type EndpointReply, type EndpointRequest, serveEndpoints } from '@kubewire/daemon-kit'
 import type { PageFile } from './page-files.ts'
@@ -28,6 +28,8 @@ export async function servePage(files: readonly PageFile[], source: UiSource, po
       contentType: 'application/json; charset=utf-8',
       body: JSON.stringify(await source.read()),
     })),
+    // The `generation` of /cluster.json increases each time the objects are read again. This long poll waits until it
+    // exceeds `?after=`, but at most `longestWaitMs`, and returns its current value.
     '/changes': guarded(async ({ query }) => {
       const generation = await source.changedSince(Number(query.get('after') ?? 0), longestWaitMs)
       return { contentType: 'application/json; charset=utf-8', body: JSON.stringify({ generation }) }
@@ -59,6 +61,7 @@ const headers = {
   'cache-control': 'no-store',
 } as const
 
+/** Wraps a handler so that it runs only for allowed requests, and every response has the security headers above. */
 function guarded(handler: EndpointHandler): EndpointHandler {
   return async (request) => {
     const reply = rejectionOf(request) ?? (await handler(request))
@@ -75,8 +78,8 @@ export function rejectionOf({
     return { status: 405, headers: { allow: 'GET, HEAD' }, body: 'only GET and HEAD are allowed\n' }
   const host = (requestHeaders.host ?? '').toLowerCase().replace(/:\d+$/, '')
   if (!loopbackNames.has(host)) return { status: 403, body: 'the Host header must be 127.0.0.1 or localhost\n' }
-  // Browsers report a request's origin in Sec-Fetch-Site. Another site may link to this page, but may not fetch from
-  // it.
+  // Another site may link to this page, but may not fetch from it. Browsers report who started a request in
+  // Sec-Fetch-Site, where `none` means the user, for example through the address bar.
   const site = requestHeaders['sec-fetch-site']
   const isNavigation = requestHeaders['sec-fetch-mode'] === 'navigate'
   const isFromOtherSite = site !== undefined && site !== 'same-origin' && site !== 'none'

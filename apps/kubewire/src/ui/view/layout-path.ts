@@ -28,6 +28,7 @@ export interface PlacedWire {
 
 /** A diagram with all positions computed. */
 export interface PathLayout {
+  /** `across` is the left-to-right layout, and `down` is the stacked one. */
   readonly flow: 'across' | 'down'
   readonly width: number
   readonly height: number
@@ -35,6 +36,7 @@ export interface PathLayout {
   readonly wires: readonly PlacedWire[]
 }
 
+// The width of a card, and the gap between columns, in the left-to-right layout.
 const minWidth = 140
 const preferredWidth = 190
 const maxWidth = 236
@@ -61,6 +63,7 @@ export function layoutPath(path: Path, width: number): PathLayout {
 
 function layoutAcross(path: Path, width: number, layers: number): PathLayout {
   const room = width - 2 * margin
+  // The gaps take the room that cards of the preferred width would leave, within limits. The cards share the rest.
   const gap = Math.min(maxGap, Math.max(minGap, (room - layers * preferredWidth) / Math.max(1, layers - 1)))
   const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (layers - 1)) / layers))
   const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
@@ -120,7 +123,7 @@ function wrappedHeight({ title }: Card, width: number): number {
 function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
   const columns: Card[][] = Array.from({ length: layers }, () => [])
   for (const card of path.cards) columns[card.layer]?.push(card)
-  // By card ID, in rows from the middle of the card's column. Negative values are above the middle.
+  // Maps a card's ID to its distance from the middle of its column, in rows. Three cards have -1, 0 and 1, top first.
   const verticalPositions = new Map<string, number>()
   for (const column of columns) {
     const idsInColumn = new Set(column.map(({ id }) => id))
@@ -145,6 +148,7 @@ function meanPredecessorPosition(
   return positions.length === 0 ? undefined : positions.reduce((sum, position) => sum + position, 0) / positions.length
 }
 
+/** Returns the probability of reaching a card, which is the label of a wire that leads to it. */
 function shareOf({ wires }: Path, id: string): string | undefined {
   return wires.find(({ to, label }) => to === id && label !== undefined)?.label
 }
@@ -167,6 +171,8 @@ function withWires(
   return { cards: [...placedCards.values()], wires: wires.sort((a, b) => Number(a.isLit) - Number(b.isLit)) }
 }
 
+// For the left-to-right layout: an S-curve from the right edge of one card to the left edge of the other. `bend` is the
+// horizontal distance of each Bézier control point from its end of the curve.
 const lineAcross: Line = (from, to) => {
   if (from.x === to.x) return lineBelow(from, to)
   const x1 = from.x + from.width
@@ -184,8 +190,8 @@ const lineBelow: Line = (from, to) => {
   return `M${x} ${from.y + from.height}L${x} ${to.y}`
 }
 
-// For the stacked layout. The gutter has two vertical lines: one for the wires between two lit cards, and one for all
-// other wires.
+// For the stacked layout: the wire curves from one card's left edge into the gutter, runs down, and curves back to the
+// other card. It runs 13 pixels left of the cards if both are lit, and otherwise 23, to keep the two kinds apart.
 const lineDown: Line = (from, to) => {
   const y1 = from.y + from.height / 2
   const y2 = to.y + to.height / 2

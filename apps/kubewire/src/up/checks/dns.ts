@@ -1,6 +1,6 @@
-// The DNS checks of `kubewire up` for examples/shop. When the demo runs with network namespaces and kube-proxy-ts, the
-// client Pod queries the DNS Service's cluster IP, so each check also exercises the proxy rules. A check with
-// `isInTour` is also printed after startup, as a command for the user to try.
+// The DNS checks that `kubewire up` runs against its demo cluster. The names and addresses come from the manifests in
+// examples/shop. When the demo has network namespaces, a client Pod queries the DNS Service's cluster IP, so each check
+// also exercises kube-proxy's rules. A check with `isInTour` is also printed after startup, as a command to try.
 
 import { type DemoCheck, sortedLines } from './check.ts'
 import { dnsCheck } from './dns-check.ts'
@@ -8,6 +8,11 @@ import { dnsCheck } from './dns-check.ts'
 const zone = 'cluster.local'
 const comparesResponseCode = { showsStatus: true }
 
+/**
+ * The arguments of `dnsCheck` are a title, the question (of type A by default), the expected output of `dig +short`,
+ * and options. With `comparesResponseCode`, the expected output is the response code instead. `sortedLines` sorts the
+ * records before they are compared.
+ */
 export const dnsChecks: readonly DemoCheck[] = [
   dnsCheck('a Service resolves to its cluster IP', [`tea.shop.svc.${zone}`, 'A'], '10.96.10.1', { isInTour: true }),
   dnsCheck('a dual-stack Service has an IPv6 address too', [`coffee.shop.svc.${zone}`, 'AAAA'], 'fd00:10:96::1003'),
