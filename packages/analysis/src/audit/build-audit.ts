@@ -1,5 +1,5 @@
 // Builds the entries of `audit`: every ingress-nginx annotation, ConfigMap key and implicit behaviour that a cluster's
-// objects use.
+// objects use. It shows what a migration to ingress-ts, Kubewire's replacement for ingress-nginx, would change.
 
 import {
   type ClusterSnapshot,
@@ -44,6 +44,7 @@ export function buildAudit(
   configMap: string | undefined,
 ): readonly AuditEntry[] {
   const { value: model } = translation
+  // `predictSnippetFaults` adds the snippets and undefined variables that nginx itself is expected to reject.
   const problems = [...translation.problems, ...predictSnippetFaults(snapshot, translation)]
   // The map keeps the last problem of each field. Errors go last, because an error decides what happens to the field.
   const errorsLast = [...problems, ...problems.filter(({ severity }) => severity === 'error')]
@@ -63,6 +64,7 @@ export function buildAudit(
   )
 }
 
+/** Returns the entry for an Ingress field that the controller rejects. */
 function invalidFieldEntry({ object, path, message, fallback }: Problem): AuditEntry {
   const detail = `${path}: ${message}; ${fallback}`
   return { kind: 'behaviour', name: 'invalid-field', object, here: 'refused', detail, elsewhere: '' }
@@ -88,6 +90,8 @@ function implicitEntries(model: Model, accepted: readonly Ingress[]): AuditEntry
  * reserves each host name for one namespace, and rejects the claims of other namespaces to it.
  */
 function ownershipEntries(snapshot: ClusterSnapshot, { options }: Model): AuditEntry[] {
+  // A claimant is an Ingress or Gateway API object that uses host names. `recordedOwners` reads the current owners from
+  // the ConfigMap in which the controller stores them.
   const claimants = claimantsOf(snapshot, options)
   const { rejected } = decideOwnership(claimants, recordedOwners(snapshot, options))
   const verb = options.hostOwnership ? 'rejects' : 'would reject'
@@ -217,8 +221,10 @@ function differenceOfValue(name: string, value: string): string | undefined {
   return name === 'modsecurity-snippet' ? differenceOfRules(String(value)) : undefined
 }
 
+/** Returns the status of an annotation or ConfigMap key for which a problem was found. */
 function statusOf({ code, severity, path }: Problem): HereStatus {
-  // ingress-ts applies this value. The warning only says that ingress-nginx treats it differently.
+  // A warning for `auth-request-redirect` is not a rejection. ingress-ts applies the value, and the warning only says
+  // that ingress-nginx treats it differently.
   if (severity === 'warning' && path === annotationPath('auth-request-redirect')) return 'changed'
   return code.endsWith('_UNAVAILABLE') ? 'unavailable' : 'refused'
 }

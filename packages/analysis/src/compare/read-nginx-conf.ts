@@ -1,5 +1,7 @@
-// Reads the nginx.conf of a running ingress-nginx for `ingress compare`. It parses the file, detects the version,
-// derives sample requests, and replaces the controller's Lua code with equivalents that the simulator can run.
+// Reads the nginx.conf of a running ingress-nginx for `ingress compare`, which simulates the same sample requests
+// against that file and against Kubewire's configuration. This module parses the file, detects the version and derives
+// sample requests. The nginx simulator cannot execute Lua, so the controller's Lua code is replaced with nginx
+// directives, or with calls that the simulator recognizes by name.
 
 import { printProblem } from '@kubewire/kube-model'
 import { type LuaPort, type Model, modelLua, parseConfig, type SourceNode, sourceTree } from '@kubewire/nginx-gen'
@@ -38,14 +40,15 @@ const rewriteCode = 'lua_ingress.rewrite('
 function withLuaBlocks(node: SourceNode): SourceNode | readonly SourceNode[] {
   const { name, args, children, code } = node
   if (code !== undefined) return convertInlineLua(node, code.replaceAll(/\s/g, ''))
-  // Drop this placeholder, which would hide the target of a snippet's own `proxy_pass`.
+  // Drop the placeholder `-` for the upstream name. It would hide the target of a snippet's own `proxy_pass`.
   if (name === 'set' && args.join(' ') === '$proxy_upstream_name -') return []
   const runs = (file: string): boolean =>
     name.endsWith('_by_lua_file') && args.some((arg) => arg.endsWith(`/${file}.lua`))
   if (runs('ngx_rewrite')) return { ...node, name: 'rewrite_by_lua_block', code: `${rewriteCode})` }
   // The simulator treats `kubewire.ask()` as an auth subrequest.
   if (runs('ngx_conf_external_auth')) return { ...node, name: 'access_by_lua_block', code: 'kubewire.ask()' }
-  // This script computes the target of `from-to-www-redirect`.
+  // This script computes the target of `from-to-www-redirect`. The directive's arguments are the variable to set, the
+  // Lua file and the target host. `slashlessUri` below defines `$slashless_uri`.
   if (runs('ngx_srv_redirect'))
     return { ...node, name: 'set', args: [args[0] ?? '', `$scheme://${args[2]}:$server_port$slashless_uri`] }
   if (name !== 'http') return children.length === 0 ? node : { ...node, children: children.flatMap(withLuaBlocks) }
@@ -135,8 +138,8 @@ export function serversOf(nodes: readonly SourceNode[]): readonly SourceNode[] {
 }
 
 /**
- * Returns a sample for every server name and location, except named, internal and status locations, so that hosts and
- * paths missing from Kubewire's configuration are compared too.
+ * Returns a sample (a host with paths to request) for every server name and location, so that hosts and paths missing
+ * from Kubewire's configuration are compared too. Named, internal and status locations are skipped.
  */
 export function configSamples(nodes: readonly SourceNode[]): readonly Sample[] {
   return serversOf(nodes).flatMap(({ children }) => {
@@ -160,7 +163,7 @@ function hostOf(serverName: string): string {
 /** Returns the sample for a location with the arguments `[MODIFIER] PATH`. */
 function locationSample(host: string, args: readonly string[]): Sample {
   const isRegex = args[0]?.startsWith('~') ?? false
-  // `hasTls` only decides whether HTTP or HTTPS is sampled first.
+  // A fixed value is enough, because `hasTls` only decides whether HTTP or HTTPS is sampled first.
   const hasTls = false
   return pathSample(host, args.at(-1) ?? '/', isRegex, hasTls)
 }

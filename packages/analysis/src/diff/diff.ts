@@ -1,5 +1,6 @@
 // Implements `diffDns`, `diffProxy` and `diffIngress`, which each compare the behaviour of one component for two
-// inputs. They compare the component's models, and use sample packets and requests to illustrate the differences.
+// inputs, such as two revisions of a repository's manifests. They compare the component's models (the DNS records,
+// Service rules or routes that it derives from the objects). `diffIngress` also simulates sample requests.
 // `diff` in diff-all.ts combines all three.
 
 import { keyOf, type Problem, printRef } from '@kubewire/kube-model'
@@ -55,6 +56,7 @@ export function diffDns(before: Source, after: Source, corefile?: Corefile, plug
  */
 export function diffProxy(before: Source, after: Source, settings: ProxySettings = {}): DiffResult {
   const [oldInput, newInput] = [toInput(before), toInput(after)]
+  // Throws if the inputs have Nodes, but none with the name in `settings.node`.
   checkNode([oldInput.snapshot, newInput.snapshot], settings)
   return resultOf(
     [oldInput, newInput],
@@ -65,12 +67,13 @@ export function diffProxy(before: Source, after: Source, settings: ProxySettings
 /**
  * Returns the routes, backends, certificates and settings that differ between two inputs. Unless `ingressClass` is
  * given, the Ingresses and ConfigMaps of other controllers are also compared, field by field. Gateway API objects of
- * any class are compared using sample requests, with each other and with Ingresses. Lost protections come first. Use
- * `diff` to compare all components at once.
+ * any class are compared using sample requests, with each other and with Ingresses. Lost protections on hosts with
+ * Gateway API routes, such as removed authentication, come first. Use `diff` to compare all components at once.
  */
 export function diffIngress(before: Source, after: Source, options: IngressOptions = {}): DiffResult {
   const inputs = [toInput(before), toInput(after)] as const
   const sides = completeSides(inputs, options)
+  // Of the ingress controllers, simulate only the one that `options` selects.
   return ingressResult(sides, compareRequests(sides, { hasAllControllers: false }).findings, options)
 }
 
@@ -123,7 +126,7 @@ function ingressesNotCompared(
 ): readonly string[] {
   const lines: string[] = []
   const otherClassIngresses = [...before.ignoredIngresses, ...after.ignoredIngresses].map(keyOf)
-  // Without `ingressClass`, their fields are compared, so only their behaviour is not.
+  // Without `ingressClass`, the fields of these Ingresses are compared, so the line mentions only their behaviour.
   const prefix = options.ingressClass === undefined ? 'the behaviour of ' : ''
   if (otherClassIngresses.length > 0)
     lines.push(
@@ -139,6 +142,7 @@ function ingressesNotCompared(
 
 /** Returns a `notCompared` line that names the changed NetworkPolicies, which only `diff` compares. */
 export function policiesNotCompared(inputs: readonly [Input, Input]): readonly string[] {
+  // `isReadKind` checks the API group, which excludes kinds of the same name such as Calico's NetworkPolicy.
   const policies = changedObjects(inputs, (object) => object.kind === 'NetworkPolicy' && isReadKind(object))
   return policies.length === 0 ? [] : [`NetworkPolicies (see kubewire diff): ${listNames(policies, 20)}`]
 }
@@ -163,6 +167,7 @@ function resultOf(
     ...objectsWithProblem('MODEL_YAML', 'documents that do not parse'),
     ...objectsWithProblem('CLI_DUPLICATE_OBJECT', 'all but the last definition of objects that have several'),
     ...objectsWithProblem('CLI_NO_PODS', 'the endpoints of Services whose Pods are not in the files'),
+    // Omit the files that are not manifests, and those that the kustomization of their directory does not list.
     ...describeSkipped(
       inputs
         .flatMap(({ skipped = [] }) => skipped)

@@ -14,7 +14,10 @@ export interface Client {
   readonly credentials: readonly Credential[]
 }
 
-/** A password, session or certificate that a client can present. */
+/**
+ * A password, session or certificate that a client can present. A session is whatever an external auth service
+ * (ingress-nginx's `auth-url`) accepts, such as a cookie.
+ */
 export interface Credential {
   readonly kind: 'basic authentication' | 'external authentication' | 'client certificate'
   /**
@@ -30,7 +33,7 @@ export interface AuthRequirement {
   readonly accepts: readonly string[]
 }
 
-/** The address of the sample client on the internet. */
+/** The address of a simulated client on the internet. It is from a documentation range of RFC 5737. */
 export const outsideAddress = '192.0.2.99'
 /** One sample address from each RFC 1918 range. */
 export const privateAddresses: readonly string[] = ['10.0.0.1', '172.16.0.1', '192.168.0.1']
@@ -119,7 +122,8 @@ const credentialNames = {
 const credentialKinds = Object.keys(credentialNames) as Credential['kind'][]
 
 /**
- * Parses the values of `Question.credentials`, such as `['password', 'session=URL']`.
+ * Parses the credentials that a user gives to `explain`, such as `['password', 'session=URL']`. `all` means one
+ * credential of each kind. `none` must be the only value.
  *
  * @throws ArgumentError if a value is not recognized
  */

@@ -1,6 +1,7 @@
-// The main loop of `explain`, and its table of steps. A hop is one check along a connection's path, with a verdict such
-// as `fails`. Each step returns a `Plan`: the hops that it produced, and the steps to run next. See
-// docs/adding-a-hop.md.
+// The main loop of `explain`, which simulates a connection through the cluster to show whether and why it works.
+// A *step* is a function that simulates one part of the path, such as DNS or kube-proxy. A *hop* is a result that is
+// reported to the user, with a verdict such as `fails`. Each step returns a `Plan`: the hops that it produced, and the
+// steps to run next. Despite their names, the imported `…Hop` functions are steps. See docs/adding-a-hop.md.
 import { backendHop } from './backend-hop.ts'
 import { addressHop, namedServiceHop, publicNameHop } from './destination.ts'
 import { nameHop } from './dns-hop.ts'
@@ -48,8 +49,9 @@ export function follow(context: ExplainContext, plan: Plan, onStep?: (step: Pend
   const path: Hop[] = []
   const pending = [...plan]
   for (let item = pending.shift(); item !== undefined; item = pending.shift()) {
-    // A plan item is a finished hop, a step to run (its `hop` field is a key of `stepHandlers`), or a fork whose
-    // branches are followed and then joined.
+    // A plan item is a finished hop, a step to run (its `hop` field is a key of `stepHandlers`), or a fork. A fork has
+    // branches, such as one for each endpoint, and its `join` combines their hops into the rest of the plan. After a
+    // failure, finished hops are still reported, but the loop stops at the next step or fork.
     if ('verdict' in item) path.push(item)
     else if (path.some(endsPath)) break
     else if ('hop' in item) {

@@ -23,8 +23,8 @@ import type { ServiceCall, StepInputs } from './plan.ts'
 import { allowOnly } from './policy-fix.ts'
 
 /**
- * Checks egress from the client, then ingress to the destination. Both results are reported, because both may need a
- * fix. `call` describes the Service and port that the client connected to, if any.
+ * Checks each of `directions`: egress from the client, ingress to the destination, or both. A denial in one does not
+ * skip the other, because both may need a fix. `call` is the Service and port that the client connected to, if any.
  */
 export function policyHop(context: ExplainContext, { flow, directions, call }: StepInputs['policy']): readonly Hop[] {
   return directions.flatMap((direction) => checkDirection(context, flow, direction, call))
@@ -45,9 +45,11 @@ function checkDirection(
   const decision = context.policies.decide(flow, direction)
   const { isAllowed, isolating, rules, undecidedPolicy } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(peerEnd)}`
-  const steps = stepsOf(decision)
+  const steps = explainRules(decision)
   // A string means that the result is undecided, and says what it depends on.
   if (typeof isAllowed === 'string') {
+    // On a live cluster, an undecided result that no policy causes is attributed to a missing RBAC permission to list
+    // policies. `isAllowed` then names that permission.
     const fix =
       context.input.isCluster && undecidedPolicy === undefined
         ? 'run it as a user with that permission'
@@ -95,7 +97,7 @@ type RuleResult = PolicyDecision['rules'][number]
 
 /**
  * Finds the most likely cause of a denial. In order: a typo in a `podSelector`, a rule with the wrong port, a rule with
- * the wrong peer, or no rule at all.
+ * the wrong peer, or no rule at all. The wrong peer comes first if the rule with the wrong port looks unrelated.
  */
 function causeOf(denial: Denial): DenialCause {
   const typo = selectorTypoCause(denial)
@@ -112,7 +114,8 @@ function causeOf(denial: Denial): DenialCause {
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
     rules.find(({ ports }) => ports === true)
   if (wrongPort !== undefined) {
-    // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection.
+    // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection. It is
+    // reported only if it lists the Service's port, or if there is no rule with a wrong peer to report instead.
     const restrictsPeers = wrongPort.rule.peers.some(
       ({ ipBlock, podSelector, namespaceSelector }) =>
         ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
@@ -121,6 +124,7 @@ function causeOf(denial: Denial): DenialCause {
       return wrongPortCause(denial, wrongPort)
   }
   if (wrongPeer !== undefined) return wrongPeerCause(denial, wrongPeer)
+  // Prefer a policy without rules for this direction, such as a default-deny policy.
   const policy = isolating.find((one) => rulesOf(one, direction)?.length === 0) ?? isolating[0]
   return {
     object: policy && refOf(policy),
@@ -160,7 +164,7 @@ function selectorTypoCause(denial: Denial): DenialCause | undefined {
   return undefined
 }
 
-/** Reports whether a rule lists the port before DNAT. Policies often list it by mistake instead of the Pod's port. */
+/** Reports whether a rule lists the Service's `port`. This is a common mistake: policies see the `targetPort`. */
 function listsServicePort({ rule }: RuleResult, call: ServiceCall | undefined): boolean {
   return rule.ports.some(({ port }) => port === call?.port)
 }
@@ -202,8 +206,9 @@ function wrongPeerCause(denial: Denial, { rule, policy }: RuleResult): DenialCau
 }
 
 /**
- * Returns the candidate fixes (`edits`): first the `corrections` to an existing policy, because they are probably what
- * its author intended, and then a new rule for only this connection, in `policy` or in a new one.
+ * Returns advice as text (`fix`) and candidate changes to objects (`edits`). The `corrections` to an existing policy
+ * come first, because they are probably what its author intended. After them comes a new rule for only this connection,
+ * in `policy` or in a new one.
  */
 function fixesFor(
   { context, flow, direction, call }: Denial,
@@ -214,7 +219,7 @@ function fixesFor(
   return { fix, edits: [...corrections, ...edits] }
 }
 
-function stepsOf({ isolating, rules }: PolicyDecision): readonly Explanation[] {
+function explainRules({ isolating, rules }: PolicyDecision): readonly Explanation[] {
   const describeMatch = (match: PolicyMatch): string => {
     if (typeof match === 'string') return `may match (${match})`
     return match ? 'match' : 'do not match'

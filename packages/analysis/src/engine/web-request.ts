@@ -1,5 +1,5 @@
-// Types and helpers that the Ingress and Gateway steps of `explain` share: the request, the Service in front of a
-// controller, and a reference to a backend.
+// Types and helpers with which `kubewire explain` simulates a request through an ingress controller or Gateway: the
+// request, the Service in front of the controller, and references to a backend or a ConfigMap setting.
 
 import type { Ip, ObjectRef, Service } from '@kubewire/kube-model'
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
@@ -16,8 +16,8 @@ export interface WebRequest extends SimulatedRequest {
   readonly lacksUrl: boolean
   readonly scheme: 'http' | 'https'
   /**
-   * The host of the HTTPS URL, if it differs from `host`. `--probe` uses it as the TLS server name, whereas the
-   * simulation uses `host`.
+   * The host of the HTTPS URL, if it differs from `host`. `explain --probe`, which makes a real connection, uses it as
+   * the TLS server name. The simulation uses `host`.
    */
   readonly serverName?: string | undefined
   readonly port: number
@@ -31,8 +31,8 @@ export interface WebRequest extends SimulatedRequest {
 }
 
 /**
- * Reports whether a connection is assumed to be HTTP regardless of listeners: it was given as a URL, or uses TCP port
- * 80 or 443.
+ * Reports whether a connection is assumed to carry HTTP or HTTPS: the user gave it as a URL, or it uses TCP port 80 or
+ * 443.
  */
 export function isHttp({ lacksUrl, port, protocol }: WebRequest): boolean {
   return !lacksUrl || (protocol === 'TCP' && (port === 80 || port === 443))
@@ -61,7 +61,7 @@ export interface BackendReference {
 }
 
 /**
- * Returns the Service through which clients reach these controller Pods on a port, preferring one of type LoadBalancer.
+ * Returns a Service that selects the controller's `pods` and exposes `port`, preferring one of type LoadBalancer.
  */
 export function frontService(
   context: ExplainContext,

@@ -1,4 +1,5 @@
-// Formats the files and objects that were skipped while reading an input, for the notes of `lint`, `audit` and `diff`.
+// Formats the notes in which commands such as `audit` and `diff` tell the user which files and objects were skipped
+// while reading manifests.
 
 import { groupBy } from '@kubewire/kube-model'
 import type { Skipped, SkipReason } from './input.ts'
@@ -22,8 +23,8 @@ const descriptions: { readonly [reason in SkipReason]: string } = {
 export function describeSkipped(skipped: readonly Skipped[], limit = 3): readonly string[] {
   return [...groupBy(skipped, ({ reason }) => reason)].map(([reason, items]) => {
     const names = items.map(({ name, why }) => {
-      // `reason` is the category, and `why` is the item's own error message. Unless `limit` exceeds 3, only the first
-      // item shows its message, to keep the line short.
+      // `why` is the item's own error message. To keep the line short, only the first item shows it. A `limit` above
+      // the default of 3, as with `--verbose`, asks for detail, so every item shows its message.
       const isExplained = limit > 3 || name === items[0]?.name
       return isExplained && why !== undefined ? `${name}: ${shortened(why)}` : name
     })

@@ -43,6 +43,7 @@ const templateSyntax = /\{\{|\{%|^[ \t]*\$\{/m
 
 /**
  * Returns the reason to skip a file that was found in a directory, or `undefined` if it should be read as a manifest.
+ * The second argument is the result of parsing the file.
  */
 export function whySkipFile({ text }: ManifestFile, { objects, problems }: Manifests): SkipReason | undefined {
   const hasYamlError = problems.some(({ code }) => code === 'MODEL_YAML')
@@ -70,8 +71,8 @@ function isToolConfiguration({ apiVersion = '', metadata }: KubeObject): boolean
  */
 export function skippedFile({ name, id = name, text, namespace = '*' }: ManifestFile, reason: SkipReason): Skipped {
   if (reason === 'not-manifest' && !mayContainSettings(id, text)) return { name, reason }
-  // A template of a NetworkPolicy is recorded with its namespace, or `*` if that is unknown, because it may restrict
-  // connections there.
+  // A template of a NetworkPolicy may restrict connections, so `policiesIn` records its namespace, or `*` if that is
+  // unknown.
   const hasPolicy = reason === 'template' && /^kind: *NetworkPolicy\b/m.test(text)
   const policiesIn = /^ +namespace: *([a-z0-9-]+) *$/m.exec(text)?.[1] ?? namespace
   return {
@@ -79,6 +80,8 @@ export function skippedFile({ name, id = name, text, namespace = '*' }: Manifest
     reason,
     id,
     digest: digestOf(text),
+    // `values` has a digest of each value by path, so that `diff` can ignore comments and key order. A template has
+    // none, because it is not valid YAML.
     ...(reason !== 'template' && { values: leafDigests(parseOrText(text)) }),
     ...(hasPolicy ? { policiesIn } : {}),
   }
@@ -89,8 +92,9 @@ const networkingKey =
   /^[\s"-]*(?:ingress\w*|\w*routes?|gateway|network_?polic\w+|host(?:_?name)?s?|host_?network|(?:container|host|node|target|service|extra|https?)?_?ports?|service|expose|o?auth(?:2|entication|orization)?|oidc|\w*(?:allow|white|deny)_?list|\w*source_?ranges?)"?:|LoadBalancer|NodePort/im
 
 /**
- * Reports whether a file may contain networking settings. A script can pass any file to helm as values, so the content
- * is checked too, except in the files of Docker Compose, npm and pnpm.
+ * Reports whether a file may contain networking settings. A name that suggests Helm values is enough. Other files are
+ * searched for networking keys, because `helm -f` accepts values under any name. The files of Docker Compose, npm and
+ * pnpm are not searched.
  */
 function mayContainSettings(id: string, text: string): boolean {
   if (/values|helmfile/i.test(id)) return true
@@ -100,7 +104,10 @@ function mayContainSettings(id: string, text: string): boolean {
   return !isOtherToolFile && networkingKey.test(text)
 }
 
-/** Returns the record of a skipped object. */
+/**
+ * Returns the record of a skipped object. `hosts` lists the host names that it mentions and so may serve. For a
+ * NetworkPolicy, `policiesIn` is the namespace that it may restrict, or `*` if the namespace is a placeholder.
+ */
 export function skippedObject(name: string, object: KubeObject, reason: SkipReason): Skipped {
   const { namespace = 'default' } = object.metadata ?? {}
   const policiesIn = placeholder.test(namespace) ? '*' : namespace
@@ -145,7 +152,8 @@ export function readKustomizations(files: readonly ManifestFile[]): Kustomizatio
     roles.set(normalPath(name), 'kustomization')
     const [document] = decodeDocuments(text)
     const fields = (document !== undefined && 'value' in document ? document.value : {}) as Record<string, unknown>
-    // An entry is a path, or an object with a `path`. Both are relative to the kustomization's directory, `NAME/..`.
+    // An entry is a path, or an object with a `path`. It is relative to the kustomization's directory, which appending
+    // `/..` to the file name gives.
     const paths = (key: string): readonly string[] =>
       [fields[key] ?? []]
         .flat()

@@ -1,11 +1,11 @@
-// Prepares a packet for simulation on a node, using the addresses and interfaces that the user gave. Used by `explain`
-// and `proxy explain`.
+// Prepares a packet for simulation against a node's iptables or nftables rules. Used by `explain` and `proxy explain`.
 
 import type { Packet } from '@kubewire/iptables-gen'
 import { type Cidr, cidrOf, contains, familyBits, type Node, parseIp } from '@kubewire/kube-model'
 import { ArgumentError } from '../errors.ts'
 import { localAddresses } from '../input/proxy-input.ts'
 
+/** What the user specified: further addresses of the node, and the packet's input and output interfaces. */
 interface NodeInfo {
   readonly nodeAddresses?: readonly string[]
   readonly inInterface?: string
@@ -13,8 +13,8 @@ interface NodeInfo {
 }
 
 /**
- * Returns the node's local addresses, and the packet with its interfaces and entry point. The packet counts as locally
- * generated if its source is a local address and no input interface is given.
+ * Returns the node's local addresses, and the packet with its interfaces and `entry`. `entry` is `local` (sent by the
+ * node itself) if the source is a local address and no input interface is given. Otherwise it is `arriving`.
  */
 export function packetOnNode(
   packet: Packet,
@@ -29,7 +29,7 @@ export function packetOnNode(
   }
 }
 
-/** Parses an address into a /32 or /128 CIDR. */
+/** Parses a value of `--node-address` into a /32 or /128 CIDR. Throws an ArgumentError if it is not an IP address. */
 export function hostPrefix(address: string): Cidr {
   const ip = parseIp(address)
   if (ip !== undefined) return cidrOf(ip, familyBits(ip.family))

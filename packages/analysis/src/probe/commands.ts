@@ -69,7 +69,7 @@ export function execCommand(
   checks: readonly ProbeCheck[],
   container?: string,
 ): ProbeCommand {
-  // The argument after the script becomes its `$0`.
+  // `sh -c` makes the argument after the script its `$0`, so `kubewire-probe` only serves as the script's name.
   const argv = [
     'sh',
     '-c',
@@ -87,7 +87,7 @@ export function execCommand(
  */
 export function socketsCommand(settings: ProbeSettings, pod: KnownPod, container?: string): ProbeCommand {
   const tables = ['tcp', 'tcp6', 'udp', 'udp6'].map((name) => `/proc/net/${name}`)
-  // Print the header line, and the sockets in state 0A (TCP listening) or 07 (unconnected UDP).
+  // Print the header line, and the sockets with remote port 0000 and state 0A (TCP listening) or 07 (unconnected UDP).
   return exec(settings, pod, container, ['grep', '-sH', '-e', 'local_address', '-e', ':0000 0[A7] ', ...tables])
 }
 
@@ -106,7 +106,7 @@ export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: Pr
     // `printCommand` passes no port, and shows the placeholder.
     node: (port = 'LOCAL_PORT') => [
       ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
-      // The element at index 2 is the port. Replace it with the local port that kubectl chose.
+      // `checkArgs` starts with kind, address and port. Replace the port with the local one that kubectl chose.
       ...checkArgs({ ...check, address: '127.0.0.1' }).with(2, port),
     ],
   }
@@ -148,7 +148,7 @@ export function printScripts(options: ProbeOptions): string {
   return [...variablesOf(options)].map(([script, name]) => `${name}=${shellArg(script)}\n`).join('')
 }
 
-/** Prints a command as a quoted shell line. */
+/** Prints a command as a quoted shell line. A port-forward is put in the background with `&`, before Node.js. */
 export function printCommand(options: ProbeOptions, { kubectl: args, node }: ProbeCommand): string {
   const variables = variablesOf(options)
   const quote = (arg: string): string => {
@@ -203,8 +203,8 @@ function isUserAgent(line: string): boolean {
 }
 
 /**
- * Returns the six script arguments of a check. The host and path may come from an annotation or a redirect, so they are
- * sanitized to prevent request injection.
+ * Returns the six script arguments of a check: kind, address, port, Host header, request path and TLS server name. The
+ * host and path may come from an annotation or a redirect, so they are sanitized to prevent request injection.
  */
 function checkArgs({ kind, address, port, host, path, serverName }: ProbeCheck): readonly string[] {
   const encode = (text: string): string =>

@@ -7,32 +7,33 @@ import { annotations, ingressFeatures, type Model } from '@kubewire/nginx-gen'
 import { flattenValue } from '../report/flatten-value.ts'
 
 /**
- * Returns a description of the annotations that determine one setting of an Ingress. `leaf` is the setting's path from
- * `flattenValue`.
+ * Returns the annotations that determine one setting of an Ingress. `settingPath` is a dotted path, such as
+ * `cookie.maxAgeSeconds`. The result is one line with the Ingress and the annotation names, or empty if there are none.
  */
-export type AnnotationCauses = (ingress: ObjectRef, leaf: string) => readonly string[]
+export type AnnotationCauses = (ingress: ObjectRef, settingPath: string) => readonly string[]
 
 /** Creates the lookup function for the Ingresses of a snapshot. The result for each Ingress is cached. */
 export function createAnnotationCauses(snapshot: ClusterSnapshot, model: Model): AnnotationCauses {
   const cache = new Map<string, ReadonlyMap<string, readonly string[]>>()
-  return (ref, leaf) => {
+  return (ref, settingPath) => {
     const key = printRef(ref)
-    const leaves =
-      cache.get(key) ?? annotationsOfLeaves(snapshot.ingresses.get(ref.name, ref.namespace), snapshot, model)
-    cache.set(key, leaves)
-    const names = leaves.get(leaf) ?? []
+    const namesByPath =
+      cache.get(key) ?? annotationsBySetting(snapshot.ingresses.get(ref.name, ref.namespace), snapshot, model)
+    cache.set(key, namesByPath)
+    const names = namesByPath.get(settingPath) ?? []
     return names.length === 0 ? [] : [`${key} ${names.join(', ')}`]
   }
 }
 
 /** Maps the path of each setting to the annotations whose removal changes that setting. */
-function annotationsOfLeaves(
+function annotationsBySetting(
   ingress: Ingress | undefined,
   snapshot: ClusterSnapshot,
   model: Model,
 ): ReadonlyMap<string, readonly string[]> {
-  const namesByLeaf = new Map<string, string[]>()
-  if (ingress === undefined) return namesByLeaf
+  const namesByPath = new Map<string, string[]>()
+  if (ingress === undefined) return namesByPath
+  // `ingressFeatures` resolves the annotations to nested settings. `flattenValue` maps each dotted path to its value.
   const withAnnotation = flattenValue(ingressFeatures(ingress, snapshot, model))
   for (const name of annotationNames) {
     const annotationKey = `${model.options.annotationsPrefix}/${name}`
@@ -40,12 +41,13 @@ function annotationsOfLeaves(
     if (text === undefined) continue
     const strippedIngress = { ...ingress, metadata: { ...ingress.metadata, annotations: others } }
     const withoutAnnotation = flattenValue(ingressFeatures(strippedIngress, snapshot, model))
-    for (const leaf of new Set([...withAnnotation.keys(), ...withoutAnnotation.keys()])) {
-      if (withAnnotation.get(leaf) !== withoutAnnotation.get(leaf))
-        namesByLeaf.set(leaf, [...(namesByLeaf.get(leaf) ?? []), name])
+    for (const settingPath of new Set([...withAnnotation.keys(), ...withoutAnnotation.keys()])) {
+      if (withAnnotation.get(settingPath) !== withoutAnnotation.get(settingPath))
+        namesByPath.set(settingPath, [...(namesByPath.get(settingPath) ?? []), name])
     }
   }
-  return namesByLeaf
+  return namesByPath
 }
 
+/** The names of all annotations that the controller knows, without their prefix. */
 const annotationNames: readonly string[] = annotations.flatMap(({ names }) => names)

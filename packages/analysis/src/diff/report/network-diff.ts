@@ -1,4 +1,6 @@
-// Defines the result of `diff` and its sections, and determines which sections fail a CI check.
+// Defines the result of `diff`, which compares the networking behaviour of an old and a new set of Kubernetes objects,
+// and determines which sections of the result fail a CI check. A user can record a reviewed change in a file of
+// accepted changes, so that it no longer fails the check.
 
 import type { Problem } from '@kubewire/kube-model'
 import type { EffectChange } from './effect.ts'
@@ -35,8 +37,8 @@ export interface NetworkDiff {
    */
   readonly acceptedUncompared?: readonly string[]
   /**
-   * Suggested entries for `diff.harmlessValues` in kubewire.yaml that would accept the changed values in
-   * `uncomparedChanges`.
+   * Paths of values that changed in `uncomparedChanges`, such as `image.tag`. They are suggestions for
+   * `diff.harmlessValues` in kubewire.yaml, the list of Helm values and fields whose changes `diff` ignores.
    */
   readonly uncomparedValues?: readonly string[]
   /** Errors for the documents that could not be read, on either side. */
@@ -56,8 +58,8 @@ export const titles = {
 export const sectionNames = Object.keys(titles) as (keyof typeof titles)[]
 
 /**
- * Returns the sections that have changes which are not accepted, and that are listed in `failOn`. Without `failOn`,
- * every section counts.
+ * Returns the sections that fail a CI check: those with a change that is not accepted, and `notCompared` if
+ * `hasUncomparedChanges` is set. If `failOn` is given, only the sections that it lists can fail.
  */
 export function failingSections(result: NetworkDiff, failOn?: readonly string[]): readonly string[] {
   const differing = [

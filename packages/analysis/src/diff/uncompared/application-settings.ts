@@ -1,6 +1,7 @@
 // Reports changes to the ConfigMaps, environment variables and flags of applications, whose effect `diff` cannot
-// evaluate. Changed ConfigMaps are listed as `harmless`, because most settings do not affect access. A changed setting
-// whose name suggests that it does is listed as `differing`.
+// evaluate. The result has two lists. `harmless` names the changed ConfigMaps, because most settings do not affect who
+// can access an application. `differing` names the changed settings whose names suggest access control, such as
+// `BASIC_AUTH`. A ConfigMap can appear in both.
 
 import { type ConfigMap, deepEqual, groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -21,7 +22,8 @@ import { configMapName, configuresProxy } from './uncompared.ts'
 /**
  * Returns the report lines for changed application settings.
  *
- * @param reportedSubjects - the subjects of the changes that are already reported; these ConfigMaps are skipped
+ * @param reportedSubjects - the headings under which `diff` already reports changes. A ConfigMap that is named by one
+ *   of them is skipped.
  */
 export function applicationChanges(
   [before, after]: readonly [Input, Input],
@@ -31,7 +33,7 @@ export function applicationChanges(
   const changed = [...configMapsOf(after)].flatMap(([name, newMap]) => {
     const oldMap = oldMaps.get(name)
     if (oldMap === undefined || reportedSubjects.has(name) || deepEqual(contentOf(oldMap), contentOf(newMap))) return []
-    // uncompared.ts reports the ConfigMaps of proxies.
+    // A ConfigMap that configures a proxy or network plugin is reported separately, by uncompared.ts.
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
   // A `NamedDigests` is an object's name, with a digest of each of its values by path.
@@ -52,7 +54,8 @@ export function applicationChanges(
       'the effect of changed ConfigMaps on their applications',
       changed.map(({ name }) => name).sort(),
     ),
-    // No value is suggested for `diff.harmlessValues`, the list of paths whose changes a team declares harmless.
+    // `paths` would suggest settings that the user could tell `diff` to ignore. None of these is suggested, because
+    // they may control access.
     paths: [],
   }
 }
@@ -94,8 +97,8 @@ function containerSettings(definitions: readonly KubeObject[]): DigestsByPath {
 }
 
 /**
- * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's keys are
- * skipped, because their effect is simulated.
+ * Returns digests of a ConfigMap's settings whose names suggest access control. The ingress controller's own access
+ * settings (`accessKeys`) are skipped, because `diff` simulates their effect.
  */
 function accessSettings({ data }: ConfigMap): DigestsByPath {
   return Object.fromEntries(
@@ -121,6 +124,8 @@ function settingsIn(key: string, text: string): readonly (readonly [path: string
     const [, heading, name] = /^\[\[?([\w.-]+)\]\]?$|^([\w.-]+)[\s:=]/.exec(line) ?? []
     if (heading !== undefined) section = `${key}.${heading}`
     if (line === '' || /^[#;]/.test(line) || heading !== undefined) continue
+    // In the key `app.ini`, `enabled = true` under `[auth]` has the path `app.ini.auth.enabled`. A line without a name
+    // gets the path of its section. Lines with the same path are combined into one digest.
     const path = name === undefined ? section : `${section}.${name}`
     digests.set(path, digestOf([digests.get(path), line]))
   }

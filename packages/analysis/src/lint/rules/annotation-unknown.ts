@@ -1,4 +1,4 @@
-// Lint rule `annotation-unknown`: reports annotations that have the controller's prefix but that no release reads. The
+// Lint rule `annotation-unknown`: reports annotations that have the ingress-nginx prefix but an unknown name. The
 // controller ignores them, so a typo silently disables a setting.
 
 import { nearestWord, sortedEntries, sortedObjects } from '@kubewire/kube-model'
@@ -26,7 +26,8 @@ spec:
 `,
   check: (snapshot) => {
     const known = annotations.flatMap(({ names }) => names)
-    // Skip annotations that the controller's own problems already cover, such as those that ingress-nginx has removed.
+    // `translationOf` reads the Ingresses as the controller would. Skip the annotations for which it reports a problem
+    // on any Ingress, such as those that ingress-nginx has removed.
     const reported = new Set(translationOf(snapshot).problems.map(({ path }) => path))
     return sortedObjects(snapshot.ingresses).flatMap((ingress) =>
       sortedEntries(ingress.metadata?.annotations)
@@ -41,6 +42,6 @@ spec:
 }
 
 function suggestion(name: string, known: readonly string[]): string {
-  const near = nearestWord(name, known, 3)
+  const near = nearestWord(name, known, /* maxEdits */ 3)
   return near === undefined ? '' : `; did you mean "${near}"?`
 }

@@ -11,6 +11,8 @@ export const grpcRouteShadowed: LintRule = {
   severity: 'warning',
   summary: 'an HTTPRoute gets the calls of a GRPCRoute',
   docs: "When their matches have the same precedence, an HTTPRoute keeps the gRPC calls if it has access rules or is in another namespace. Name the service in the GRPCRoute's matches, and give it the access rules that it needs.",
+  // `exampleRoute` supplies a Gateway and an HTTPRoute. The filter gives that HTTPRoute an access rule: the source IP
+  // allowlist in the ConfigMap `office`.
   example: `${exampleRoute({ filter: '{type: ExtensionRef, extensionRef: {group: "", kind: ConfigMap, name: office}}' })}---
 apiVersion: v1
 kind: ConfigMap

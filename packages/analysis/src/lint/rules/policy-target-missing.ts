@@ -1,5 +1,5 @@
-// Lint rule `policy-target-missing`: reports a Gateway API implementation's access policy whose target route or Gateway
-// is not in the input.
+// Lint rule `policy-target-missing`: reports an access policy, such as Envoy Gateway's SecurityPolicy, whose target
+// route or Gateway is not among the linted objects.
 
 import { printRef } from '@kubewire/kube-model'
 import { isAccessPolicy, targetsOf } from '../../input/attached-policies.ts'
@@ -17,6 +17,8 @@ metadata: {name: staff}
 spec: {targetRefs: [{kind: HTTPRoute, name: front}], basicAuth: {users: {name: staff}}}
 `,
   check: (_snapshot, objects = []) => {
+    // `objects` includes custom resources such as these policies. `nameOfObject` and `printRef` both identify an object
+    // by kind, namespace and name, so their results can be compared.
     const names = new Set(objects.map(nameOfObject))
     return objects.filter(isAccessPolicy).flatMap((policy) =>
       targetsOf(policy)

@@ -16,7 +16,10 @@ import {
 } from '@kubewire/dns-core'
 import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 
-/** Returns a hint for each block with a shorter zone that would answer with records or rewrite the query. */
+/**
+ * Returns a hint for each block with a shorter zone that would answer with records or rewrite the query. `explanation`
+ * is the simulated result of the query, and its `zone` is the one that handled it.
+ */
 export async function serverBlockHints(
   listener: Listener,
   snapshot: ClusterSnapshot,
@@ -33,6 +36,7 @@ export async function serverBlockHints(
     if (alternative === undefined) continue
     const rewrite = queryRewriteIn(alternative)
     if (alternative.outcome !== 'records' && rewrite === undefined) continue
+    // `what` summarizes the query, then `→`, then the answer. Keep the part from the arrow on.
     const answer =
       alternative.outcome === 'records' ? alternative.what.slice(alternative.what.indexOf('→')) : `→ ${rewrite}`
     const [otherBlock, handlingBlock] = [blockName(listener, blockZone), blockName(listener, zone)]
@@ -46,6 +50,7 @@ export async function serverBlockHints(
 
 /** Returns the block's longest zone on this listener that contains the query name. */
 function zoneOf({ plan }: RunningBlock, { scheme, port }: Listener, { name }: Query): string | undefined {
+  // The keys are the addresses before the block's opening brace, such as `example.org:53`. `foldName` lowercases.
   const zones = plan.facts.keys.filter((key) => key.scheme === scheme && key.port === port).map(({ zone }) => zone)
   const containing = zones.filter((zone) => isUnder(zone, foldName(name)))
   return containing.sort((a, b) => b.length - a.length)[0]
@@ -58,6 +63,7 @@ async function queryBlock(
   snapshot: ClusterSnapshot,
   query: Query,
 ): Promise<QueryExplanation | undefined> {
+  // `plainPorts` supplies the server's environment, not TCP ports: a fixed snapshot, a stopped clock and no network.
   const server = createDnsServer([plan], plainPorts({ snapshot }))
   const listener = server.listeners.find((one) => one.scheme === scheme && one.port === port)
   const alternative = listener === undefined ? undefined : await explainQuery(listener, query)
