@@ -22,11 +22,12 @@ export interface CliCommand {
   /** Whether the command takes positional arguments. If not, they are a usage error. */
   readonly takesArguments?: boolean
   /**
-   * Whether the command selects environments of kubewire.yaml itself. For any other command that has `--env`,
-   * run-cli.ts selects one.
+   * Whether the command interprets `--env` itself. That flag names an environment: a set of manifests declared in the
+   * project's kubewire.yaml. For any other command with the flag, run-cli.ts resolves it before calling `run`.
    */
   readonly choosesEnvironments?: boolean
   readonly flags: FlagTable
+  /** `never` stands for the erased flag types. The caller must pass values that were parsed with `flags`. */
   readonly run: (invocation: Invocation<never>) => Promise<ExitCode>
 }
 

@@ -1,6 +1,8 @@
-// Runs one validated scenario for `kubewire test`: loads its manifests, builds its cluster and evaluates its
-// assertions. The result of one assertion is called a probe. A scenario's `area` is what it tests: DNS, proxy, ingress
-// or connections.
+// Runs one scenario for `kubewire test`. A scenario is a file of assertions about a cluster, and its `area` is what it
+// tests: DNS, proxy, ingress or connections. The result of one assertion is called a probe.
+//
+// The cluster's objects come from the scenario's `cluster` key, the manifests that it lists, or an environment: a named
+// set of manifests and settings in the project's kubewire.yaml.
 
 import { dirname, isAbsolute, join } from 'node:path'
 import { ArgumentError } from '@kubewire/analysis/errors'
@@ -45,7 +47,8 @@ export async function runCase(scenario: ReadableCase, output: Output): Promise<C
   try {
     if (area.name === 'connections') return resultOf(await area.run(file, input, environment))
     // The DNS, proxy and ingress areas read only the file's data, so `fillCluster` adds the manifests' objects to that
-    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses.
+    // data. It also replaces placeholders such as `{{service/shop/tea}}` with addresses. `isReadKind` leaves out the
+    // kinds that kubewire does not analyse, such as a Knative Service.
     const data = fillCluster(withSettings(scenario, environment), input?.objects.filter(isReadKind) ?? [])
     return resultOf(await area.run({ ...file, data }))
   } catch (error) {

@@ -73,14 +73,16 @@ export const command: CliCommand = defineCommand({
     // `values` has the value of every flag, and `given` has the names of those that the user set.
     const { values, given, output } = invocation
     const request = validatedRequest(invocation)
+    // No label selector applies, because a connection can involve any object.
     const { input, namespace } = await readObjects({ ...values, selector: '' }, [request.from, request.to], output)
+    // A progress message normally appears after a second. That of a slow step appears at once.
     const isSlow = input.objects.length > manyObjects
     output.progress?.('following the connection', isSlow)
     const namespacedRequest = { ...request, namespace }
     const options = {
       isComplete: values.complete,
       ingress: ingressOptionsOf(values, given),
-      // Of kube-proxy's flags, only `--config` is passed on. The Pod CIDRs come from the input.
+      // The simulated kube-proxy gets the `--config` file and the input's Pod CIDRs. Its other flags are left unset.
       proxy: await readProxySettings(
         { config: values.config, node: '', 'cluster-cidr': input.podCidrs ?? [], 'masquerade-all': false },
         output,
@@ -118,7 +120,6 @@ export const command: CliCommand = defineCommand({
       )
       return exitCode.fine
     }
-    // A step marked as slow is shown at once.
     const isProbeSlow = true
     output.progress?.('probing', isProbeSlow)
     const probed = await probe(plan, prediction, commandRunner(performance.now()))
@@ -150,7 +151,10 @@ function validatedRequest({ values, given, args }: Invocation<typeof flags>) {
   return request
 }
 
-/** Prints the diagnosis, as `text` or as JSON, and the problems of the input. Fails unless the client gets through. */
+/**
+ * Prints the diagnosis, as `text` or as JSON, and reports any input that could not be read. Returns a failing exit code
+ * for such input, or unless the client reaches the target.
+ */
 function report(
   { values, output }: Invocation<typeof flags>,
   input: Input,
@@ -158,6 +162,7 @@ function report(
   text: () => string,
 ): ExitCode {
   output.data(printTextOrJson(values.output, text, () => diagnosis))
+  // With `-v`, list everything that was skipped in the input, however long the list is.
   if (values.verbose) noteLines(output, describeSkipped(input.skipped ?? [], Number.POSITIVE_INFINITY))
   const code = reportProblems(output, input.problems.filter(isUnreadable))
   return code === exitCode.fine && diagnosis.verdict !== 'reaches' ? exitCode.findings : code
@@ -189,11 +194,11 @@ async function readObjects(
     }
   }
   const { readClusterInput } = await import('../input/read-cluster.ts')
-  // If the user may not list objects cluster-wide, the namespaces that the client and target mention are read instead.
   const namedNamespaces = clientAndTarget.flatMap(possibleNamespaces)
   // Notes about missing permissions are shown only with `-v`.
   const quiet = { ...output, note: output.isVerbose ? output.note : () => {} }
-  // Drop the parts that cannot be a namespace, such as the numbers of an IP address, or the label `svc`.
+  // These namespaces are read one by one if the user may not list objects cluster-wide. The filter drops guesses such
+  // as the numbers of an IP address, or the DNS label `svc`.
   const fallbackNamespaces = [values.namespace, ...namedNamespaces, 'kube-system'].filter(
     (name) => /^[a-z][\w-]*$/.test(name) && name !== 'svc',
   )

@@ -1,6 +1,7 @@
-// `kubewire ingress render` prints the routing table that ingress-ts builds from the Ingresses, with its settings
-// classes (groups of routes that share the same nginx directives). With `--static`, or if that table is empty, it
-// prints an nginx.conf with one server block per host instead.
+// `kubewire ingress render` prints how ingress-ts, the replacement for ingress-nginx, would route the Ingresses.
+// ingress-ts keeps most hosts in a routing table that Lua code reads, instead of in nginx server blocks. The command
+// prints that table and the nginx configuration of its routes. With `--static`, or if the table is empty, it prints an
+// nginx.conf with one server block per host instead.
 
 import { type ConfigTree, catchAllHost, type Model, printConfig, renderConfig, renderRouted } from '@kubewire/nginx-gen'
 import type { CliCommand } from '../command.ts'
@@ -18,11 +19,13 @@ export const command: CliCommand = defineModelCommand({
     },
     static: { kind: 'bool', default: false, help: 'nginx.conf in full, with a server for each host' },
   },
-  // Only Ingresses are rendered, so the model's Gateway API part is dropped.
+  // `text` and `json` produce the two formats of `--output`. Both receive the model: the nginx servers, backends and
+  // certificates translated from the objects. Only Ingresses are rendered, so its Gateway API part is dropped. `_` is
+  // the positional argument, which this command does not take.
   text: ({ gateway: _gateway, ...model }, _, { host, static: isStatic }) => {
     const dynamicConfig = renderRouted(model)
     if (isStatic || Object.keys(dynamicConfig.table).length === 0) {
-      return printConfig(host === '' ? renderConfig(model) : serversOf(model, host))
+      return printConfig(host === '' ? renderConfig(model) : serverBlocksOf(model, host))
     }
     if (host !== '' && !hasHost(model, host)) throw unknownHost(model, host)
     return printRoutes(dynamicConfig, host === '' ? undefined : host)
@@ -36,7 +39,7 @@ export const command: CliCommand = defineModelCommand({
   }),
 })
 
-function serversOf(model: Model, host: string): ConfigTree {
+function serverBlocksOf(model: Model, host: string): ConfigTree {
   const tree = renderConfig(model)
   const inHttp = tree.flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
   const wanted = inHttp.filter(
@@ -46,6 +49,7 @@ function serversOf(model: Model, host: string): ConfigTree {
   throw unknownHost(model, host)
 }
 
+/** Reports whether `host` is a server's name or alias, or is redirected by `from-to-www-redirect`. */
 function hasHost({ servers, wwwRedirects }: Model, host: string): boolean {
   return (
     servers.some((server) => server.host === host || server.aliases.includes(host)) ||
@@ -58,6 +62,7 @@ function unknownHost(model: Model, host: string): UsageError {
   return new UsageError(`expected --host with one of ${hosts.join(', ')}, found ${JSON.stringify(host)}`)
 }
 
+/** Returns the names in a server block's `server_name` directives: `server_name a b;` gives `a` and `b`. */
 function serverNamesOf(children: ConfigTree): readonly string[] {
   return children
     .filter((node) => node.kind === 'directive' && node.name === 'server_name')

@@ -35,9 +35,12 @@ export const command: CliCommand = defineCommand({
     }
     const input = await readInput(values, output)
     const settings = await readProxySettings(values, output)
+    // Throws if the input has Nodes and `--node` names none of them.
     checkNode([input.snapshot], settings)
     if (settings.nftablesLayout !== undefined && ['save', 'json'].includes(values.output))
       throw new UsageError(`-o ${values.output} prints iptables rules and cannot be used with --nftables-layout`)
+    // `buildRuleset` returns the iptables rules, and also the Service ports from which the nftables rules are built.
+    // The nftables options extend those for iptables, so one object serves both.
     const built = families.map((family) => {
       const options = nftOptionsOf(input, settings, family)
       return { ...buildRuleset(input.snapshot, options), options }
@@ -46,12 +49,14 @@ export const command: CliCommand = defineCommand({
       output.data(printJson(built.map(({ ruleset }) => jsonRuleset(ruleset))))
     } else if (values.output === 'nft' || (values.output === 'text' && usesNftables(settings))) {
       const tables = built.map(({ ports, options }) => buildNftTable(ports, options))
+      // `undefined` means that no installed table is known, so the script loads the whole table, not a difference.
       output.data(tables.map((table) => planNftLoad(undefined, table)).join(''))
     } else {
       const print = values.output === 'save' ? printSave : printRestore
       const heading = (family: IpFamily): string => (built.length > 1 ? `# IPv${family}\n` : '')
       output.data(built.map(({ ruleset }) => heading(ruleset.family) + print(ruleset)).join(''))
     }
+    // Errors in objects are printed, but do not fail the command. Unreadable input does.
     return reportWithoutFailing(output, [...input.problems, ...built.flatMap(({ problems }) => problems)])
   },
 })
@@ -63,6 +68,7 @@ function familiesOf(text: string): readonly IpFamily[] {
   throw new UsageError(`expected --family ipv4, ipv6 or all, found ${JSON.stringify(text)}`)
 }
 
+/** Converts each table's Map of chains to an array, because JSON cannot represent a Map. */
 function jsonRuleset(ruleset: ReturnType<typeof buildRuleset>['ruleset']): object {
   const tables = Object.entries(ruleset.tables).map(([name, chains]) => [name, [...(chains?.values() ?? [])]])
   return { family: ruleset.family, tables: Object.fromEntries(tables) as object }

@@ -1,5 +1,5 @@
-// The common part of `dns compare`, `proxy compare` and `ingress compare`: reading the saved configuration of the
-// running program, printing the result, and choosing the exit code.
+// The common part of `kubewire dns compare`, `proxy compare` and `ingress compare`, which check whether Kubewire would
+// behave like the CoreDNS, kube-proxy or ingress-nginx that a cluster runs today.
 
 import { type Comparison, printComparison } from '@kubewire/analysis/internal'
 import type { Problem } from '@kubewire/kube-model'
@@ -15,7 +15,8 @@ export const comparisonFlags = {
 
 /**
  * Returns a function that prints a comparison and returns the exit code. The format is validated now, before the slow
- * comparison starts.
+ * comparison starts. The exit code is a failure if a result differs or could not be compared, if a setting is needed to
+ * keep today's behaviour, or if input was unreadable.
  *
  * @throws UsageError when the format is unknown
  */
@@ -27,17 +28,19 @@ export function comparisonReporter(
     throw new UsageError('expected -o text, markdown or json')
   return (result, problems) => {
     output.data(printComparison(result, format, output.isVerbose))
+    // Errors in objects are printed, but only unreadable input makes `code` a failure.
     const code = reportWithoutFailing(output, problems)
     // `changes` lists the known differences between the running version and Kubewire. One with a `setting` needs a
     // ConfigMap key or a flag to keep the old behaviour.
-    const changesSettings = result.changes.some(({ setting }) => setting)
-    const differs = result.counts.different > 0 || result.counts.notCompared > 0 || changesSettings
+    const needsSetting = result.changes.some(({ setting }) => setting)
+    const differs = result.counts.different > 0 || result.counts.notCompared > 0 || needsSetting
     return code === exitCode.fine && differs ? exitCode.findings : code
   }
 }
 
 /**
- * Reads `fileName`, which is the value of `flag`. `objectFiles` are the values of `-f`.
+ * Reads the saved configuration of the running program: kube-proxy's rules or an nginx.conf. `fileName` is the value of
+ * the command-line flag `flag`, such as `--rules`. `objectFiles` are the values of `-f`.
  *
  * @throws UsageError when the flag is missing, or both it and `-f` name standard input
  */

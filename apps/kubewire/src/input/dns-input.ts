@@ -1,5 +1,6 @@
-// Loads the Corefile and the extension plugins for the commands that simulate DNS, and starts an in-process DNS server
-// that needs no network.
+// Loads the Corefile and any user-written plugins (`--extension`) for the commands that simulate DNS, and starts an
+// in-process DNS server that needs no network. The server answers from a snapshot: the Kubernetes objects that the
+// command read from manifests or from a cluster.
 
 import { pathToFileURL } from 'node:url'
 import { type Corefile, InputError } from '@kubewire/analysis'
@@ -42,7 +43,10 @@ export async function dnsInput(snapshot: ClusterSnapshot, values: DnsValues, out
   return startClusterDns(snapshot, await corefileFor(snapshot, values, output))
 }
 
-/** Returns the Corefile of `--corefile`, or else that of the snapshot, together with the plugins of `--extension`. */
+/**
+ * Returns the Corefile together with the plugins of `--extension`. The Corefile is the file of `--corefile`, or else
+ * the snapshot's ConfigMap kube-system/coredns, or else kubeadm's default.
+ */
 export async function corefileFor(snapshot: ClusterSnapshot, values: DnsValues, output: Output): Promise<Corefile> {
   return { ...((await readCorefile(values, output)) ?? corefileOf(snapshot)), plugins: await readPlugins(values) }
 }

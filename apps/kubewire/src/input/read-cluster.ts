@@ -57,8 +57,9 @@ interface ReadContext {
 }
 
 /**
- * Lists every kind that kubewire analyses. A kind that the user may not list is reported, and recorded in the result's
- * `partial`. If Gateway API discovery is forbidden, that applies to all of its kinds.
+ * Lists the kinds that kubewire analyses. A forbidden list is not an error: the user gets a note, and the result's
+ * `partial` maps that kind to the namespaces in which it could be listed. If Gateway API discovery is forbidden, every
+ * Gateway API kind counts as listed in no namespace.
  *
  * @throws ClusterError when the cluster is not configured or does not respond
  */
@@ -92,7 +93,8 @@ export async function readClusterInput(
     for (const resource of [...builtIn, ...(await servedThirdPartyKinds(cluster))])
       for (const object of await listAllowed(readContext, resource)) objects.push(object)
     for (const object of await listGatewayApi(readContext)) objects.push(object)
-    // Fetch the Secrets that these objects reference, and that the list of TLS Secrets did not include.
+    // Only Secrets of type kubernetes.io/tls were listed. Fetch any other referenced Secret by name. A planned Secret
+    // is left out of `referrers`, so it does not keep the cluster's current version from being fetched.
     const referrers = [...objects, ...planned.filter(({ kind }) => kind !== 'Secret')]
     for (const name of missingSecrets(referrers)) objects.push(...(await getSecret(cluster, name, output)))
     return {
@@ -154,6 +156,7 @@ const workloads = ['Deployment', 'StatefulSet', 'DaemonSet'].map((kind) =>
   namespacedResource('apps', kind, `${kind.toLowerCase()}s`),
 )
 
+/** The custom resources, other than Gateway API, that define network policies or routes. */
 const thirdPartyKinds = [...otherPolicyKinds, ...vendorRouteKinds]
 
 /** Discovers which third-party policy and routing kinds the cluster serves, each at the first version that has it. */
@@ -254,7 +257,8 @@ async function listAllowed(readContext: ReadContext, resource: Resource<KubeObje
     if (objects !== undefined) listedNamespaces.push(namespace)
     lists.push(objects ?? [])
   }
-  // Report the gap, unless `-n` was given and its namespace could be listed.
+  // Tell the user that objects may be missing, unless `-n` was given and its namespace could be listed. Without `-n`,
+  // `values.namespace` is empty and never matches.
   if (!listedNamespaces.includes(values.namespace)) {
     const exceptions = listedNamespaces.length === 0 ? '' : ` outside ${listedNamespaces.join(', ')}`
     output.note(`no permission to list ${plural}${exceptions}; continuing without them\n`)
@@ -294,6 +298,7 @@ async function listAll(
   return objects
 }
 
+/** Returns the Secret as a list of one, or an empty list if it does not exist or the user may not read it. */
 async function getSecret(cluster: Cluster, secret: SecretName, output: Output): Promise<readonly KubeObject[]> {
   const key = `${secret.namespace}/${secret.name}`
   output.progress?.(`reading Secret ${key}`)

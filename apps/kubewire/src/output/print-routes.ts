@@ -1,6 +1,6 @@
-// Prints the routing table for `kubewire ingress render`. ingress-ts keeps most hosts as data in this table instead of
-// in server blocks. Each route refers to a settings class: an nginx location that all routes with the same directives
-// share.
+// Prints the routing table for `kubewire ingress render`. ingress-ts, the replacement for ingress-nginx, keeps most
+// hosts as data in this table. Only "static" hosts get their own nginx server block. Each route in the table refers to
+// a settings class: a named nginx location that all routes with the same directives share.
 
 import {
   type ConfigNode,
@@ -31,14 +31,15 @@ export function printRoutes(config: RoutedConfig, host: string | undefined): str
   return [
     ...entries.map(({ name, entry }) => printHost(name, entry)),
     ...staticHosts.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
-    ...nodesOf(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
+    ...blocksToPrint(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
   ].join('\n')
 }
 
 function printHost(name: string, entry: HostEntry): string {
   if (entry.kind === 'alias') return `${name}: as ${entry.of}\n`
   if (entry.kind === 'moved') return `${name}: redirects with ${entry.status} to ${printParts(entry.target)}\n`
-  // Each path refers to its route by an index into `routes`.
+  // `exact`, `prefix`, `odd` and `patterns` refer to a route by its index in `routes`. `odd` has the prefixes that do
+  // not end in a slash.
   const { redirects, exact, prefix, odd: prefixesWithoutSlash, patterns, routes } = entry
   // Each row has the modifier that an nginx `location` would have, the path, and what happens to the request.
   const rows = [
@@ -55,7 +56,7 @@ function printHost(name: string, entry: HostEntry): string {
   return `${name}\n${lines.join('\n')}\n`
 }
 
-/** The nginx variables that every Ingress route sets, and that are therefore not listed. */
+/** The nginx variables that identify a route's Ingress and Service. They are not printed as `name=value`. */
 const standardVariables = [
   'namespace',
   'ingress_name',
@@ -65,7 +66,10 @@ const standardVariables = [
   'proxy_upstream_name',
 ]
 
-/** Prints a route's upstream, the name of its settings class, and the variables that it sets. */
+/**
+ * Prints a route's upstream, the name of its settings class, and its other variables. The upstream is the value of a
+ * variable, so a route that sets none is printed as its class alone.
+ */
 function printRoute(route: RouteEntry | undefined): string {
   if (route === undefined) return ''
   // `route.set` is a flat list of nginx variables: name, value, name, value, …
@@ -77,7 +81,7 @@ function printRoute(route: RouteEntry | undefined): string {
     const name = set[i] ?? ''
     if (!standardVariables.includes(name)) variables.push(`${name}=${set[i + 1]}`)
   }
-  // These variables are computed for each request.
+  // `route.fill` has the variables whose values are computed for each request.
   for (const { variable, parts } of route.fill ?? []) variables.push(`${variable}=${printParts(parts)}`)
   return [upstream, route.class, ...variables].join('  ')
 }
@@ -98,7 +102,7 @@ function classesOf(entry: HostEntry | undefined): readonly string[] {
 
 // Returns the nginx blocks to print: the location of each settings class in `classes`, and the server block of each
 // host in `staticHosts`.
-function nodesOf(
+function blocksToPrint(
   tree: ConfigTree,
   classes: ReadonlySet<string>,
   staticHosts: ReadonlySet<string>,

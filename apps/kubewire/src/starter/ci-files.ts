@@ -1,5 +1,6 @@
-// Plans the files that `kubewire init --ci` writes in addition to kubewire.yaml: scenario files, a GitHub workflow, and
-// a copy of kubewire for the workflow to run.
+// Plans the files that `kubewire init --ci` writes in addition to the project configuration, kubewire.yaml: generated
+// tests (YAML files of assertions for `kubewire test`), a GitHub workflow, and a copy of kubewire for the workflow to
+// run.
 
 import { existsSync, readdirSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -13,13 +14,14 @@ export interface StarterFile {
   readonly path: string
   /** The text of a file, or the files of a directory. */
   readonly content: string | ReadonlyMap<string, Buffer>
-  /** If the file already exists, the ways in which it is out of date. */
+  /** Messages that say how the existing file is out of date and how to update it. Meaningless if it does not exist. */
   readonly gaps: readonly string[]
 }
 
 /**
  * Returns the files to write, and notes for the user. The copy of kubewire is included only if the workflow runs it.
  *
+ * @param rendered - each environment (set of manifests) of kubewire.yaml, with its objects unless rendering failed
  * @param gitPackage - the Git URL from `--install-from`. With it, a new workflow installs kubewire instead of running
  * the copy.
  */
@@ -57,6 +59,10 @@ export function hasTests(config: Config): boolean {
   )
 }
 
+/**
+ * Returns a test file as a list of one, or an empty list if there is no text for it. An existing file keeps its text
+ * (`old`), and gets a message if the newly generated text (`updated`) differs.
+ */
 function testFile({ path, old, updated }: PlannedTests): readonly StarterFile[] {
   const content = old ?? updated?.text
   const isOutdated = old !== undefined && updated !== undefined && updated.text !== old

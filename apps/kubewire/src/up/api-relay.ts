@@ -1,6 +1,7 @@
-// Makes the demo's API server, which listens on the host's loopback, reachable from the demo's network namespaces. This
-// process forwards a Unix socket to the API server. A helper in the node's namespace (relay-child.ts) forwards a TCP
-// port to that socket.
+// `kubewire up` runs a demo cluster in network namespaces, but its API server listens on the host's loopback, which
+// they cannot reach. This relay connects them through a Unix socket, which works across network namespaces:
+//
+//   TCP port in the node's namespace -> helper process (relay-child.ts) -> Unix socket -> this process -> API server
 
 import { connect, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
@@ -22,6 +23,7 @@ export async function startApiRelay(plan: DemoPlan, port: number): Promise<{ clo
     for (const socket of [relaySocket, apiServerSocket]) socket.on('error', end).on('close', end)
   })
   await listenOn(unixServer, socketPath)
+  // The hidden command `kubewire __relay` runs the helper. It prints the line `ok` once it listens.
   const child = startChild(plan.namespaces.node, ['__relay', String(demoNetwork.apiPort), socketPath])
   const answer = await child.next()
   if (answer !== 'ok') throw new DemoError(answer)

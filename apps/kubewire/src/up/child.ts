@@ -1,5 +1,5 @@
-// Starts a helper process of the demo: kubewire itself with a hidden command (see helper-process.ts), usually in a
-// network namespace.
+// Starts a helper process for the demo cluster of `kubewire up`, usually in one of its network namespaces. A helper is
+// kubewire itself, run with a hidden command such as `__relay` (see helper-process.ts).
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -11,6 +11,7 @@ export interface DemoChild {
   ask(line: string): Promise<string>
   /** Waits for the next line of output, without sending anything. */
   next(): Promise<string>
+  /** Closes standard input, which tells the helper to exit, and waits. Kills it if it still runs after 2 seconds. */
   close(): Promise<void>
 }
 
@@ -27,6 +28,7 @@ export function startChild(namespace: string | undefined, helperArgs: readonly s
     throw new DemoError(`the demo's ${helperArgs[0]} process exited: ${errors() || 'no output'}`)
   }
   const ended = new Promise<void>((resolve) => child.once('close', () => resolve()))
+  // A write to a helper that has exited fails. Ignore that, because `next` reports the exit.
   child.stdin.on('error', () => {})
   return {
     next,
@@ -43,6 +45,7 @@ export function startChild(namespace: string | undefined, helperArgs: readonly s
   }
 }
 
+/** Returns a function that gives the last 2000 characters of the child's standard error, and any spawn error. */
 function collectErrors(child: ChildProcessWithoutNullStreams): () => string {
   let text = ''
   child.on('error', (error) => {

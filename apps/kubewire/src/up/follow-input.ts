@@ -1,5 +1,5 @@
-// Applies the input of `kubewire up -f` to the demo's API server, and applies it again whenever one of its source files
-// changes.
+// Applies the manifests of `kubewire up -f` to the API server of the local demo cluster, and applies them again
+// whenever one of their source files changes.
 
 import { basename, dirname, resolve } from 'node:path'
 import type { Input } from '@kubewire/analysis'
@@ -20,7 +20,7 @@ import { demoObjects } from './demo-objects.ts'
 /** The input. `path` is a file, a directory, a kustomization, a chart, or the directory of a kubewire.yaml. */
 export interface DemoInput {
   readonly path: string
-  /** The environment to use from that kubewire.yaml. */
+  /** The environment (a named list of manifest sources) to use from that kubewire.yaml. */
   readonly env?: string
 }
 
@@ -36,12 +36,14 @@ const pollMs = 300
  */
 export function followInput(server: Server, input: DemoInput, report: (text: string) => void): { close(): void } {
   let digest = digestOfFiles(input)
-  // The objects on the server, by `printRef`, as the files defined them at the last load.
+  // The last loaded definition of each object on the server, by kind, namespace and name. The server may have rejected
+  // that definition and kept an earlier one.
   let applied: ReadonlyMap<string, KubeObject> = new Map()
   const reportNew = withoutRepeats(report)
   const load = (): void => {
     const { objects, problems, skipped = [] } = readDemoInput(input)
     const errors = problems.filter(({ severity }) => severity === 'error')
+    // `demoObjects` adapts the objects to the demo, and sorts them so that prerequisites like Namespaces are first.
     const loaded = demoObjects(objects).map((object) => [printRef(refOf(object)), object] as const)
     // While a file is unreadable, perhaps half written, keep the objects that have disappeared from the input.
     const wanted = problems.some(isUnreadable) ? new Map([...applied, ...loaded]) : new Map(loaded)
@@ -95,9 +97,9 @@ function digestOfFiles(input: DemoInput): string {
 }
 
 /**
- * Returns the input as an environment: a named list of manifest sources, as a kubewire.yaml declares them. Without that
- * file, it makes up an environment whose only source is `path`. The result is used only to find the source files, which
- * include a kustomization's bases outside the directory.
+ * Returns the selected environment of the kubewire.yaml at `path`. Without that file, it makes up an environment whose
+ * only source is `path`. The result is used only to find the source files, which include a kustomization's bases
+ * outside the directory.
  */
 function environmentOf({ path, env }: DemoInput): Environment {
   const declared = configAt(path)

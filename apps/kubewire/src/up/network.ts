@@ -3,13 +3,17 @@
 // server and nginx), `client` (the Pod `toolbox`) and `outside` (an external client, with the extra address
 // `outsideSecond`).
 //
-// Address pairs in `demoNetwork` and `demoLinks` are IPv4, then IPv6.
+// `demoNetwork` has the cluster's addresses, and `demoLinks` those of the links. Address pairs are IPv4, then IPv6.
+// `ipBatch` runs a list of `ip` commands in a namespace, and `addressLines` builds such commands to assign addresses.
 
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { addressLines, createNamespace, inNamespace, ipBatch, mustRun, removeNamespace, splitCommand } from './netns.ts'
 import { type DemoPlan, demoLinks, demoNetwork } from './plan.ts'
 
-/** The preferred source addresses (IPv4, then IPv6) of each network namespace's default routes. */
+/**
+ * The preferred source addresses (IPv4, then IPv6) of the default routes. They make the connections of nginx and
+ * `toolbox` come from their Pod IPs. Where none is given, the kernel chooses.
+ */
 const sourceAddresses = { pods: [], addons: [demoNetwork.ingressPod], client: demoNetwork.client }
 
 /** Creates the network. After an error, the caller must call `removeNetwork` to clean up. */
@@ -24,11 +28,12 @@ export async function createNetwork(plan: DemoPlan): Promise<void> {
     ...addonPods.map((address) => `route add ${address} via ${nextHop('addons', address)}`),
     ...demoNetwork.client.map((address) => `route add ${address} via ${nextHop('client', address)}`),
     `route add ${demoNetwork.outsideSecond} via ${withoutPrefixLength(demoNetwork.outside[0])}`,
-    // The node needs a default route, because a packet to a Service address must be routable before the rules rewrite
-    // it.
+    // The node needs a default route, because a packet to a Service address must be routable before kube-proxy's rules
+    // rewrite its destination.
     `route add default via ${withoutPrefixLength(demoNetwork.outside[0])}`,
     `route add default via ${withoutPrefixLength(demoNetwork.outside[1])}`,
   ])
+  // The Pod IPs are assigned to the loopback devices. The node's routes above lead to them.
   await ipBatch(client, addressLines('replace', demoNetwork.client, 'lo'))
   await ipBatch(addons, addressLines('replace', addonPods, 'lo'))
   for (const role of ['pods', 'addons', 'client'] as const) {
@@ -57,7 +62,8 @@ export async function removeNetwork(plan: DemoPlan): Promise<void> {
   }
 }
 
-// Turns on IP forwarding, as on a real node. `rp_filter` is left unchanged, because the demo's routes are symmetric.
+// Turns on IP forwarding, as on a real node. The final `true` tolerates a kernel without IPv6. Reverse path filtering
+// (`rp_filter`) is left unchanged, because the demo's routes are symmetric.
 const enableForwardingScript =
   'echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding 2>/dev/null; true'
 

@@ -1,12 +1,15 @@
-// Runs the checks of `kubewire up --once` in order, and prints the results as TAP.
+// Runs the checks with which `kubewire up --once` tests its demo cluster, in order. The results are printed in the Test
+// Anything Protocol (TAP).
 
 import { type ExitCode, exitCode } from '../exit-code.ts'
 import type { Output } from '../output/output.ts'
 import { type DemoCheck, runCheck } from './checks/check.ts'
 
 /**
- * Prints the TAP plan, a line per check, and the totals. If `stopped` resolves (a daemon exited or a signal arrived),
- * the current check fails and the run ends.
+ * Prints the TAP plan (`1..N`), a line per check, and the totals. Returns a failing exit code if any check fails.
+ *
+ * @param stopped - resolves with the reason when a daemon of the cluster exits or a signal arrives. The current check
+ * then fails with that reason, and the run ends without totals.
  */
 export async function runChecks<Context>(
   list: readonly DemoCheck<Context>[],

@@ -1,11 +1,13 @@
-// Checks whether this machine can run the full demo of `kubewire up`, and tells the user how to get what is missing.
+// Checks whether this machine can run the full demo of `kubewire up`, a cluster in Linux network namespaces, and tells
+// the user how to get what is missing. nginx is checked separately, because only ingress-ts, the ingress controller,
+// needs it.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { shellQuote, sudoPrefix } from './context.ts'
 import { installHint } from './install-hint.ts'
 
-/** Returns why the full demo cannot run and how to fix that, or `undefined` if it can run. */
+/** Returns why the full demo cannot run, or `undefined` if nothing is missing except possibly nginx. */
 export function whyNoDemo(): string | undefined {
   if (process.platform !== 'linux') return 'The proxy and the ingress run only on Linux.'
   if (process.getuid?.() !== 0) {
@@ -14,8 +16,10 @@ export function whyNoDemo(): string | undefined {
     return `The whole cluster needs root. To run it instead:\n  ${command}`
   }
   const missing = [...requiredPrograms].filter(([program]) => !hasProgram(program)).map(([, name]) => name)
+  // A missing nginx is added to the hint, so that one command installs everything.
   if (missing.length > 0)
     return `The whole cluster needs more programs. ${howToInstall([...missing, ...(hasNginx() ? [] : ['nginx'])])}`
+  // Root in a container may lack the capabilities to create a network namespace, so try it.
   const probe = `kw${process.pid}-probe`
   const creation = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' })
   spawnSync('ip', ['netns', 'del', probe])
@@ -23,7 +27,7 @@ export function whyNoDemo(): string | undefined {
   return `The whole cluster needs the capabilities SYS_ADMIN and NET_ADMIN, as in a container with --privileged (${creation.stderr.trim()}).`
 }
 
-/** Returns how to install nginx if ingress-ts cannot run without it, and otherwise `undefined`. */
+/** Returns how to install nginx if it or a required module is missing, and otherwise `undefined`. */
 export function whyNoIngress(): string | undefined {
   if (hasNginx()) return undefined
   return `ingress-ts does not run: it needs nginx with the Lua, headers-more and stream modules, which Debian 12 and Ubuntu 24.04 have. ${howToInstall(['nginx'])}`
@@ -33,7 +37,7 @@ function howToInstall(packages: readonly string[]): string {
   return `On Debian:\n  ${sudoPrefix()}sh -c ${shellQuote(installHint(packages))}`
 }
 
-/** Reports whether nginx is installed, with the modules that ingress-ts loads. */
+/** Reports whether nginx is on PATH, and the modules that ingress-ts loads are in Debian's module directory. */
 export function hasNginx(): boolean {
   const modules = ['http_lua', 'http_headers_more_filter', 'stream']
   return modules.every((name) => existsSync(`/usr/lib/nginx/modules/ngx_${name}_module.so`)) && hasProgram('nginx')

@@ -3,7 +3,10 @@
 
 import { type ClusterSnapshot, type KubeObject, keyOf } from '@kubewire/kube-model'
 
-/** Maps each address that is in the snapshot but in none of the input `objects` to its placeholder. */
+/**
+ * Maps each made-up address to its placeholder. `objects` are the manifests as written. The second argument is the
+ * cluster built from them, with addresses filled in. An address is made up if it appears only in the latter.
+ */
 export function assumedAddresses(
   objects: readonly KubeObject[],
   { services, pods, endpointSlices, nodes }: ClusterSnapshot,
@@ -15,6 +18,7 @@ export function assumedAddresses(
     owner: string,
   ): readonly (readonly [string, string])[] =>
     addresses.flatMap((address) => {
+      // `None` is the clusterIP of a headless Service.
       if (!address || address === 'None') return []
       return written.has(address) ? [] : [[address, `‹${owner}›`]]
     })
@@ -37,13 +41,14 @@ export function assumedAddresses(
 /** Returns a copy of JSON data in which the assumed addresses are replaced by their placeholders. */
 export function withAddressPlaceholders<T>(value: T, placeholders: ReadonlyMap<string, string>): T {
   if (placeholders.size === 0) return value
+  // The pattern matches anything that looks like an IPv4 or IPv6 address.
   const replace = (text: string): string =>
     text.replaceAll(
       /\b\d+(?:\.\d+){3}\b|\b[\da-f]+(?::[\da-f]*){2,7}/g,
       (address) => placeholders.get(address) ?? address,
     )
-  // Leave the IDs that link the diagram's cards unchanged. They may contain addresses, and two addresses may have the
-  // same placeholder.
+  // `id` identifies a box of a diagram, and an arrow's `from` and `to` refer to such IDs. They may contain addresses,
+  // but must stay unique, and two addresses may have the same placeholder. So these keys are left unchanged.
   return JSON.parse(JSON.stringify(value), (key, part) =>
     typeof part === 'string' && !['id', 'from', 'to'].includes(key) ? replace(part) : part,
   )

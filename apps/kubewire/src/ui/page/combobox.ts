@@ -18,7 +18,7 @@ export interface ComboboxOptions {
   readonly isRequired?: boolean
   /** Returns all current suggestions, before they are filtered by the typed text. */
   readonly all: () => readonly Suggestion[]
-  /** Called after every change. */
+  /** Called after the user edits the text or accepts a suggestion. */
   readonly onChange: () => void
 }
 
@@ -44,6 +44,7 @@ export function createCombobox({ id, label, placeholder, isRequired, all, onChan
   const list = createChoiceList(input, `${id}-list`, `${label}: suggestions`, accept)
   const open = (): void => {
     const choices = matchSuggestions(all(), input.value)
+    // Offer nothing if the only match is the text that the field already has.
     const isAlreadyTyped = choices.length === 1 && choices[0]?.value === input.value
     list.open(isAlreadyTyped ? [] : choices)
   }

@@ -12,6 +12,7 @@ export interface ObjectDialog {
   show(state: PageState): void
 }
 
+/** Creates the dialog, initially closed. It calls `emit` whenever it closes, so that the page state can follow. */
 export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDialog {
   const title = h('h2', { id: 'object-title' })
   const findingList = h('ul', { class: 'findings' })
@@ -32,19 +33,22 @@ export function createObjectDialog(emit: (event: PageEvent) => void): ObjectDial
   element.addEventListener('close', () => emit({ kind: 'object-closed' }))
   // A click whose target is the dialog element itself, not its content, is a click on the backdrop.
   element.addEventListener('click', (event) => event.target === element && element.close())
-  let drawn: PageState['object']
+  let shownObject: PageState['object']
   return {
     element,
     show: ({ object, findings = [] }) => {
-      if (object === drawn) return
-      drawn = object
+      if (object === shownObject) return
+      shownObject = object
       if (object === undefined) {
         if (element.open) element.close()
         return
       }
       title.textContent = printRef(object.ref)
+      // Select this object's lint findings. The empty list leaves out the other problems that `findingRows` can show.
       const rows = rowsByObject(findingRows(findings, [])).get(printRef(object.ref)) ?? []
+      // `undefined` omits each finding's button for opening the object, which is already open.
       findingList.replaceChildren(...rows.map((row) => drawFinding(row, undefined)))
+      // The YAML arrives later, from a web worker. `show` is then called with a new `object`.
       code.textContent = object.text ?? '…'
       if (!element.open) element.showModal()
     },

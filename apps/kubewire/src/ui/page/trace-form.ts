@@ -1,5 +1,6 @@
-// The web UI's trace form, with one tab each for an end-to-end explanation, a DNS query, a packet and an HTTP request.
-// Each tab keeps its input while another is shown.
+// The web UI's form for starting a trace, which simulates the path of traffic through the cluster. Its tabs are Explain
+// (end to end), Name (a DNS query), Connection (a packet) and URL (an HTTP request). Each tab keeps its input while
+// another is shown. The form emits `drafted` on an edit, `form-chosen` on a change of tab, and `asked` on submission.
 
 import type { TraceKind } from '../engine/trace-request.ts'
 import type { PageEvent, PageState } from '../view/page-state.ts'
@@ -25,6 +26,7 @@ export interface TraceForm {
   focus(): void
 }
 
+// `key` is the tab's keyboard shortcut. This file only announces it, in `aria-keyshortcuts`.
 const tabDefinitions: readonly { readonly value: TraceKind; readonly label: string; readonly key: string }[] = [
   { value: 'explain', label: 'Explain', key: 'e' },
   { value: 'name', label: 'Name', key: 'n' },
@@ -56,7 +58,8 @@ export function createTraceForm(state: () => PageState, emit: (event: PageEvent)
   }
   const onsubmit = (event: Event): void => {
     event.preventDefault()
-    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open.
+    // If the first field contains a URL or `FROM → TO`, trace that, whichever tab is open. `readTyped` takes any other
+    // text for a DNS name, so the kind `name` does not override the open tab.
     const typed = readTyped(fields[kind].first.value)
     const isOtherKind = typed !== undefined && typed.kind !== kind && typed.kind !== 'name'
     emit({ kind: 'asked', traceRequest: isOtherKind ? typed : fields[kind].read() })

@@ -1,5 +1,5 @@
 // Assigns the cards (boxes) of the web UI's packet diagram to columns, so that each card comes after the cards that
-// lead to it.
+// lead to it. A column is called a layer, as in layered graph drawing.
 
 /**
  * A connection between two cards. `to` is placed at least `span` columns to the right of `from`: 1 by default, or 0 to
@@ -12,8 +12,9 @@ export interface LayerWire {
 }
 
 /**
- * Returns each card's column, which is the length of the longest path to it. The number of rounds is limited, so an
- * unexpected cycle cannot cause an endless loop.
+ * Returns each card's column, counted from 0: the largest sum of spans on any path to the card. Each round moves cards
+ * to the right where a wire requires it. One round per card is enough for a graph without cycles, and that limit keeps
+ * an unexpected cycle from causing an endless loop.
  */
 export function layersOf(ids: readonly string[], wires: readonly LayerWire[]): ReadonlyMap<string, number> {
   const layers = new Map(ids.map((id) => [id, 0]))

@@ -1,6 +1,6 @@
 // Removes private keys, passwords and tokens from Secrets before `kubewire ui` sends them to the browser. A TLS key is
-// replaced by a stub with only its public part. That is enough for the ingress translation to check that the key
-// matches the certificate.
+// replaced by a stub with only its public part. The browser needs that part to check, as the ingress controller does,
+// that the key matches the certificate.
 
 import { createPublicKey } from 'node:crypto'
 import type { KubeObject, Secret } from '@kubewire/kube-model'
@@ -10,7 +10,10 @@ const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 // The Secret keys whose content is not confidential: certificates, revocation lists and Diffie-Hellman parameters.
 const publicSecretKeys: ReadonlySet<string> = new Set(['tls.crt', 'ca.crt', 'ca.crl', 'dhparam.pem'])
 
-/** ASN.1 DER tags. */
+/**
+ * Tags of DER, the binary ASN.1 encoding of keys. A DER element is a tag byte, a length and a value. A length below
+ * 0x80 is one byte. Otherwise the first byte is 0x80 plus the number of length bytes that follow.
+ */
 const tags = { integer: 0x02, bitString: 0x03, octetString: 0x04, sequence: 0x30, contextField1: 0xa1 }
 
 /** The placeholder for a confidential value. */
@@ -21,7 +24,7 @@ const hidden = Buffer.from('hidden\n').toString('base64')
  * `last-applied-configuration` annotation.
  */
 export function redactObject(object: KubeObject): KubeObject {
-  const stripped = withoutCopies(object)
+  const stripped = withoutAnnotationCopies(object)
   if (stripped.kind !== 'Secret' || (stripped.apiVersion ?? 'v1') !== 'v1') return stripped
   const { stringData, ...secret } = stripped as Secret & { readonly stringData?: Readonly<Record<string, string>> }
   const texts = Object.entries(stringData ?? {}).map(
@@ -46,7 +49,7 @@ function withoutPrivateKeys(base64: string): string {
 
 /**
  * Returns a stub private key file in RSA (PKCS#1) or EC (SEC1) format that contains only public data. Returns `hidden`
- * if the key cannot be parsed.
+ * if the key cannot be parsed. Every key other than RSA gets the EC format. Argument and result are base64-encoded PEM.
  */
 function publicOnlyKey(base64: string): string {
   try {
@@ -55,8 +58,9 @@ function publicOnlyKey(base64: string): string {
     const bits = bitStringOf(spki)
     const isRsa = createPublicKey(pem).asymmetricKeyType === 'rsa'
     // RSA: SEQUENCE { version 0, modulus }. EC: SEQUENCE { version 1, empty private key, [1] public key }.
+    // A BIT STRING starts with its number of unused bits, which is the 0 before `bits`.
     const der = isRsa
-      ? derSequence(derInteger(0), firstInteger(bits))
+      ? derSequence(derInteger(0), rsaModulusOf(bits))
       : derSequence(
           derInteger(1),
           tlv(tags.octetString, Buffer.alloc(0)),
@@ -79,7 +83,7 @@ function bitStringOf(spki: Buffer): Buffer {
 }
 
 // Returns the encoded modulus of an RSA public key, which is SEQUENCE { modulus, exponent }.
-function firstInteger(bits: Buffer): Buffer {
+function rsaModulusOf(bits: Buffer): Buffer {
   const inner = contentOf(bits)
   return inner.subarray(0, lengthOf(inner))
 }
@@ -112,7 +116,7 @@ function tlv(tag: number, body: Buffer): Buffer {
   return Buffer.concat([Buffer.of(tag, ...derLength(length)), body])
 }
 
-/** Encodes a length. From 0x80 on, the first byte is 0x80 plus the number of length bytes that follow. */
+/** Encodes a DER length of up to 65535 bytes. */
 function derLength(length: number): readonly number[] {
   if (length < 0x80) return [length]
   return length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
@@ -122,7 +126,7 @@ function derLength(length: number): readonly number[] {
  * Removes kubectl's JSON copy of the object from its annotations. From a Secret, also removes any annotation that
  * mentions `"data"` or `"stringData"`, such as the copy that kapp adds.
  */
-function withoutCopies(object: KubeObject): KubeObject {
+function withoutAnnotationCopies(object: KubeObject): KubeObject {
   const all = Object.entries(object.metadata?.annotations ?? {})
   const isCopy = (key: string, value: string): boolean =>
     key === lastApplied || (object.kind === 'Secret' && /"(?:data|stringData)"/.test(value))

@@ -1,12 +1,12 @@
-// Computes the positions of the boxes and arrows in the web UI's map, which flows from left to right. The text is
-// monospaced, so its width follows from its length.
+// Computes the positions of the boxes and arrows in the web UI's map of which clients and Services connect to which.
+// Arrows usually point from left to right. The text is monospaced, so its width follows from its length.
 //
 // A box is either a group of Services, a group of client Pods (`clients`), or the external clients (`outside`). dagre
 // arranges the boxes in columns. This file then widens them and computes the arrows.
 import { Graph, layout } from '@dagrejs/dagre'
 import type { Box, MapArrow, MapGraph } from './map-graph.ts'
 
-/** Sizes in pixels. */
+/** In pixels: a character's width, a line's height, a box's padding, and the height of its namespace caption. */
 export const boxSizes = { character: 7.9, line: 20, padding: 10, caption: 14 } as const
 
 interface Point {
@@ -30,14 +30,15 @@ export interface MapLayout {
 export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
   const clients = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
   // If no Service calls another, all Services form one column. If there are also external clients, they go on its left
-  // and the client Pods on its right, so that their arrows do not cross. Reversing an edge moves a client to the right.
-  const isOneColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
-  const hasTwoSides = isOneColumn && arrows.some(({ from }) => from === 'outside')
+  // and the client Pods on its right, so that their arrows do not cross.
+  const hasOneServiceColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
+  const hasTwoSides = hasOneServiceColumn && arrows.some(({ from }) => from === 'outside')
   // dagre's name for the gap between columns.
-  const ranksep = isOneColumn ? 220 : 64
+  const ranksep = hasOneServiceColumn ? 220 : 64
   const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep, marginx: 16, marginy: 16 })
   for (const box of boxes) graph.setNode(box.id, sizeOf(box))
   for (const { from, to } of arrows) {
+    // dagre puts an edge's target to the right of its source, so a reversed edge moves the client to the right.
     if (hasTwoSides && clients.has(from)) graph.setEdge(to, from, {})
     else graph.setEdge(from, to, {})
   }
@@ -61,7 +62,7 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
     const start = graph.node(from)
     const end = graph.node(to)
     // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
-    const waypoints: readonly Point[] = isOneColumn ? [] : graph.edge(from, to).points.slice(1, -1)
+    const waypoints: readonly Point[] = hasOneServiceColumn ? [] : graph.edge(from, to).points.slice(1, -1)
     const bends = columnCrossings(waypoints, Math.sign(end.x - start.x), columnWidths)
     const fromBox = placed.get(from)
     const toBox = placed.get(to)
@@ -102,7 +103,7 @@ function columnCrossings(
 
 function sizeOf({ namespace, lines }: Box): { width: number; height: number } {
   const { character, line, padding, caption } = boxSizes
-  // Two more characters are needed for the symbol before a namespace or verdict.
+  // The namespace caption, and a line that has a verdict, are drawn after a symbol, which takes two more characters.
   const longest = Math.max(
     2 + (namespace?.length ?? 0),
     ...lines.map(({ text, verdict }) => text.length + (verdict ? 2 : 0)),

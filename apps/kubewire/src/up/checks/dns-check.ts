@@ -1,4 +1,6 @@
-// Builds a check of `kubewire up` that sends a DNS query. It uses dig, or a built-in client if dig is not installed.
+// Builds a check that sends a DNS query to the demo cluster of `kubewire up`, and compares the output with `expected`.
+// The check runs dig in the network namespace `client`. If dig is not installed, the context provides a built-in
+// client, `queryDns`, which is used instead.
 
 import { printRecord, queryOf, rcodeName, rrType } from '@kubewire/dns-core'
 import { demoNetwork } from '../plan.ts'
@@ -15,7 +17,7 @@ type Question = readonly [name: string, type?: 'A' | 'AAAA' | 'SRV' | 'PTR']
 
 /**
  * Returns a check whose output has the data of one record per line, as `dig +short` prints it. With `showsStatus`, the
- * output is the response code instead.
+ * output is the response code instead, and `options.reduceOutput` (a filter applied before comparing) is ignored.
  */
 export function dnsCheck(
   name: string,
@@ -35,9 +37,12 @@ export function dnsCheck(
     perform: async (context) => {
       if (context.queryDns === undefined) return dig.perform(context)
       const reply = await context.queryDns(queryOf(dnsName, rrType[type]), usesTcp)
+      // A string is an error message.
       if (typeof reply === 'string') return reply
       if (showsStatus) return rcodeName(reply.rcode)
+      // A record's data is the last of its tab-separated fields.
       const records = reply.answer.map((record) => printRecord(record, '\t').split('\t').at(-1)).join('\n')
+      // 0 stands for the exit code of a successful dig.
       return reduceOutput?.(records, 0) ?? records
     },
   }
