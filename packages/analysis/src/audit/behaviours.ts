@@ -1,5 +1,5 @@
-// The default behaviours of ingress-nginx that no annotation or setting mentions. `buildAudit` lists the objects that
-// each affects, because a user who migrates away must configure the behaviour explicitly or lose it.
+// The behaviours that ingress-nginx applies without a manifest asking for them. The `audit` command lists the objects
+// that each affects, because a user who migrates away must configure the behaviour explicitly or lose it.
 // Source: ingress-nginx 1.15 defaults, controller and template.
 
 import { groupBy, type Ingress, type ObjectRef, refOf } from '@kubewire/kube-model'
@@ -80,6 +80,7 @@ export const implicitBehaviours: readonly ImplicitBehaviour[] = [
   },
 ]
 
+/** Reports whether a named host has a certificate. `catchAllHost` is nginx's server `_`, for hosts without a rule. */
 function hasTls(model: Model, host: string): boolean {
   return host !== catchAllHost && Object.hasOwn(model.tls.hosts, host)
 }
@@ -110,6 +111,7 @@ function ingressesOf({ locations }: Server): ObjectRef[] {
 }
 
 function hasDefaultBodyLimit({ features }: Location): boolean {
+  // `features` has the parsed annotations of a location. `bodySize` is the value of `proxy-body-size`.
   const { bodySize = '1m' } = (features['proxy'] ?? {}) as { readonly bodySize?: string }
   return bodySize === '1m'
 }

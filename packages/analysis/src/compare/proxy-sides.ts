@@ -21,6 +21,7 @@ export type SourceRange = Pick<Cidr, 'first' | 'last'>
 
 /** What one ruleset does with a packet. */
 export interface PacketResult {
+  /** The possible outcomes with their probabilities, since a Service chooses an endpoint at random. */
   readonly outcomes: OutcomeDistribution
   /** The session affinity timeout, or 0 without session affinity. */
   readonly affinitySeconds: number
@@ -37,7 +38,10 @@ export interface RuleDestination {
   readonly port: number
 }
 
-/** One of the two rulesets of `proxy compare`. `targets` lists its destinations, and `simulate` simulates a packet. */
+/**
+ * One of the two rulesets of `proxy compare`. `targets` lists its destinations. `simulate` follows a packet through it
+ * on a node whose own addresses and other state are in `machine`.
+ */
 export interface ProxySide {
   readonly targets: () => readonly RuleDestination[]
   readonly simulate: (packet: Packet, machine: Machine) => PacketResult
@@ -66,8 +70,10 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
       return {
         // Ignore the ICMP message of a reject, which differs between iptables and nftables mode.
         outcomes: distributionOf(outcomes.map(({ rejectsWith: _, ...outcome }) => outcome)),
-        // kube-proxy implements session affinity with the `recent` match.
+        // kube-proxy implements session affinity with the `recent` match, in a Service port's chain for the traffic
+        // policy Cluster (KUBE-SVC-) or Local (KUBE-SVL-).
         affinitySeconds: matchesIn(/^KUBE-SV[CL]-/).find((match) => match.kind === 'recent')?.seconds ?? 0,
+        // KUBE-FW- chains check `loadBalancerSourceRanges`. The other chains check for a source in the Pod network.
         sourceRanges: matchesIn(/^KUBE-(?:FW|EXT|SV[CL])-/).flatMap((match) =>
           match.kind === 'source' ? match.cidr : [],
         ),
@@ -80,9 +86,10 @@ export function iptablesSide(fullRuleset: Ruleset): ProxySide {
 
 /** Reduces the built-in chains to their jumps into kube-proxy's chains, which makes all other chains unreachable. */
 function onlyProxyChains({ family, tables }: Ruleset): Ruleset {
+  // `isProxyChain` excludes KUBE-FIREWALL, because kube-proxy shares that chain with the kubelet.
   const jumpsToProxyChain = (rule: Rule): boolean => isProxyChain(jumpOf(rule)) || jumpOf(rule) === chainNames.firewall
   const reducedTables = Object.entries(tables).map(([table, chains = new Map()]) => {
-    // Only built-in chains have a policy.
+    // Only built-in chains have a policy. It becomes ACCEPT, so that a firewall's DROP policy has no effect either.
     const reducedChains = [...chains.values()].map((chain) =>
       chain.policy === undefined ? chain : { ...chain, policy: 'ACCEPT', rules: chain.rules.filter(jumpsToProxyChain) },
     )
@@ -130,6 +137,7 @@ export function nftablesSide(table: TraceableTable): ProxySide {
   }
 }
 
+/** One match condition of an nftables rule. */
 type NftCondition = NonNullable<ReturnType<TraceableTable['chains']['get']>>['rules'][number]['when'][number]
 
 /** Returns the ranges against which a condition tests the source address. */

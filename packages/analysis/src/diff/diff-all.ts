@@ -1,12 +1,13 @@
 // Implements `diff`, which reviews a change to a set of manifests. It reports changes of access first, then every other
 // change, and finally what could not be compared. The old and the new input are called the two sides.
 //
-// An entry is one change of access, with the `section` of the report that lists it: `exposed`, `lostProtections`, `cut`
-// (no longer works), `opened` (newly allowed by NetworkPolicy) or `changes`. An "effect" is one setting or sample with
-// its value, and `diffEffects` lists those that differ.
+// An entry is one change of access. It names the section of the report that lists it: `exposed`, `lostProtections`,
+// `cut` (no longer works), `opened` (newly allowed by NetworkPolicy) or `changes`. An effect is one setting with its
+// value, or one sample request with its result. `diffEffects` lists the effects that differ between the sides.
 //
-// Changes that no simulation covers come in two lists. Those in `differing` may affect access, and set
-// `hasUncomparedChanges`. Those in `harmless` cannot, and are only mentioned in `notCompared`.
+// Some changes, such as an application's own settings, cannot be simulated. The helpers that find them return two
+// lists: `differing` for those that may affect access, and `harmless` for the rest. The report mentions both under
+// `notCompared`, but only `differing` sets `hasUncomparedChanges`.
 
 import type { Corefile } from '../input/cluster-dns.ts'
 import { listNames } from '../input/describe-skipped.ts'
@@ -58,6 +59,7 @@ export function diff(
     result: compare(environmentInputs, options),
   }))
   const sections = sectionNames.map((section) => [section, mergedSection(section, mainResult, environments)] as const)
+  // The changed Helm values, such as `image.tag`, that the report suggests declaring harmless in kubewire.yaml.
   const suggestedValues = [mainResult, ...environments.map(({ result }) => result)].flatMap(
     (one) => one.uncomparedValues ?? [],
   )
@@ -99,18 +101,21 @@ function compare(
   options: NonNullable<Parameters<typeof diff>[2]>,
 ): NetworkDiff & { readonly uncertainties: readonly string[] } {
   const [before, after] = inputs
+  // `completeSides` adds placeholders for referenced Services and Secrets that the manifests lack.
   const sides = completeSides(inputs, options.ingress ?? {})
+  // Send sample requests through every Ingress class and Gateway, and not only through the main ingress controller.
   const requests = compareRequests(sides, { hasAllControllers: true })
   const componentResults = [
     ingressResult(sides, requests.findings, options.ingress ?? {}),
     diffProxy(before, after, options.proxy),
     diffDns(before, after, options.corefile),
   ]
+  // The parts of the new input that could not be rendered, such as remote charts, and that the old input lacks.
   const newUnrendered = unrenderedOnlyIn(after, before)
-  const fromOutside = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
+  const externalEntries = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
-  const entries = [...fromOutside, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, fromOutside)]
+  const entries = [...externalEntries, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, externalEntries)]
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)
@@ -126,7 +131,7 @@ function compare(
         after: change.after ?? 'unknown: something that is not evaluated may serve it',
       })),
       ...inSection(entries, 'changes'),
-      // The Pods' DNS settings, and then the NetworkPolicies.
+      // `dnsConfig` and `hostAliases`. The second argument limits them to the workloads that both sides have.
       ...diffEffects(resolverEffects(before, after), resolverEffects(after, before)),
       ...diffEffects(policyEffects(before), policyEffects(after)),
       // Lost protections already have their own section.
@@ -142,8 +147,8 @@ function compare(
   const componentsNotCompared = [...new Set(componentResults.flatMap((part) => part.notCompared))].filter(
     (line) => !policyLines.includes(line),
   )
-  // The changed chart values, such as `image.tag`, that the report suggests adding to `diff.harmlessValues` in
-  // kubewire.yaml. If a protection is lost, a changed value may be the cause, so none is suggested.
+  // The changed Helm values to suggest for `diff.harmlessValues` in kubewire.yaml. If a protection is lost, a changed
+  // value may be the cause, so none is suggested.
   const suggestedValues = sections.lostProtections.length > 0 ? [] : uncomparedOf(inputs).paths
   return {
     hasChanges: Object.values(sections).some(({ length }) => length > 0),
@@ -169,7 +174,7 @@ function describeDoubtful(doubtful: readonly EffectChange[]): readonly string[] 
   return [`connections that may be cut (see the other changes): ${listNames(subjects, 20)}`]
 }
 
-/** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway. */
+/** Drops the entries for URLs that `reported` already reports as cut at the Ingress or Gateway, by any scheme. */
 function withoutReportedUrls(
   entries: readonly AccessEntry[],
   reported: readonly AccessEntry[],

@@ -20,7 +20,10 @@ export type FieldLocator = (
   protection: Credential['kind'] | 'allow list' | 'deny list',
 ) => Pick<HopProblem, 'object' | 'field'>
 
-/** Returns a cached copy of the model in which every backend except the default backend has an endpoint. */
+/**
+ * Returns a cached copy of the model, which is the nginx configuration as data. The first predicate keeps every server.
+ * The second gives an endpoint to every backend except the default backend.
+ */
 const withEveryBackend = oncePer((model: Model) =>
   forSimulation(
     model,
@@ -30,16 +33,21 @@ const withEveryBackend = oncePer((model: Model) =>
 )
 
 /**
- * Returns the model and request to simulate. If the client's credentials are known, every backend gets an endpoint,
- * because nginx would otherwise answer 503 before it runs the access checks. The request then also gets a dummy
- * password, because the simulation stops without one. `authHops` checks the real credentials.
+ * Returns the model and request to simulate. A client without an address gets a sample address on the internet.
+ *
+ * If the client's credentials are known, the simulation must reach the access checks. The backends then get endpoints,
+ * because nginx would otherwise answer 503 first. The request gets a dummy password, so that it passes basic
+ * authentication. The real credentials are checked separately, by `authHops`.
  */
 export function simulationOf(model: Model, request: WebRequest): readonly [Model, SimulatedRequest] {
   const simulated = { ...request, clientAddress: request.clientIp?.text ?? outsideAddress }
   return request.credentials ? [withEveryBackend(model), withPassword(simulated)] : [model, simulated]
 }
 
-/** Returns a hop for the source ranges and one for authentication, each only if it denies the client or might. */
+/**
+ * Returns a hop for the source ranges and one for authentication, each only if it denies the client or might.
+ * `decision` is what the simulated nginx did with the request.
+ */
 export function clientHops(
   access: RequestAccess,
   decision: Decision,
@@ -48,6 +56,7 @@ export function clientHops(
 ): readonly Hop[] {
   const { clientIp, credentials } = request
   const { allowed, denied } = access.protections
+  // An allowlist with `0.0.0.0/0` (`::/0` for an IPv6 client) restricts nothing, so the denylist is reported instead.
   const hasAllowList = allowed.length > 0 && !admitsAll(allowed, clientIp)
   const ranges = hasAllowList ? allowed : denied
   const rangesField = { ...fieldOf(hasAllowList ? 'allow list' : 'deny list'), ranges }

@@ -1,5 +1,6 @@
-// The result types of `explain`. A connection's path is a list of hops, each one step such as DNS or a NetworkPolicy
-// check. This file also builds hops, and combines hops and alternative paths into one verdict.
+// The result types of `explain`, the command that predicts whether a connection arrives. A connection's path is a list
+// of hops, each one step such as DNS or a NetworkPolicy check. This file also builds hops, and combines hops and
+// alternative paths into one verdict. The "input" is the objects that were read from manifests or from a cluster.
 
 import type { Explanation, ObjectRef, Position } from '@kubewire/kube-model'
 import type { Edit } from './edit.ts'
@@ -99,7 +100,7 @@ export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
   /** The message of the cause. Defaults to `what`. */
   readonly message?: string
   readonly fix: string
-  /** Candidate fixes to simulate, the best first. Without any, `fix` is offered. */
+  /** Changes to the objects that may fix the problem, the best first. `explain` simulates them to find out. */
   readonly edits?: readonly Edit[]
   readonly steps?: readonly Explanation[]
 }
@@ -137,7 +138,7 @@ export function decidingHop(hops: readonly Hop[]): Hop | undefined {
     .find(Boolean)
 }
 
-/** Returns the failing hops other than the deciding one, such as a second policy that denies the connection. */
+/** Returns the `fails` and `partly` hops other than the deciding one, such as a second policy that denies access. */
 export function furtherFailures(hops: readonly Hop[]): readonly Hop[] {
   const deciding = decidingHop(hops)
   return hops.filter((hop) => hop !== deciding && (hop.verdict === 'fails' || hop.verdict === 'partly'))
@@ -153,7 +154,7 @@ export function verdictOf(hops: readonly Hop[]): Verdict {
  * input. The list is empty if the verdict is `fails`.
  */
 export function routedServices({ verdict, hops, backends = [] }: Diagnosis): readonly string[] {
-  // The objects after the last routing step include a Service that is missing from the input.
+  // `backends` may omit a Service that is missing from the input, but the hops after the last routing step name it.
   const afterRoute = hops
     .slice(hops.findLastIndex(({ stage }) => stage === 'route') + 1)
     .flatMap(({ objects }) => objects)
@@ -170,9 +171,9 @@ export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): read
 }
 
 /**
- * Combines paths that each carry a share of the connections, such as one for each endpoint, and returns the worst. If
- * only some paths fail, the failure becomes `partly`. If all the other paths are `unknown`, it becomes `unknown`
- * instead.
+ * Combines paths that each carry a share of the connections, such as one for each endpoint. Returns the worst path, in
+ * the order `fails`, `partly`, `unknown`, `reaches`. If only some paths fail, the failing hops of the result become
+ * `partly`, or `unknown` if every path that does not fail is `unknown`.
  *
  * @param noun - What the paths represent, for messages such as "for 1 of 3 endpoints".
  */
@@ -200,7 +201,8 @@ export function combineShares(paths: readonly (readonly Hop[])[], noun: string):
 
 /**
  * Combines alternative paths when the input does not show which one is taken. If their verdicts differ, returns the
- * worst path with its failures changed to `unknown`.
+ * first failing path, or else the first that is not `reaches`, with its `fails` and `partly` hops changed to `unknown`.
+ * For those hops, `what` says what is not known, and `fix` says how to find out.
  */
 export function combineAlternatives(paths: readonly (readonly Hop[])[], what: string, fix: string): readonly Hop[] {
   const [first = []] = paths

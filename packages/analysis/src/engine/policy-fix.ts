@@ -1,5 +1,4 @@
-// Builds the narrow NetworkPolicy change that allows a denied connection. policy-hop.ts offers it as the fix in
-// `explain`.
+// Builds a narrow NetworkPolicy change that allows a denied connection. The `explain` command offers it as the fix.
 
 import type { Labels } from '@kubewire/kube-model'
 import type { KnownPod } from '../input/pod-index.ts'
@@ -9,8 +8,9 @@ import { type ExplainContext, nameOf } from './explain-context.ts'
 import type { HopProblem } from './hop.ts'
 
 /**
- * Returns a fix that allows only this connection. If `policy` selects only the workload at its end of the connection,
- * the fix adds a rule to it. Otherwise it adds a new policy. If a Pod has no stable label, it only suggests one.
+ * Returns a fix that allows this connection's peer and port. If the denying `policy` selects only the workload at its
+ * end of the connection, the fix adds a rule to it. Otherwise the fix is a new policy, so that other Pods gain no
+ * access. If a Pod has no stable label (one that survives a rollout), the fix is only the advice to add one.
  *
  * @param serviceSelector - The selector of the destination's Service, so that the fix covers all its endpoints.
  */
@@ -46,6 +46,7 @@ export function allowOnly(
   const { podSelector = {} } = policy?.spec ?? {}
   const workloadPods = new Set(context.pods.select(namespace, { matchLabels }))
   const selected = context.pods.select(namespace, podSelector)
+  // A selector without `matchLabels`, such as the `{}` of a default-deny policy, never counts as workload-specific.
   const selectsOnlyWorkload =
     Object.keys(podSelector.matchLabels ?? {}).length > 0 && selected.every((one) => workloadPods.has(one))
   // An edit has the advice as `text`, and the changed or added `object`, with which `explain` verifies the fix.
@@ -97,7 +98,7 @@ function stableLabels({ labels }: KnownPod): readonly (readonly [string, string]
     .sort(([a], [b]) => Number(isName(b)) - Number(isName(a)))
 }
 
-/** Picks the stable labels that are needed to distinguish the Pod from the others in its namespace. */
+/** Picks the Pod's first stable label, and each further one that makes the selector match fewer Pods. */
 function distinguishingLabels({ pods }: ExplainContext, pod: KnownPod): Labels {
   let chosen: Labels = {}
   let fewestMatches = Number.POSITIVE_INFINITY

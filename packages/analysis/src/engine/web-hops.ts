@@ -1,6 +1,10 @@
 // The steps of `explain` that take a connection to an ingress controller or Gateway and route it there, and the results
 // for a host that nothing serves. An `EntryPoint` is an Ingress class or Gateway that could take the request. A hop is
 // the result of one step, which passes, fails or is `unknown`.
+//
+// A step returns a `Plan`: a list of hops and of work that remains. `next` schedules another step. `oneOf` forks into
+// alternatives of which an unknown one applies, and `split` into branches that each get a share of the connections.
+// `after` runs a plan and passes its hops to a callback.
 
 import {
   isOneEditAway,
@@ -36,7 +40,10 @@ import { frontService, isHttp, type WebRequest } from './web-request.ts'
 
 const controllerOf = oncePer(({ input, options }: ExplainContext) => findController(input, options.ingress))
 
-/** Returns the Ingress classes that serve the host, and all Gateways. Callers choose among them by `rank`. */
+/**
+ * Returns the Ingress classes and Gateways that could take the request. Callers choose among them by `rank`, which is 0
+ * for an exact host, 1 for a wildcard, and higher for weaker matches.
+ */
 export function entryPointsFor(context: ExplainContext, request: WebRequest): readonly EntryPoint[] {
   const snapshot: GatewaySnapshot = context.snapshot
   const hasIngresses = isHttp(request) && snapshot.ingresses.size > 0
@@ -49,7 +56,8 @@ export function entryPointsFor(context: ExplainContext, request: WebRequest): re
   const usesSharedAddress = ({ sharesAddress }: EntryPoint): boolean => sharesAddress
   if (!ingressClasses.some(usesSharedAddress) || !gateways.some(usesSharedAddress))
     return [...ingressClasses, ...gateways]
-  // An Ingress and a Gateway share the controller's address, so the simulation decides which gets the request.
+  // An Ingress and a Gateway share the controller's address, so only one of them gets the request.
+  // `simulateGateway` returns undefined if the Gateway does not.
   return simulateGateway(model, request) === undefined
     ? [...ingressClasses, ...gateways.filter((one) => !usesSharedAddress(one))]
     : [...ingressClasses.filter((one) => !usesSharedAddress(one)), ...gateways]
@@ -95,8 +103,8 @@ export function entryPointHop(context: ExplainContext, { from, entryPoint, reque
     const what = `${printRef(privacy.object)} ${privacy.isDeclared ? 'has' : 'seems by its name or class to have'} an internal load balancer`
     const fix = 'connect from the private network, and ask with --from such an address'
     // `isDeclared` means that an annotation makes the load balancer internal. Otherwise only a name or class suggests
-    // it, which is not enough to fail the default client. That client has no address, and users' tests use it to mean
-    // any external client.
+    // it. That guess fails only a client with a known address, because users' tests omit the address to mean any client
+    // outside the cluster, including one on the private network.
     if (privacy.isDeclared || from.ip !== undefined)
       return [fails('service', { what: `${what}, and the client is on the internet`, object: privacy.object, fix })]
     context.notes.add(`${what}; the client is taken to be on its network`)
@@ -110,7 +118,8 @@ export function entryPointHop(context: ExplainContext, { from, entryPoint, reque
     const via = isLoadBalancer ? 'loadBalancer' : 'endpoints'
     return [next('service', { ...flow, service, via, purpose: { kind: 'entryPoint', entryPoint, request } })]
   }
-  // The client's egress policy sees either the load balancer or, if kube-proxy short-circuits it, the controller's Pod.
+  // No Service is followed here, so the destination that the client's egress policy sees is not known. It is either an
+  // external address, or the controller's Pod if kube-proxy translates that address on the node.
   const destinations: readonly Peer[] = [
     { kind: 'address' },
     readyPods[0] ? peerOf(readyPods[0]) : { kind: 'unseen', name },
@@ -150,6 +159,7 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
   const { entryPoint, controller, request, visited = [] } = step
   noteServerName(context, request)
   const { hops, location = '' } = entryPoint.route(controller, request)
+  // `location` is the URL of a redirect. Without a redirect it is empty, so `host` is undefined.
   const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
   if (host !== request.host) return hops
   context.notes.add('redirects within the host are followed')
@@ -217,6 +227,7 @@ export function possibleExactHostHop({ input }: ExplainContext, host: string): H
 function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
   // Routes of other APIs may match the host by a pattern.
   if (otherRoutes(input.objects).length > 0) return true
+  // `input.partial` has the kinds whose objects could not all be read.
   const hasUnlistedRoutes = vendorRouteKinds.some(
     ({ kind, group }) => input.partial?.[`${kind}.${group}`] !== undefined,
   )
@@ -226,7 +237,8 @@ function mayBeServedElsewhere({ input, snapshot }: ExplainContext): boolean {
 }
 
 /**
- * Returns the hop for a host that no Ingress or route serves. The hop fails in two cases, and is otherwise `unknown`:
+ * Returns the hop for a host that no Ingress or route serves. The hop is `unknown` if something that is not evaluated
+ * names the host. Otherwise it fails in two cases, and is `unknown` in all others:
  *
  * - A route names the host but has no Gateway.
  * - The request is meant for this cluster (`expectsClusterHost`), and nothing outside the input could serve the host.

@@ -20,7 +20,7 @@ interface Contender {
 
 /**
  * Returns the Ingresses and routes that compete for the host. Ingresses form one group, and routes another. A group is
- * included only if it has several objects, at least one of them without a creation timestamp.
+ * included only if it has several objects, at least one of them undated. Its dated objects are returned too.
  */
 export function undatedContenders(input: Input, host: string): readonly Contender[] {
   const all = new Set(
@@ -35,8 +35,8 @@ export function undatedContenders(input: Input, host: string): readonly Contende
 
 /**
  * Returns copies of the input with other creation orders, or none if the order cannot matter for the host. The first
- * copy reverses the default precedence. If three or more objects share a path, each undated one also gets a copy in
- * which it is the oldest.
+ * copy reverses the order in which the names break ties. That lets each of two objects win once, but not each of three.
+ * So if three or more objects share a path, each undated one also gets a copy in which it is the oldest.
  */
 export function otherCreationOrders(input: Input, host: string): readonly Input[] {
   const contenders = undatedContenders(input, host)
@@ -60,8 +60,8 @@ const contendersIn = oncePer(({ snapshot }: Input): readonly Contender[] => [
     const { rules = [], defaultBackend } = object.spec ?? {}
     return {
       object,
-      // A claim is a host name that the Ingress serves. Any pattern other than a one-label wildcard counts as matching
-      // every host.
+      // `claimsOf` lists the host names that the Ingress mentions. A `one-label` match is a wildcard such as
+      // `*.example.org`. Any other pattern counts as `*`, which matches every host.
       hosts: claimsOf(object).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*')),
       paths: [
         ...rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`),
@@ -103,7 +103,8 @@ const reversedTimestamps = oncePer((input: Input): ReadonlyMap<string, number> =
   return new Map(
     undated.map((object, index) => [
       nameOfObject(object),
-      // The objects are one second apart. Ingresses become the newest objects, and routes the oldest.
+      // The objects are one second apart. Ingresses become the newest objects, and routes the oldest. The routes start
+      // at 2 s after the epoch, which leaves 1 s for `withOldest`.
       object.kind === 'Ingress' ? farFutureMs + 1000 * index : 1000 * (undated.length + 1 - index),
     ]),
   )

@@ -13,6 +13,7 @@ export interface SecretName {
 
 /** Matches the annotations that name a Secret, with any annotation prefix. */
 const secretAnnotation = /\/(?:auth|auth-tls|proxy-ssl)-secret$/
+/** Matches `name` or `namespace/name`. */
 const validReference = /^(?:([a-z0-9-]+)\/)?([a-z0-9][a-z0-9.-]*)$/
 
 /**
@@ -34,6 +35,8 @@ export function missingSecrets(objects: readonly KubeObject[]): readonly SecretN
 }
 
 function referencesOf(object: KubeObject): readonly (string | undefined)[] {
+  // `ssl-dh-param` is a key of the controller's ConfigMap. `auth-secret` is a key of the ConfigMaps that configure
+  // Gateways and routes, with the meaning of the Ingress annotation.
   if (object.kind === 'ConfigMap')
     return ['ssl-dh-param', 'auth-secret'].map((key) => (object as ConfigMap).data?.[key])
   if (object.kind !== 'Ingress') return []
@@ -53,7 +56,8 @@ const assumedAuthority = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICAT
  */
 export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
   const secrets: Secret[] = []
-  // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap.
+  // The references are in the annotations of an Ingress, or in the `data` of a ConfigMap. Ingresses are typed as
+  // ConfigMaps without `data`, so that one loop reads both.
   const objects = inputs.flatMap(({ snapshot }): readonly ConfigMap[] => [
     ...snapshot.ingresses,
     ...snapshot.configMaps,
@@ -64,6 +68,7 @@ export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
       const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
       if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) continue
       // Each password Secret gets its own name as content, so that different Secrets have different passwords.
+      // Only printable ASCII is kept, because `btoa` throws on characters beyond Latin-1.
       const content = key.endsWith('auth-secret')
         ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
         : { 'ca.crt': btoa(assumedAuthority) }

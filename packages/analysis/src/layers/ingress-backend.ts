@@ -14,6 +14,9 @@ import { namesUnderAliases } from '@kubewire/nginx-gen/internal'
 
 /**
  * Formats the backends in one line, with their shares of the traffic and any header or cookie that forces the canary.
+ *
+ * @param upstream - the name of the main backend, whose first `alternatives` entry names its canary
+ * @param serving - the backends that may get the request: the main backend, its canary, or both
  */
 export function printServing(model: Model, upstream: string, serving: readonly ServingBackend[]): string {
   const names = serving.map(({ backend, probability }) =>
@@ -75,7 +78,8 @@ export function explainCertificate(model: Model, host: string): Explanation {
   const name = host.replace(/:[0-9]+$/, '').toLowerCase()
   const { hosts, certificates } = model.tls
   const wildcard = name.replace(/^[^.]+/, '*')
-  // The wildcard's certificate is not used if the wildcard is only an alias and the name has its own server.
+  // `hosts` maps names to certificate IDs. A name without an entry gets the wildcard's certificate, unless the name is
+  // served in its own right and the wildcard is only a `server-alias`. `namesUnderAliases` lists those names.
   const id = hosts[name] ?? (namesUnderAliases(model).includes(name) ? undefined : hosts[wildcard])
   const certificate = certificates.find((candidate) => candidate.id === id)
   if (certificate === undefined) return { where: 'certificate', what: `the default certificate is served for ${name}` }

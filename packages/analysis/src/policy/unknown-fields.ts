@@ -1,5 +1,5 @@
-// Detects unknown fields in a NetworkPolicy, for policy-index.ts. An absent field matches everything, so ignoring a
-// misspelt field would make a rule seem to allow more than intended.
+// Detects unknown fields in a NetworkPolicy. A rule without `from`, `to` or `ports` matches every peer or port, so
+// ignoring a misspelt field would make the rule seem to allow more than intended.
 import type { KubeObject } from '@kubewire/kube-model'
 import { oncePer } from '../input/completeness.ts'
 
@@ -18,13 +18,14 @@ const policy: Shape = {
 }
 
 /**
- * Returns the path of the first field that networking.k8s.io/v1 NetworkPolicy does not define, or undefined if there is
- * none.
+ * Returns the path of the first field that networking.k8s.io/v1 NetworkPolicy does not define, such as
+ * `spec.ingress[0].form`, or undefined if there is none. The result is cached for each object.
  */
 export const unknownField: (object: KubeObject) => string | undefined = oncePer((object) =>
   unknownPaths(object, policy, '')[0]?.slice(1),
 )
 
+/** Returns the paths of all unknown fields, each with a leading dot. */
 function unknownPaths(value: unknown, shape: Shape, path: string): readonly string[] {
   if (shape === true || typeof value !== 'object' || value === null) return []
   if (Array.isArray(value)) return value.flatMap((item, index) => unknownPaths(item, shape, `${path}[${index}]`))

@@ -9,6 +9,8 @@ import { escapeLine } from '@kubewire/kube-model'
  */
 export function printJson(value: unknown): string {
   const json = JSON.stringify(value, jsonValue, 2)
+  // `JSON.stringify` leaves DEL, the C1 controls, the Unicode line separators and the bidirectional overrides as they
+  // are. `escapeLine`, which makes text safe to print on one line, turns each into `\uXXXX`.
   const escaped = json.replaceAll(/[\u007f-\u009f\u2028-\u202e]/g, escapeLine).replaceAll('##[', '##\\u005b')
   return `${escaped}\n`
 }
@@ -22,7 +24,7 @@ export function jsonValue(_key: string, value: unknown): unknown {
 /** Escapes text for use in a Markdown line or table cell. */
 export function escapeMarkdown(text: string): string {
   // URLs, `@team` and `#12` are put in code spans, because code hosts would otherwise turn them into links and
-  // notifications.
+  // notifications. A match ends at whitespace or a character such as `|` or `<`, and omits trailing punctuation.
   return (
     escapeLine(text)
       .split(/((?:\b[a-z]{1,10}:\/\/|\bwww\.|@|#(?=\d))[^\s`|\\<>"]*[^\s`|\\<>").,;:])/i)
@@ -44,6 +46,7 @@ function escapePunctuation(text: string): string {
 export function markdownCode(text: string): string {
   const runLengths = (text.match(/`+/g) ?? []).map((run) => run.length)
   const fence = '`'.repeat(1 + Math.max(0, ...runLengths))
+  // Spaces keep a backtick at either end of the text from merging with the delimiter.
   return [fence, escapeLine(text), fence].join(text.includes('`') ? ' ' : '')
 }
 

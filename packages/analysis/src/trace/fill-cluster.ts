@@ -1,6 +1,7 @@
-// Builds the cluster for a `kubewire test` scenario. It combines the manifests with the scenario's own objects, which
-// replace those of the same name, and infers what a live cluster would add. Placeholders such as `{{service/shop/tea}}`
-// become addresses in that cluster.
+// Builds the simulated cluster for a scenario, which is a test file of `kubewire test`. The user's manifests are
+// combined with the objects under the scenario's `cluster` key, which replace those of the same kind, namespace and
+// name. `manifestObjects` infers what a live cluster would add, given the ingress controller's `flags`. Placeholders
+// in the scenario, such as `{{service/shop/tea}}`, become IP addresses in that cluster.
 
 import { type ClusterSnapshot, joinHostPort, type KubeObject, printRef, refOf, snapshotOf } from '@kubewire/kube-model'
 import type { CaseFile } from '@kubewire/kube-model/cases'
@@ -9,7 +10,7 @@ import { controllerOptionsOfArgs } from '@kubewire/nginx-gen'
 import { parseConnectionEnd } from '../layers/connection-end.ts'
 
 /**
- * Returns the scenario's data with the complete `cluster`, and with all placeholders replaced.
+ * Returns the scenario's data with the complete `cluster`, and with the placeholders in its other keys replaced.
  *
  * @throws ArgumentError if an address placeholder names an object that does not exist
  */
@@ -27,6 +28,7 @@ export function fillCluster(data: CaseFile['data'], manifests: readonly KubeObje
   return { ...(fillPlaceholders(rest, snapshot) as CaseFile['data']), cluster }
 }
 
+/** Matches `{{endpoints/NAMESPACE/SERVICE}}`, optionally with `:PORT` (a name or number) after the Service. */
 const endpointsPlaceholder = /^\{\{endpoints\/([^/}]+)\/([^/:}]+)(?::([^}]+))?\}\}$/
 const addressPlaceholder = /\{\{((?:service|pod|node)\/[^}]+)\}\}/g
 

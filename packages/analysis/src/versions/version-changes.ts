@@ -1,5 +1,6 @@
-// The table of upstream behaviour changes since ingress-nginx 1.8, CoreDNS 1.10 and kube-proxy 1.28. Kubewire has the
-// newest behaviour, so `audit` and the `compare` commands warn users of older versions about them.
+// The table of upstream behaviour changes since ingress-nginx 1.8, CoreDNS 1.10 and kube-proxy 1.28. Kubewire replaces
+// these programs and follows their newest behaviour, except in an entry without `until`. The `audit` and `compare`
+// commands use the table to tell users how Kubewire differs from the version that they run.
 // Source: the defaults, flags, templates, metrics and release notes at each project's release tags.
 
 /** A program that Kubewire replaces. */
@@ -9,7 +10,7 @@ export type Program = 'ingress-nginx' | 'CoreDNS' | 'kube-proxy'
 export interface VersionChange {
   /** The first version that differs. Absent if all older versions differ too. */
   readonly since?: string
-  /** The first version that no longer differs, if there is one. */
+  /** The first version that no longer differs. Absent if the newest version still differs. */
   readonly until?: string
   /** How those versions behave. */
   readonly was: string
@@ -24,7 +25,10 @@ export interface VersionChange {
    * annotations and ConfigMap keys as `name: value` lines.
    */
   readonly appliesIf?: RegExp
-  /** Matches the names of the differences (directives or symptoms) that this change explains in a `compare` command. */
+  /**
+   * A `compare` command names each difference that it finds between the upstream program and Kubewire, such as the
+   * directive `ssl_ciphers` or the label `endpoint PTR`. This matches the names of those that the change explains.
+   */
   readonly symptoms?: RegExp
 }
 

@@ -1,9 +1,10 @@
-// Builds the network paths (`AccessPath`) of a request through a controller that is not simulated. The Ingress or
-// Gateway API specification determines which rule matches. Guards, which are protections such as authentication or a
-// rate limit, are guessed from the names of annotations and filters. Mainly called by entry-points.ts.
+// Predicts for `diff` what happens to a request at an Ingress or Gateway whose controller Kubewire cannot simulate. The
+// Ingress or Gateway API specification determines which rule matches. Guards, which are protections such as
+// authentication or a rate limit, are guessed from the names of the vendor's annotations, filters and policies.
 //
-// A network path has the source ranges (`filters`) and credentials (`requirements`) that a client needs, and the
-// `answer` for a client that has them. The outcome `admitted` means that the request reaches a backend.
+// The result is a network path (`AccessPath`), not a URL path. It has the source ranges (`filters`, unrelated to
+// HTTPRoute filters) and credentials (`requirements`) that a client needs, and the `answer` for a client that has them.
+// The outcome `admitted` means that the request is passed to a backend. `oncePer` caches a result for each argument.
 
 import { type Ingress, type KubeObject, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type {
@@ -100,6 +101,7 @@ export function ingressPaths(
 ): readonly AccessPath[] {
   const [path = '/'] = (request.path ?? '/').split('?')
   const matching = matchingRules(rules, request.host, path)
+  // The best match comes first. Rules tie with it if they have the same host and path, and all or none are Exact.
   const matchKeyOf = (rule: IngressPathRule | undefined): string =>
     `${rule?.host} ${rule?.path} ${rule?.pathType === 'Exact'}`
   return matching
@@ -145,7 +147,7 @@ export function routePath(
 ): (AccessPath & { readonly route: ObjectRef }) | undefined {
   const { scheme = 'http', port = 80, path = '/' } = request
   const webRequest = { ...request, scheme, port, path, protocol: 'TCP', lacksUrl: false, clientIp: undefined }
-  // `explain` uses the same function to select the rule, hence the conversion to its form of a request.
+  // Without an nginx model (`undefined`), `chooseRule` applies the precedence of the Gateway API specification.
   const chosen = chooseRule([listener], webRequest, undefined, gateway.ref)
   if (chosen === undefined) return undefined
   const { ref: route } = chosen.route
@@ -169,7 +171,7 @@ export function routePath(
   const common = { route, isInternal: exposure.isInternal, filters: [...exposure.filters, { allowed, denied }] }
   const redirect = targets[0]?.filters.redirect
   if (redirect !== undefined) return { ...common, answer: { ...redirectAnswer(redirect), rule, objects } }
-  // `weighted` omits the backends whose weight is 0.
+  // `writtenRoute` returns the route's manifest, and `weighted` omits the backends whose weight is 0.
   const backends = weighted(writtenRoute(input.snapshot, route)?.spec?.rules?.[index]?.backendRefs).map(
     ({ reference: { name, namespace = route.namespace ?? '', port: number } }) =>
       backendAt(input, { name, namespace }, number),
@@ -227,7 +229,7 @@ export function filterGuards(input: Input, route: ObjectRef, index: number): rea
   return [...vendorFilterGuards(input, route, index), ...(hasExternalAuth ? [{ name: 'filter ExternalAuth' }] : [])]
 }
 
-/** Returns the filters of a route's rule and of its backends. `writtenRoute` is the route's manifest. */
+/** Returns the filters of a route's rule and of its backends. */
 function filtersOf({ snapshot }: Input, route: ObjectRef, index: number): readonly RouteFilter[] {
   const { filters = [], backendRefs = [] } = writtenRoute(snapshot, route)?.spec?.rules?.[index] ?? {}
   return [...filters, ...backendRefs.flatMap((one) => one.filters ?? [])]

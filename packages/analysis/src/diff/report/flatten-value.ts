@@ -5,7 +5,7 @@ import { jsonValue } from '../../report/escape.ts'
 
 /**
  * Returns the leaves of a value as text, keyed by paths such as `cookie.maxAgeSeconds`. Unset fields are omitted, and a
- * list is a single leaf.
+ * list is a single leaf. `path` is a prefix for every key.
  */
 export function flattenValue(value: unknown, path = ''): ReadonlyMap<string, string> {
   const leaves = new Map<string, string>()
@@ -24,6 +24,7 @@ export function withSortedKeys<T>(value: T): T {
 }
 
 function collect(rawValue: unknown, path: string, leaves: Map<string, string>): void {
+  // `jsonValue` converts a Map or Set to an array, and a bigint to a string.
   const value = jsonValue(path, rawValue)
   if (value === undefined || value === null) return
   if (typeof value !== 'object' || Array.isArray(value)) {

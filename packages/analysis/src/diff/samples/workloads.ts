@@ -1,5 +1,6 @@
-// Cached indexes that the comparisons of `diff` share: the workloads and Service ports of one input, and the objects
-// that differ between two inputs.
+// Lookups that the comparisons of the `diff` command share. An input is the old or the new set of manifests. This file
+// lists the workloads and Service ports of one input, and the objects and unrendered charts that differ between two.
+// `oncePer` caches a function's result by the identity of its argument.
 
 import { deepEqual, type KubeObject, printRef } from '@kubewire/kube-model'
 import { type Callee, calleesOf, clientsOf } from '../../engine/connections.ts'
@@ -11,6 +12,7 @@ import type { KnownPod } from '../../input/pod-index.ts'
 
 /** The workloads (`clients`) and Service ports (`callees`) of one input, by name. */
 export interface Workloads {
+  /** The state with which connections in this input are simulated. */
   readonly context: ExplainContext
   readonly clients: ReadonlyMap<string, KnownPod>
   readonly callees: ReadonlyMap<string, Callee>
@@ -23,8 +25,8 @@ export const workloadsOf: (input: Input) => Workloads = oncePer((input: Input) =
 })
 
 /**
- * Returns the workloads behind a Service port, with their target ports. Pods that are only assumed from the Service's
- * selector are named by their labels.
+ * Returns the workloads behind a Service port, with their target ports. A Pod that is not in the input, but assumed
+ * from the Service's selector, has the Service as its `ref`. It is named by its labels instead.
  */
 export function workloadPortsOf({
   endpoints,
@@ -38,8 +40,8 @@ export function workloadPortsOf({
 }
 
 /**
- * Returns the objects of an input, keyed by `printRef`. If an object is defined several times, the last definition is
- * used.
+ * Returns the objects of an input, keyed by `Kind namespace/name`. If an object is defined several times, the last
+ * definition is used.
  */
 export const objectsByName: (input: Input) => ReadonlyMap<string, KubeObject> = oncePer(
   ({ objects }: Input) => new Map(objects.map((one) => [nameOfObject(one), one])),
@@ -54,7 +56,7 @@ const changedBetween = oncePer((before: Input) =>
   }),
 )
 
-/** Returns the objects that were added, removed or changed, keyed by `printRef`. */
+/** Returns the objects that were added, removed or changed (in their new form), keyed by `Kind namespace/name`. */
 export function differingObjects([before, after]: readonly [Input, Input]): ReadonlyMap<string, KubeObject> {
   return changedBetween(before)(after)
 }

@@ -23,12 +23,13 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) => {
-    // Each problem of the controller has a `fallback`, which says what the controller does instead.
+    // `translationOf` processes the Ingresses as the controller would. Each problem that it finds has a `fallback`,
+    // which says what the controller does instead.
     const { problems } = translationOf(snapshot)
     return (
       problems
         .filter(({ code }) => /^NGX_(?:ANNOTATION_|INGRESS_REFUSED)/.test(code))
-        // Snippets are reported by their own rules.
+        // Snippets are reported by their own rules. A path looks like `metadata.annotations["…/server-snippet"]`.
         .filter(({ path }) => !path.endsWith('snippet"]'))
         .map((problem) => ({
           object: problem.object,
@@ -42,10 +43,11 @@ spec:
 }
 
 /**
- * Returns an `ifIncomplete` message, which turns the finding into a note if the files may not be the whole cluster.
- * There is one if the input lacks:
+ * Returns an `ifIncomplete` message for a problem that an object outside the linted files could resolve. Unless the
+ * files are known to be the whole cluster, the linter then reports a note with that message instead of an error.
+ * The absent object is one of:
  * - the object that the annotation names, or
- * - the controller's ConfigMap, when requests are denied for want of a setting in it.
+ * - the controller's ConfigMap, if requests are denied because the annotation needs a setting in it.
  */
 function incompleteNote(
   snapshot: ClusterSnapshot,

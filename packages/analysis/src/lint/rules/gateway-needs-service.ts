@@ -1,6 +1,7 @@
-// Lint rule `gateway-needs-service`: reports a Gateway or listener that needs its own Service. A default installation
-// of ingress-ts serves Gateways on the same address as the Ingresses. The rule translates the Gateways again with that
-// shared address, and reports the errors that appear only then.
+// Lint rule `gateway-needs-service`: reports a Gateway or listener that needs its own Service. By default ingress-ts,
+// Kubewire's ingress controller, serves Gateways on the same address as the Ingresses. The rule reports the Gateways
+// that cannot share that address at all. It then builds the controller's configuration again with the other Gateways on
+// the shared address, and reports the errors that appear only then.
 
 import { keyOf, printRef, snapshotOf } from '@kubewire/kube-model'
 import type { GatewaySnapshot, ObjectFault } from '@kubewire/kube-model/gateway'
@@ -19,10 +20,12 @@ export const gatewayNeedsService: LintRule = {
   docs: 'The shared address has ports 80 and 443, needs distinct hostnames across all Gateways, and has no client certificate validation, `spec.addresses` or infrastructure annotations. Set the Helm value `gatewayAPI.serviceType` to give each Gateway a Service.',
   example: exampleRoute({ listener: 'protocol: HTTP, port: 8080' }),
   check: (snapshot) => {
+    // The model is the configuration that the controller builds from the objects, with the options that it used.
     const { value: model } = translationOf(snapshot)
     const { gateway: options } = model.options
     if (model.gateway === undefined || options === undefined) return []
     const gateways = model.gateway.resolution.gateways.map(({ object }) => object)
+    // Only the controller name is passed, so that `sharesAddress` answers for a default installation.
     const shared = gateways.filter((one) => sharesAddress({ controllerName: options.controllerName }, one))
     // The HTTP and gRPC routes and the Ingresses are removed, because only errors of Gateways and listeners matter
     // here.
@@ -32,8 +35,8 @@ export const gatewayNeedsService: LintRule = {
       ...model.options,
       gateway: { ...options, shared: shared.map(keyOf) },
     })
-    const nameOf = ({ object, path, reason }: ObjectFault): string => `${printRef(object)} ${path} ${reason}`
-    const existingErrors = new Set(gatewayFaults(model).map(nameOf))
+    const errorKeyOf = ({ object, path, reason }: ObjectFault): string => `${printRef(object)} ${path} ${reason}`
+    const existingErrors = new Set(gatewayFaults(model).map(errorKeyOf))
     return [
       ...gateways
         .filter((one) => !shared.includes(one))
@@ -45,7 +48,7 @@ export const gatewayNeedsService: LintRule = {
           ),
         ),
       ...gatewayFaults(sharedTranslation.value)
-        .filter((error) => !existingErrors.has(nameOf(error)))
+        .filter((error) => !existingErrors.has(errorKeyOf(error)))
         .map(({ object, path = '', message }) => ({ object, path, message: `${message}; ${advice}` })),
     ]
   },

@@ -29,6 +29,7 @@ spec: {podSelector: {matchLabels: {app: tee}}}
     return networkPolicies(objects).flatMap((policy) => {
       const { namespace = 'default' } = policy.metadata ?? {}
       const check = (path: string, selector: LabelSelector | undefined): readonly LintFinding[] => {
+        // An empty selector means every Pod, and is not reported. Neither is an invalid one.
         const requirements = selectorOf(selector ?? {}) ?? []
         if (selector === undefined || requirements.length === 0 || pods.select(namespace, selector).length > 0)
           return []
