@@ -65,7 +65,10 @@ export interface Comparison {
 /** The result for a sample on which both sides agree. */
 export const sameResult: SampleResult = { verdict: 'same' }
 
-/** Returns the fields that attribute a difference to these version changes, or no fields if the list is empty. */
+/**
+ * Returns the fields that attribute a difference to `changes`, or no fields if the list is empty. Each is a documented
+ * change in behaviour since the running version, which `adviceOf` turns into a description and a fix.
+ */
 export function knownAs(changes: readonly VersionChange[]): Pick<Disagreement, 'known' | 'fix' | 'explainedBy'> {
   const advice = changes.map((change) => adviceOf(change))
   if (advice.length === 0) return {}
@@ -84,8 +87,8 @@ const usualFixes = {
 } as const
 
 /**
- * Counts the results and groups them by cause, the most frequent first. A sample that differs for several causes is
- * counted once, but appears in each group.
+ * Counts the results and groups them by cause, the most frequent first. A sample that differs for several causes has
+ * one result for each, all with the same `question`. It is counted once, but appears in each group.
  */
 export function comparisonOf(
   unit: Comparison['unit'],
@@ -101,8 +104,8 @@ export function comparisonOf(
   const disagreements = results.filter((result) => result.verdict !== 'same')
   const different = disagreements.filter(({ verdict }) => verdict === 'different')
   const notCompared = disagreements.filter(({ verdict }) => verdict === 'not compared')
-  // A version change has a `symptoms` pattern if a comparison can detect it. List such a change only if it explained a
-  // difference. Always list the other changes.
+  // A version change that a comparison can detect has a `symptoms` pattern, and is listed only if it explained a
+  // difference. The samples cannot rule out a change without that pattern, so it is always listed.
   const isRelevant = (change: VersionChange): boolean =>
     !change.symptoms || different.some(({ explainedBy }) => explainedBy?.includes(change))
   return {
@@ -132,8 +135,8 @@ function groupByCause(disagreements: readonly Disagreement[]): readonly CauseGro
 }
 
 /**
- * Returns the Services, formatted by `printRef`, whose cluster IP or endpoints were inferred because the input lacks
- * them.
+ * Returns the Services, as `Service namespace/name`, whose cluster IP or endpoints the input lacks. Kubewire infers
+ * such values and records that as a `CLI_ASSUMED_*` problem. They need not match those of the running program.
  */
 export function assumedServices({ problems }: Input): ReadonlySet<string> {
   return new Set(problems.filter(({ code }) => code.startsWith('CLI_ASSUMED_')).map(({ object }) => printRef(object)))

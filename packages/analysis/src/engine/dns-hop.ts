@@ -36,7 +36,8 @@ const selectsNothing = { '': '' }
 const apiService = { metadata: { namespace: 'default', name: 'kubernetes' } }
 
 /**
- * Resolves the destination's name, and continues to its addresses or, for an external name, to the `publicName` step.
+ * Resolves the destination's name, and continues to its addresses. A name that the cluster DNS does not answer may go
+ * on to the `publicName` step, which finds the Ingress class, Gateway or Service that publishes it.
  */
 export function nameHop(context: ExplainContext, step: StepInputs['name']): Plan {
   const { from, target, lookup } = step
@@ -139,7 +140,10 @@ function outsideNamePlan(context: ExplainContext, step: StepInputs['name']): Loo
   ]
 }
 
-/** Handles the name of an ExternalName Service, whose `externalName` the cluster DNS did not resolve. */
+/**
+ * Handles the name of an ExternalName Service, whose `externalName` the cluster DNS did not resolve. That is a problem
+ * only if the `externalName` is an IP address or refers to a Service.
+ */
 function externalNamePlan(
   context: ExplainContext,
   step: StepInputs['name'],
@@ -177,6 +181,7 @@ function inOtherDomain({ snapshot, options }: ExplainContext, name: string, zone
   const isKnown =
     snapshot.services.get(service, namespace) !== undefined || `${namespace}/${service}` === keyOf(apiService)
   if (!isKnown || isIngressOrRouteHost({ snapshot }, name)) return undefined
+  // A Corefile that mentions the domain may serve or forward it on purpose.
   const corefileTokens = (options.corefile ?? corefileOf(snapshot)).text.split(/[\s:]+/)
   if (corefileTokens.some((token) => token.replace(/\.$/, '') === domain)) return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
@@ -319,7 +324,7 @@ function intendedService(
   // The last label may be a top-level domain, even if a namespace has that name.
   if (/^(?:com|org|net|dev|app|cloud|info|[a-z]{2})$/.test(last)) return undefined
   const isNamespace = snapshot.namespaces.get(last) !== undefined || pods.select(last, {}).length > 0
-  // RBAC may hide the namespace, so it could exist.
+  // `partial` has the kinds that could not be listed in full, as when RBAC forbids it. The namespace may then exist.
   const isHidden = context.input.partial?.['Namespace'] !== undefined
   if (isNamespace || isHidden) return ref(secondLast, last)
   const isServiceName = [...snapshot.services].some(({ metadata }) => metadata?.name === secondLast)
@@ -377,6 +382,7 @@ function hasKnownDnsPods(context: ExplainContext, service: Service): boolean {
   const pods = context.pods.select('kube-system', { matchLabels: service.spec.selector ?? selectsNothing })
   if (pods.length > 0) return true
   if (!context.input.isCluster) return false
+  // A cluster shows that there are no DNS Pods if the Service has no endpoints and all Pods of kube-system were listed.
   const hasNoEndpoints = slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0)
   return hasNoEndpoints && context.hasAll('Pod', 'kube-system')
 }

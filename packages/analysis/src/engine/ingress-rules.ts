@@ -1,5 +1,6 @@
 // Flattens Ingresses into one `IngressPathRule` for each path, and builds the steps of `explain` from a rule to its
-// backend. `diff` uses the rules too.
+// backend. `explain` follows a connection step by step: a `Hop` is the reported result of one step, and a `Plan` lists
+// hops and the steps still to run. `diff` uses the rules too.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { Peer } from '../policy/network-policy.ts'
@@ -61,6 +62,10 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule
 /**
  * Returns the next step of `explain`, from the controller to a rule's Service. For a backend that is not a Service,
  * returns a hop with the verdict `unknown` instead.
+ *
+ * @param from - the ingress controller, which opens the connection to the backend
+ * @param servicePort - overrides the rule's port. ingress-nginx also accepts a `targetPort` in a rule, so its caller
+ * passes the matching `port` of the Service.
  */
 export function toBackend(
   from: Peer,

@@ -1,4 +1,8 @@
 // Follows a Gateway API route rule to its backends for `explain`, taking weights and ReferenceGrants into account.
+//
+// A `Hop` is one reported result, built by `fails` or `unknown`. A `Plan` lists hops and the steps still to run. In a
+// plan, `next` names a step, `split` divides the connections among branches, and `after` runs a plan and passes its
+// hops to a callback.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { gatewayGroup, type ResolvedRoute, type ResolvedRule, type RouteRule } from '@kubewire/kube-model/gateway'
@@ -22,8 +26,7 @@ export function printBackendRefs(backendRefs: RouteRule['backendRefs']): string 
 }
 
 /**
- * Returns a plan (the remaining steps of the connection, see plan.ts) that follows every backend of these rules and
- * combines the results.
+ * Returns a plan that follows every backend of these rules that has a positive weight, and combines the results.
  */
 export function toRouteBackends(
   context: ExplainContext,
@@ -33,7 +36,7 @@ export function toRouteBackends(
   rules: readonly ResolvedRule[],
 ): Plan {
   const branches = rules.flatMap(({ index, targets }) =>
-    // `weighted` keeps the backends with a positive weight, which are those that `targets` lists.
+    // `weighted` keeps the backendRefs with a positive weight. `targets` has their resolved forms, in the same order.
     weighted(object.spec?.rules?.[index]?.backendRefs).map(({ reference, refIndex }, targetIndex) =>
       toBackendRef(context, parent, from, {
         origin: { object: ref, field: `spec.rules[${index}].backendRefs[${refIndex}]` },
@@ -71,7 +74,7 @@ function toBackendRef(
 ): Plan {
   const route = origin.object
   const { kind = 'Service', name, namespace = route.namespace ?? '', port } = reference
-  // Controllers other than ingress-ts, which have no `model`, may support further kinds.
+  // `model` is set only if Kubewire's own controller serves the Gateway. Another controller may support further kinds.
   if (kind !== 'Service' && model === undefined)
     return [
       unknown('backend', { ...origin, what: `a backend of kind ${kind} is not evaluated`, fix: 'try the request' }),
@@ -98,7 +101,8 @@ function missingGrantHop(
   { namespace, name }: { readonly namespace: string; readonly name: string },
 ): Hop {
   const route = problem.object
-  // If the files define the Service, they would probably define its ReferenceGrant too.
+  // The grant counts as missing if the input has all ReferenceGrants of the namespace. It also does if manifest files
+  // define the Service, because they would probably define its grant too.
   const isServiceInFiles = !context.input.isCluster && context.snapshot.services.get(name, namespace) !== undefined
   const isCertain = context.hasAll('ReferenceGrant', namespace) || isServiceInFiles
   const fix = `add a ReferenceGrant in namespace ${namespace} from ${route.kind}s of namespace ${route.namespace} to Service ${name}`
@@ -111,5 +115,6 @@ function missingGrantHop(
       to: [{ group: '', kind: 'Service', name }],
     },
   }
+  // `explain` applies each of `edits` in memory, to verify the fix before it suggests it.
   return (isCertain ? fails : unknown)('route', { ...problem, fix, edits: [{ text: fix, object: grant }] })
 }

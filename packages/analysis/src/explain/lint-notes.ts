@@ -28,6 +28,7 @@ export function lintNotes({ input, snapshot, options }: ExplainContext, hops: re
   const { ingresses, services } = snapshotOf(objectsOnPath)
   // Without `directories`, `lint` checks the input as a whole instead of splitting it by environment.
   const { directories: _, ...whole } = input
+  // Without an Ingress on the path, only the rule that also checks Services is run.
   const { findings } = lint(
     { ...whole, snapshot: { ...snapshot, ingresses, services } },
     { only: ingresses.size > 0 ? pathRules : ['source-ranges-one-family'], ingress: options.ingress ?? {} },

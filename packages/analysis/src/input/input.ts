@@ -11,7 +11,7 @@ export interface Input {
   readonly objects: readonly KubeObject[]
   readonly snapshot: ClusterSnapshot
   readonly problems: readonly Problem[]
-  /** The file position of each object, keyed by `printRef`; empty for a cluster. */
+  /** The file position of each object, keyed by `printRef`, such as `Service shop/tea`; empty for a cluster. */
   readonly positions: ReadonlyMap<string, Position>
   /**
    * The file position of a field, given an object's `printRef` and a path such as `spec.ports[0]`; absent for a
@@ -71,8 +71,8 @@ export interface Input {
     readonly includes?: readonly { readonly id: string; readonly name: string; readonly text: string }[]
   }[]
   /**
-   * Set if `-n` or `-l` narrowed the input. `whole` is the full input, and `holds` reports whether an object was
-   * selected.
+   * Set if a namespace (`-n`) or label selector (`-l`) narrowed the input. `whole` is the full input, and `holds`
+   * reports whether an object was selected.
    */
   readonly selected?: { readonly whole: Input; readonly holds: (ref: ObjectRef) => boolean }
 }
@@ -80,17 +80,17 @@ export interface Input {
 /** Why a file or object is not analysed. */
 export type SkipReason =
   | 'not-manifest'
-  | 'encrypted'
-  | 'invalid'
-  | 'kustomization'
-  | 'patch'
-  | 'chart'
-  | 'release'
-  | 'template'
-  | 'remote'
-  | 'unlisted'
-  | 'field'
-  | 'submodule'
+  | 'encrypted' // An object that is encrypted with SOPS.
+  | 'invalid' // An object that the API server would reject.
+  | 'kustomization' // A kustomization that was not rendered.
+  | 'patch' // A kustomize patch that was not applied.
+  | 'chart' // A Helm chart that was not rendered.
+  | 'release' // A Flux or Argo CD object, such as a HelmRelease, that was not rendered.
+  | 'template' // A template that was not rendered.
+  | 'remote' // A remote resource or chart that was not downloaded.
+  | 'unlisted' // A file that the kustomization of its directory does not list.
+  | 'field' // A Flux or Argo CD object that was rendered without some of its fields.
+  | 'submodule' // A git submodule that is not checked out.
 
 /** A file, directory or object that is not analysed. */
 export interface Skipped {

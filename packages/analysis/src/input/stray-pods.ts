@@ -5,7 +5,9 @@ import { deepEqual, type Service } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, mentionsPort, type PodIndex } from './pod-index.ts'
 
 /**
- * Returns the selected Pods that declare `port` and, if there are any, those that do not mention the port at all.
+ * Returns two groups of the Pods that the Service selects. `podsWithPort` declare `port` as a container port.
+ * `podsWithoutPort` are the suspected strays: the number appears nowhere in their ports, arguments, environment or
+ * probes. Declaring ports is optional, so no Pod is suspected unless another one declares the port.
  */
 export function strayPods(
   pods: PodIndex,
@@ -24,7 +26,7 @@ export function strayPods(
 
 /**
  * Reports whether `pod` runs the same image (in any version), command and arguments as the container of `other` that
- * declares `port`.
+ * declares `port`. Such a Pod, for example a canary, probably listens on the port even if it does not declare it.
  */
 export function runsSameProgram(pod: KnownPod, other: KnownPod, port: number): boolean {
   const servers = (other.spec.containers ?? []).filter(({ ports }) => ports?.some((one) => one.containerPort === port))
@@ -32,6 +34,7 @@ export function runsSameProgram(pod: KnownPod, other: KnownPod, port: number): b
   return programs.some((program) => servers.some((server) => deepEqual(programOf(server), program)))
 }
 
+/** Returns the container's image without its tag or digest, its command and its arguments. */
 function programOf(container: object): readonly unknown[] | undefined {
   const { image, command, args } = container as { readonly [field: string]: unknown }
   return typeof image === 'string' ? [image.replace(/[:@][^/]*$/, ''), command, args] : undefined

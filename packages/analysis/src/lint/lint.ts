@@ -169,12 +169,12 @@ interface PartResult {
 }
 
 /**
- * Runs the rules once for each ingress-nginx or ingress-ts controller, on its own Ingresses. The remaining Ingresses
- * get only the `anyClassRules`.
+ * Runs the rules once for each controller that can be simulated, on its own Ingresses. Those controllers are
+ * ingress-nginx and Kubewire's own ingress-ts. The remaining Ingresses get only the `anyClassRules`.
  */
 function lintPart(input: Input, rules: readonly LintRule[], options: LintOptions): PartResult {
-  // Ingresses without a class are checked too. The rule `ingress-of-nobody` reports that they may not be served, and is
-  // skipped if the user says that the controller does serve them.
+  // `watchWithoutClass` is forced on, so that Ingresses without a class are checked too. The rule `ingress-of-nobody`
+  // reports that they may not be served. It is skipped if the user has set that option, because they are served then.
   const controllers = controllersOf(input, { ...options.ingress, watchWithoutClass: true })
   const [main] = controllers
   const wanted = rules.filter(({ id }) => id !== 'ingress-of-nobody' || !options.ingress?.watchWithoutClass)

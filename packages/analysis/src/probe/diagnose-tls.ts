@@ -10,7 +10,8 @@ import type { ProbeExchange } from './observe.ts'
 
 /**
  * Returns a hop (a reported step of the connection) for the first certificate that the client rejected, or undefined if
- * it accepted them all.
+ * it accepted them all. In an exchange, `check` is the request that was sent, and `reply.certificate` is the reason why
+ * the client rejected the certificate. `route` is the Ingress or Gateway API route that serves the request, if any.
  */
 export function diagnoseCertificate(
   context: ExplainContext,
@@ -23,7 +24,7 @@ export function diagnoseCertificate(
   const stage = route ? 'route' : 'service'
   const what = `the client does not accept the certificate of ${check.serverName ?? host}: ${reply.certificate}`
   // An application may trust its own CA, so an unknown issuer gives the verdict `unknown`. A wrong name or an expired
-  // certificate fails for every client. `reply.certificate` is the reason why the client rejected the certificate.
+  // certificate fails for every client, and so does a default certificate, which is not issued for the host.
   const createHop = /mismatch|match|expired|default certificate/i.test(reply.certificate) ? fails : unknown
   // `serverName` (SNI) is set only if it differs from the Host header. That name then probably selected the wrong
   // certificate.
@@ -48,6 +49,8 @@ export function diagnoseCertificate(
  * answered 421.
  */
 export function diagnoseServerName({ check, reply }: ProbeExchange): Hop | undefined {
+  // 421 is Misdirected Request. A closed connection does not count if the peer turned out to speak another protocol or
+  // to require a client certificate, because that already explains it.
   const isRejected = reply.status === 421 || (reply.outcome === 'closed' && (reply.peerProtocol ?? 'tls') === 'tls')
   if (check.serverName === undefined || !isRejected) return undefined
   const { what, fix } = serverNameMismatch(check.serverName, hostNameOf(check.host), check.port)

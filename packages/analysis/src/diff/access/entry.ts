@@ -1,11 +1,11 @@
-// The result types of the access comparisons in this directory. diff-all.ts sorts their entries into the sections of a
-// diff.
+// The result types of the access comparisons of `kubewire diff`. Such a comparison finds changes in who can reach what
+// between an old and a new set of manifests.
 
 import type { DiffFinding } from '../classify/classify.ts'
 import type { EffectChange } from '../report/effect.ts'
 
 /**
- * A change, with the section of the diff that `classify` assigned to it, such as `cut` for connections that no longer
+ * One change of access, with the section of the report that lists it, such as `cut` for connections that no longer
  * work.
  */
 export interface AccessEntry {

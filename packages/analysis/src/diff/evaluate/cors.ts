@@ -9,8 +9,8 @@ const corsLevel = { denied: 0, allowed: 1, allowedWithCredentials: 2 }
 const levelTexts = ['origin not allowed', 'origin allowed', 'origin allowed with credentials']
 
 /**
- * Returns a guard (a protection that `diff` compares by level, where higher is more permissive) that says whether a
- * page from `origin` may read the response. A literal `*` never allows a request with credentials.
+ * Rates whether a page from `origin` may read the response. The result is a guard: a protection that `diff` reports as
+ * lost if its level is higher, and so more permissive, with the new manifests than with the old ones.
  */
 export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   const allowedOrigin = responseHeaders['access-control-allow-origin']
@@ -18,22 +18,24 @@ export function corsGuard(origin: string, { responseHeaders }: Trace): Guard {
   let level = corsLevel.denied
   if (allowedOrigin === origin) level = offersCredentials ? corsLevel.allowedWithCredentials : corsLevel.allowed
   else if (allowedOrigin === '*') level = corsLevel.allowed
-  // Browsers refuse credentials with `*`. The safe fix is to list the origins, which raises the level but must not be
-  // reported as a lost protection, so `acceptedLevel` permits that rise. The exception is `unknownOrigin`, a sample
-  // origin that no rule lists: allowing credentials for it is still reported.
+  // Browsers refuse credentials with `*`. The safe fix is to list the origins, which raises the level for each of them.
+  // `acceptedLevel`, the highest new level that is not reported, permits that rise. It is not permitted for
+  // `unknownOrigin`, a sample origin that no rule lists.
   const mayBecomeListed = allowedOrigin === '*' && offersCredentials && origin !== unknownOrigin
   return {
     name: 'CORS',
     level,
     text: levelTexts[level] ?? '',
+    // Report only a higher level, and not the absence of this guard with the new manifests.
     isImplicit: true,
     ...(mayBecomeListed && { acceptedLevel: corsLevel.allowedWithCredentials }),
   }
 }
 
 /**
- * Returns the remaining CORS headers that a browser reads, normalized for order and letter case, or none if the origin
- * is not allowed. For a redirect, `diff` compares no guards, so the result also includes the text of `corsGuard`.
+ * Returns the CORS headers other than Allow-Origin and Allow-Credentials that a browser reads, normalized for order and
+ * letter case. Returns none if the request has no origin, or its origin is not allowed. `diff` compares no guards for a
+ * redirect, so in that case the result also includes the text of `corsGuard`.
  */
 export function corsDetails(
   { method, headers = {} }: SimulatedRequest,

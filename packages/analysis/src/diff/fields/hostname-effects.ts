@@ -1,5 +1,6 @@
-// Lists the records of the k8s_gateway DNS plugin for dns-effects.ts. The plugin's zones cannot be enumerated, so the
-// hostnames of Ingresses, routes, Services and Nodes are queried.
+// Lists the records of the CoreDNS plugin k8s_gateway, so that `diff` can compare them before and after a change. The
+// plugin's zones cannot be enumerated, so a simulated DNS server is queried for the hostnames of Ingresses, Gateway API
+// routes, Services and Nodes.
 
 import { type DnsServer, isUnder, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -27,7 +28,7 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
           const answer = listener.answer(queryOf(subject, type))
           return answer instanceof Promise || answer.kind !== 'reply' ? [] : answer.reply.answer
         })
-        // The fifth column is the address.
+        // The columns of a printed record are name, TTL, class, type and data. The data is the address.
         const addresses = new Set(records.map((record) => printRecord(record, '\t').split('\t')[4]))
         const answer = [...addresses].sort().join(', ') || 'no address'
         if (isInZone || addresses.size > 0) effects.set(subject, { subject, question: 'k8s_gateway', answer })
@@ -36,6 +37,7 @@ export function hostnameEffects({ listeners }: DnsServer, snapshot: ClusterSnaps
   return [...effects.values()]
 }
 
+/** Returns the names that the objects may publish, in lower case and without a final dot. */
 function declaredHostnames(snapshot: ClusterSnapshot): ReadonlySet<string> {
   const hostnames = [
     ...[...snapshot.ingresses].flatMap(({ spec }) => spec?.rules?.map(({ host }) => host) ?? []),

@@ -1,8 +1,9 @@
-// Chooses the connections that `diff` follows end to end on both sides (the old and the new input) with the engine of
-// `explain`: published URLs, the Service ports of changed namespaces, and each workload's use of cluster DNS. Called by
-// access/broken-connections.ts.
+// Chooses the connections that `diff` simulates on both sides (the old and the new input), to find those that a change
+// breaks. They are the URLs of Ingresses and routes, the Service ports of changed namespaces, and each workload's use
+// of cluster DNS.
 //
-// Following a connection gives its hops, which are the steps that `explain` prints, each with a verdict.
+// To follow a connection is to simulate it as `kubewire explain` does. The result is a list of hops: steps such as the
+// DNS lookup or the NetworkPolicy check, each with a verdict.
 
 import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { withoutClusterDns } from '../../engine/dns-hop.ts'
@@ -24,9 +25,11 @@ export interface ConnectionCheck {
   readonly subject: string
   /** The heading of the entry in the report, such as `TCP 80`. */
   readonly question: string
+  /** Describes who connects, such as `a client outside`. */
   readonly client: string
+  /** Describes what the client asks for, such as `TCP 80 of Service shop/tea`. */
   readonly request: string
-  /** The arguments of `kubewire explain`. */
+  /** The arguments with which `kubewire explain` follows the same connection. */
   readonly explain?: readonly string[]
   readonly url?: string
   follow(context: ExplainContext): readonly Hop[]
@@ -58,7 +61,8 @@ export function connectionChecks(
 
 /**
  * Returns the distinct sample requests whose URL both sides publish, those closest to a changed object first. A
- * publication is one backend of an Ingress or route rule, and its `question` is a sample request for that rule.
+ * `Publication` is one backend of an Ingress or route rule. Its `question` is a sample request for that rule (not a
+ * heading, as in `ConnectionCheck`), and `question.to` is the URL.
  */
 function requestsByDistance(
   [before, after]: readonly [Input, Input],
@@ -71,7 +75,8 @@ function requestsByDistance(
     return isNear ? distances.sameNamespace : distances.unrelated
   }
   const oldUrls = new Set(publicationsOf(before).map(({ question }) => question.to))
-  // An Ingress is published for both HTTP and HTTPS. The secondary scheme, such as HTTP if it has TLS, is skipped.
+  // An Ingress has publications for both HTTP and HTTPS. `isOtherScheme` marks the secondary one, such as HTTP for an
+  // Ingress with TLS.
   const ranked = publicationsOf(after)
     .filter(({ question, isOtherScheme }) => !isOtherScheme && oldUrls.has(question.to))
     .map(({ owner, service, question }) => ({ question, distance: distanceOf([owner, service]) }))

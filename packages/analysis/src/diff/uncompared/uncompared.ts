@@ -1,7 +1,8 @@
 // Finds differences between two inputs that may affect networking but that Kubewire has no model for, such as custom
 // resources and unrendered charts. `diff` lists them as not compared, so that it never reports "no difference" when it
-// cannot know. In the result, `differing` has the changes that may affect access, `harmless` those that cannot, and
-// `paths` the values that a team could declare harmless.
+// cannot know. In the result, `differing` has the changes that may affect access, and `harmless` those that are taken
+// not to. `paths` suggests changed values, such as `image.tag`, for the user to list under `diff.harmlessValues` in
+// kubewire.yaml.
 import type { ConfigMap, KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { isReadKind } from '../../input/api-versions.ts'
@@ -27,11 +28,12 @@ const parts: {
 } = {
   'objects of other APIs': ({ objects }) =>
     objects.filter(hasUnsimulatedEffect).map((one) => {
-      // The values of such an object are never suggested as harmless.
+      // Another product's networking resource, such as an Istio policy, gets no suggestions in `paths`.
       const decidesAccess = isVendorNetworking(one)
       return [nameOfObject(one), leafDigests(contentOf(one)), decidesAccess]
     }),
-  // Content that cannot be split into values is stored under the empty path.
+  // An item without a `digest` cannot affect networking. Content that cannot be split into values is stored under the
+  // empty path. `pairedName` omits the version from a remote base's URL, so that both sides use the same name.
   'objects and files that were not rendered or read': ({ skipped = [] }) =>
     skipped.flatMap((one): readonly NamedDigests[] =>
       one.digest === undefined ? [] : [[pairedName(one), one.values ?? { '': one.digest }]],
@@ -136,6 +138,8 @@ function splitByListed(input: Input, wasListed: Input['wasAskedFor']): readonly 
  * typical directives.
  */
 function proxySettings(object: KubeObject): readonly NamedContent[] {
+  // `isReadKind` accepts only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is not
+  // one of them.
   if (!isReadKind(object) || object.kind === 'Pod') return []
   if (object.kind === 'ConfigMap')
     return configuresProxy(object as ConfigMap) ? [[configMapName(object), contentOf(object)]] : []
@@ -150,7 +154,7 @@ function proxySettings(object: KubeObject): readonly NamedContent[] {
 
 /** Reports whether a ConfigMap appears to configure a proxy or network plugin. */
 export function configuresProxy({ metadata: { name = '' } = {}, data = {} }: ConfigMap): boolean {
-  // The ConfigMaps of ingress-nginx and ingress-ts are compared through the controller's model.
+  // The ConfigMaps of ingress-nginx and of ingress-ts, Kubewire's own controller, are compared by simulation instead.
   if (/ingress-(?:nginx|ts)/.test(name)) return false
   // A dashboard is often named after the proxy that it monitors.
   return (

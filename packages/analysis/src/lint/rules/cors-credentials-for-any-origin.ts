@@ -33,6 +33,7 @@ function filtersWithPaths({ spec }: GatewayRoute): readonly { filter: RouteFilte
   ])
 }
 
+/** Reports whether a filter allows credentials for an origin whose whole host is `*`, such as `*` or `https://*`. */
 function admitsAnySite({ cors }: RouteFilter): boolean {
   const isAny = (origin: string): boolean => /^(?:https?:\/\/)?\*(?::\d+)?$/i.test(origin)
   return cors?.allowCredentials === true && (cors.allowOrigins ?? []).some(isAny)

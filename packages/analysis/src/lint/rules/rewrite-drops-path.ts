@@ -27,6 +27,7 @@ export const rewriteDropsPath: LintRule = {
         const hasTls = (ingress.spec?.tls ?? []).length > 0
         const findings = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
           (http?.paths ?? []).flatMap(({ path = '/', pathType }): LintFinding[] => {
+            // An Exact path stands for a single request path, so there is no remainder to drop.
             if (pathType === 'Exact') return []
             const [literalPrefix = ''] = /^[\w/.-]*/.exec(path) ?? []
             // Skip a path that continues with a group of literal text, such as `/(tea|coffee)`. The two sample requests
@@ -42,6 +43,7 @@ export const rewriteDropsPath: LintRule = {
                 path: target,
               } as const
               const outcome = outcomeOf(snapshot, request)
+              // A request that is not proxied keeps its own path, so the two results differ and nothing is reported.
               return outcome.kind === 'proxy' ? outcome.path : target
             })
             if (firstBackendPath === undefined || firstBackendPath !== secondBackendPath) return []
@@ -54,6 +56,7 @@ export const rewriteDropsPath: LintRule = {
             ]
           }),
         )
+        // The annotation applies to the whole Ingress, so it is reported once.
         return findings.slice(0, 1)
       }),
 }

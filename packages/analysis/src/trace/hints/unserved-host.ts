@@ -1,4 +1,9 @@
-// Hints for `ingress explain` when an Ingress defines the request's host but the controller ignores that Ingress.
+// Hints for `ingress explain` when an Ingress defines the request's host, but the controller ignores that Ingress or
+// its use of the host.
+//
+// A `Translation` is what the controller made of the cluster: its model of the nginx configuration (`value`), the
+// Ingresses that it `accepted`, and the `problems` that it found. `claimsOf` lists the host names and patterns that an
+// Ingress uses, each with its field path.
 
 import {
   type ClusterSnapshot,
@@ -49,8 +54,7 @@ function hostOwnershipProblem(
 ): Problem | undefined {
   const key = printRef(refOf(ingress, 'Ingress'))
   const paths = claimsOf(ingress, prefix)
-    // A claim is a host name or pattern that the Ingress uses. `unclaimed` is the catch-all, as in a rule without a
-    // host.
+    // Skip the hosts of `spec.tls`, which route no requests, and the catch-all (`unclaimed`) of a rule without a host.
     .filter((claim) => claim.source !== 'tls' && claim.match !== 'unclaimed' && matchesHost(claim, host))
     .map(({ path }) => path)
   return problems.find(
@@ -62,6 +66,7 @@ function definesHost(ingress: Ingress, host: string, prefix: string): boolean {
   return claimsOf(ingress, prefix).some((claim) => claim.source !== 'tls' && matchesHost(claim, host))
 }
 
+/** Gives the Ingress's first error, or else its first problem, as the reason. `fallback` is its consequence. */
 function explainIgnoredIngress(object: ObjectRef, problems: Translation['problems']): Explanation {
   const ofObject = problems.filter((problem) => printRef(problem.object) === printRef(object))
   const { path, message, fallback } = ofObject.find(({ severity }) => severity === 'error') ?? ofObject[0] ?? {}
