@@ -1,7 +1,7 @@
 // Implements `kubewire dns compare`. It sends sample queries to a running DNS server, and compares the replies with
-// those that dns-core computes from the same Corefile and objects. In this file, `theirs` is the running server's reply
-// and `ours` is Kubewire's. Each query gets a verdict: `same`, `different` or `not compared`. With the last two, the
-// `witness` is the query and both replies, as the report prints them.
+// those of Kubewire's DNS server, simulated with the same Corefile and Kubernetes objects. In this file, `theirs` is
+// the running server's reply and `ours` is Kubewire's. Each query gets a verdict: `same`, `different` or
+// `not compared`. The last two come with a `witness`: the query and both replies, as the report prints them.
 
 import {
   type DnsRecord,
@@ -98,7 +98,7 @@ export async function compareDns(ports: DnsComparePorts, runningVersion?: string
   return comparisonOf('queries', await confirmDifferences(ports, results, changes), {
     limits: limitations,
     read: [...inputNotes, ...notes],
-    // Each entry is `[change, affectedObjects?]`.
+    // `comparisonOf` takes `[change, affectedObjects?]` tuples. No affected objects are named here.
     changes: version ? changes.map((change) => [change]) : [],
   })
 }
@@ -156,6 +156,7 @@ async function runRound(
   toRepeat?: readonly SampleQuery[],
 ): Promise<{ readonly results: readonly QueryResult[]; readonly notes: readonly string[] }> {
   const files = mountedFiles(input.snapshot)
+  // `unread` names the imports, files and environment variables that the Corefile uses and that were not available.
   const { server, unread } = startClusterDns(input.snapshot, corefile, files)
   try {
     const listener = plainListener(server)
@@ -203,8 +204,8 @@ async function mapConcurrently<T, R>(items: readonly T[], map: (item: T, index: 
 }
 
 /**
- * Returns the result of a query that needs an upstream server, and is therefore not sent. The report lists it only if
- * it is for a record of the cluster, and any other gets no result.
+ * Handles a query that needs an upstream server, and is therefore not sent to the running server. Returns a
+ * `not compared` result if the query is for a record of a cluster zone, and `undefined` otherwise.
  */
 function upstreamResult(sampleQuery: SampleQuery): QueryResult | undefined {
   if (!sampleQuery.isClusterRecord) return undefined
@@ -215,7 +216,7 @@ function upstreamResult(sampleQuery: SampleQuery): QueryResult | undefined {
 
 /**
  * Reports whether the complete answer would need an upstream server. The simulated server does not forward, so such a
- * query gets SERVFAIL or ends at a CNAME.
+ * query gets SERVFAIL or ends at a CNAME. A CNAME that is itself a record of a cluster zone counts as complete.
  */
 function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): boolean {
   if (reply.rcode === rcode.SERVFAIL) return true
@@ -225,13 +226,14 @@ function needsUpstream({ type, isClusterRecord }: SampleQuery, reply: Reply): bo
 
 /**
  * Recognizes the two differences that a change between CoreDNS versions can explain. Both concern endpoint names that
- * are derived from an IP address. The result is matched against the `symptoms` pattern of each change.
+ * are derived from an IP address, such as `10-0-0-1`. A `VersionChange` explains the difference if its `symptoms`
+ * pattern matches the returned text.
  */
 function symptomOf(theirs: Reply, ours: Reply): 'endpoint name' | 'endpoint PTR' | undefined {
   const theirRecords = new Set(printData(theirs.answer))
   const lacking = printData(ours.answer).filter((line) => !theirRecords.has(line))
   if (lacking.length === 0 || theirs.rcode === rcode.REFUSED) return undefined
-  // Older CoreDNS omits the final 0 from the name of an IPv6 endpoint whose address ends in `::`.
+  // Kubewire names the endpoint `fd00::` as `fd00--0`. Older CoreDNS omits the final 0.
   if (lacking.every((line) => line.includes('--0.'))) return 'endpoint name'
   // Some CoreDNS versions have no PTR record for an endpoint without a hostname. All other records must agree.
   const isSubset = theirRecords.size + lacking.length === printData(ours.answer).length

@@ -1,5 +1,5 @@
-// Chooses the destinations and sources of the packets with which compare-proxy.ts compares generated kube-proxy rules
-// with the saved rules of a running proxy.
+// Chooses the destinations and sources of the sample packets for `kubewire proxy compare`. That command simulates each
+// packet in two rulesets: the one that Kubewire generates, and the one saved from a running kube-proxy.
 
 import type { Packet, PortView, ProxyOptions } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, ipOf, type Node, parseCidr, parseIp, printRef } from '@kubewire/kube-model'
@@ -22,7 +22,7 @@ export interface PacketSource extends Pick<Packet, 'entry' | 'source' | 'inInter
 
 export const loopback: Ip = parseIp('127.0.0.1') as Ip
 
-/** Returns the addresses of every Service port, and any other destination that the saved rules translate. */
+/** Returns the addresses of every Service port, and any other destination that the saved rules (`running`) match. */
 export function destinationsOf(
   ports: readonly PortView[],
   running: ProxySide | undefined,
@@ -31,13 +31,15 @@ export function destinationsOf(
 ): readonly PacketDestination[] {
   const fromRules = (running?.targets() ?? []).flatMap(
     ({ protocol, address, port }): PacketDestination | readonly [] => {
+      // A rule for a node port matches no particular address, so one of the node's is used.
       const ip = address === undefined ? nodeIps[0] : parseIp(address)
       return ip === undefined ? [] : { protocol, ip, port }
     },
   )
   const fromServices = ports.flatMap((view) =>
     // `frontEnds` returns a port's cluster, external and load balancer IPs, and its node port at the given node
-    // address. `undefined` covers a node without an address.
+    // address. `undefined` ensures one call even if the node has no address. In IPv4, kube-proxy can also serve node
+    // ports on 127.0.0.1. The node's `name` is only used for a label, which is discarded.
     [undefined, ...nodeIps, ...(family === 4 ? [loopback] : [])]
       .flatMap((ip) => frontEnds(view, { ip, name: '' }))
       .map(({ ip, port }) => ({
@@ -54,7 +56,10 @@ export function destinationsOf(
   return [...unique.values()]
 }
 
-/** Returns the standard packet sources: a Pod on the node, the node if its IP is known, and an external client. */
+/**
+ * Returns the standard packet sources: a Pod on the node, the node if its IP is known, and an external client.
+ * `detector` is how kube-proxy recognizes traffic from Pods (`--detect-local-mode`).
+ */
 export function clientsOf(
   node: Node,
   { family, detector }: ProxyOptions,

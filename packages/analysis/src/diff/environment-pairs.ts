@@ -1,6 +1,6 @@
-// Handles objects that several directories define, such as the overlays for staging and production. Only the last
-// definition is simulated, so `diff` would miss a change in an earlier one. This file builds a separate pair of inputs
-// (old and new) for each directory with such a change.
+// Lets `kubewire diff` find changes to an object that several directories define, such as the overlays for staging and
+// production. An `Input` (a set of Kubernetes objects) simulates only the last definition, so a change in an earlier
+// one would be missed. This file builds a separate pair of inputs (old and new) for each directory with such a change.
 import type { KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
 import { directoriesWith, environmentOf, nameOfObject, repeatedNames } from '../input/environments.ts'
@@ -35,7 +35,8 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
       .filter((object) => multiplyDefined.has(nameOfObject(object)))
       .map((object) => [nameOfObject(object), networkingOf(object)])
 
-  // `directories` returns one input for each directory that was read. Without them, no pair can be built.
+  // `directories` returns one input for each directory. It is absent unless several directories define the same object,
+  // and no pair can be built if either side lacks it.
   const oldDirectories = before.directories?.() ?? []
   const newDirectories = after.directories?.() ?? []
   if (oldDirectories.length === 0 || newDirectories.length === 0)
@@ -51,8 +52,9 @@ export function environmentPairs([before, after]: readonly [Input, Input]): Envi
       uncovered.push(...changed.map((name) => `${name} in ${directory}`))
       continue
     }
-    // Another directory that defines one of the same objects belongs to another environment and is excluded. Namespaces
-    // do not count, because directories of one environment may share them.
+    // `environmentOf` combines this directory with those that are deployed with it. A directory that defines one of the
+    // same objects is taken to belong to another environment. Namespaces do not count, because directories of one
+    // environment may share them.
     const defined = [...multiplyDefinedIn(oldDirectory), ...multiplyDefinedIn(newDirectory)].map(([name]) => name)
     const conflictingNames = new Set(defined.filter((name) => !name.startsWith('Namespace ')))
     const oldEnvironment = environmentOf(before, oldDirectory, directoriesWith(before, conflictingNames))
@@ -80,7 +82,8 @@ function pairDirectories(oldDirectories: readonly Input[], newDirectories: reado
 }
 
 /**
- * Returns the parts of an object that affect networking, so that a new container image does not trigger a comparison.
+ * Returns the parts of an object to compare. A workload is reduced to the fields that affect networking, so that a new
+ * image does not trigger a comparison. Any other object keeps its content, labels and traffic-related annotations.
  */
 function networkingOf(object: KubeObject): unknown {
   const template = podTemplateOf(object)
@@ -99,7 +102,7 @@ function networkingOf(object: KubeObject): unknown {
 
 /**
  * Returns the candidate whose path shares the longest suffix with the given directory. Suffixes are compared because
- * the two sides have different roots.
+ * the old and new inputs have different roots. Returns `undefined` if no candidate ends in the same path component.
  */
 function closestDirectory({ directory = '' }: Input, candidates: readonly Input[]): Input | undefined {
   let closest: Input | undefined

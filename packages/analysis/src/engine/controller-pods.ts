@@ -1,4 +1,5 @@
-// Finds the Pods and Services of an ingress controller or Gateway in the input, by their labels and command-line flags.
+// Finds the Pods and Services of an ingress controller or Gateway among the analysed objects, by their labels and
+// command-line flags. ingress-ts is Kubewire's replacement for ingress-nginx.
 
 import { keyOf, type ObjectRef, refOf, type Service } from '@kubewire/kube-model'
 import { oncePer } from '../input/completeness.ts'
@@ -12,6 +13,7 @@ function isServing({ ref, labels }: KnownPod): boolean {
   return !ref.kind.endsWith('Job') && !/admission|default-backend/.test(labels['app.kubernetes.io/component'] ?? '')
 }
 
+/** Returns the ingress-nginx and ingress-ts Pods of any class. `oncePer` caches the result for each list of Pods. */
 const nginxPods = oncePer((pods: readonly KnownPod[]) =>
   pods
     .filter(isServing)
@@ -44,6 +46,7 @@ export function controllerPods(
     commandArgsOf(pod)
       .find((arg) => arg.startsWith(prefix))
       ?.slice(prefix.length)
+  // The fallbacks are ingress-nginx's defaults for these flags. An empty `name` (no class) is treated as `nginx`.
   return nginxPods(pods.all).filter(
     (pod) =>
       (flag(pod, '--ingress-class=') ?? 'nginx') === (name || 'nginx') ||
@@ -51,7 +54,7 @@ export function controllerPods(
   )
 }
 
-/** Returns the Services that select a controller's Pods, except its webhook and metrics Services. */
+/** Returns the Services that select any of a controller's Pods, except those named like webhook or metrics Services. */
 export function servicesOf(
   { snapshot }: Pick<ExplainContext, 'snapshot'>,
   pods: readonly KnownPod[],

@@ -14,9 +14,10 @@ import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Returns the rule that receives the request. Uses the ingress-ts simulation if `model` is given, and otherwise the
- * precedence in the Gateway API specification. `isRegex` means that the choice depends on a regular expression that was
- * not evaluated.
+ * Returns the rule that receives the request, or `undefined` if none matches. `model` is the nginx configuration of
+ * ingress-ts, Kubewire's own controller. If it is given, the request is simulated in it. Otherwise the precedence in
+ * the Gateway API specification applies. `isRegex` means that the choice is uncertain, because it depends on a regular
+ * expression that was not evaluated.
  */
 export function chooseRule(
   listeners: readonly ResolvedListener[],
@@ -49,10 +50,12 @@ export function chooseRule(
   return undefined
 }
 
+/** Reports whether a request path may match. For a regular expression, only its literal prefix is checked. */
 function matchesPath(pathType: ResolvedMatch['pathType'], path: string, requestPath: string): boolean {
   if (pathType === 'Exact') return requestPath === path
+  // A prefix is stored without its trailing slash. The added slashes keep `/api` from matching `/apis`.
   if (pathType === 'PathPrefix') return `${requestPath}/`.startsWith(`${path}/`)
-  // A regular expression with alternatives has no common prefix.
+  // Alternatives may start differently, so an expression that has any counts as matching.
   if (path.includes('|')) return true
   // The literal prefix of `^/apis?/.*` is `/api`, because the `s` is optional.
   const literalPrefix = /^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? ''

@@ -1,9 +1,12 @@
-// Lets `explain` continue through a Service whose endpoints are an ingress controller or a Gateway, instead of stopping
-// at the controller's Pods.
+// `kubewire explain` follows a connection step by step. If a Service's endpoints are an ingress controller or a
+// Gateway, this file continues through its routing rules, instead of stopping at the controller's Pods.
 //
-// A `Plan` lists the results so far (hops) and the steps that `explain` runs next. An `EntryPoint` is an Ingress class
-// or Gateway that could take the request. Its `rank` says how closely it matches the host (0 is best), and
-// `trafficKind` says whether the port serves HTTP requests or streams, or has no listener (`undefined`).
+// A `Plan` lists finished results (hops) and steps still to run. `next` creates a step, and `toRoutes` creates the step
+// that applies the routing rules.
+//
+// An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
+// the host (0 is best). Its `trafficKind` says whether the port serves HTTP `requests` or TLS, TCP or UDP `streams`,
+// and is `undefined` if the port has no listener.
 
 import { printRef } from '@kubewire/kube-model'
 import { commandArgsOf, type KnownPod } from '../input/pod-index.ts'
@@ -21,7 +24,7 @@ import { isHttp, type WebRequest } from './web-request.ts'
 /** Builds the request that a controller would receive. If the destination is not a URL, assumes a request for `/`. */
 export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
   const { request, hostHeader, serverName, port, protocol = 'TCP' } = target
-  // Removes a trailing dot and a port, unless the host is an IPv6 address.
+  // Removes a trailing dot and a port, unless the host is an IPv6 address: `example.org.:8080` gives `example.org`.
   const host = (hostHeader ?? target.host).toLowerCase().replace(/^([^:]*?)\.?(?::\d+)?$/, '$1')
   return {
     scheme: port === '443' ? 'https' : 'http',
@@ -41,7 +44,8 @@ export function requestTo(from: Peer, target: ConnectionTarget): WebRequest {
 /** Returns the plan for a connection to a Service, and attaches the request in case the endpoints are a controller. */
 export function toService(context: ExplainContext, target: ConnectionTarget, call: ServiceCall): Plan {
   const { from, service, port, protocol, via } = call
-  // Through a cluster IP, the controller sees the Pod's own address.
+  // Through a cluster IP, the controller sees the Pod's own address. An address that was invented for a Pod whose
+  // manifest has none is not used.
   const isDirect = via === 'clusterIP' && from.kind === 'pod' && !from.pod.isAddressAssumed
   const request = { ...requestTo(from, target), port, protocol, ...(isDirect ? { clientIp: from.ip } : {}) }
   // A `svc/NAME` destination has no host name, unless a Host header gives one.
@@ -57,7 +61,8 @@ export function toService(context: ExplainContext, target: ConnectionTarget, cal
   ]
   if (portOf(service, port, protocol)) return plan
   // The Gateway's Service lacks the port. That Service gets its ports from the Gateway's listeners, so if routing
-  // through the Gateway fails too, report that failure instead of the missing port.
+  // through the Gateway fails too, report that failure instead of the missing port. `after` runs the routing step, and
+  // then continues with the plan that its callback returns.
   return [
     after([toRoutes(entryPoint, entryPoint.pods[0], request)], (hops) => (verdictOf(hops) === 'fails' ? hops : plan)),
   ]
@@ -69,7 +74,7 @@ export function beyondEndpoint(
   pod: KnownPod | undefined,
   purpose: Purpose | undefined,
 ): Plan | undefined {
-  // For a DNS query, reaching the DNS Pod is enough.
+  // For a DNS query, reaching the DNS Pod is enough, so the plan is empty.
   if (purpose?.kind === 'dns') return []
   if (purpose?.kind === 'entryPoint') return [toRoutes(purpose.entryPoint, pod, purpose.request)]
   const isAtController = pod !== undefined && isController(pod)
@@ -98,13 +103,13 @@ function throughController(
 ): Plan | undefined {
   const entryPoints = entryPointsOf(context, request, hasHost)
   const isWebPort = hasHost && request.protocol === 'TCP' && (request.port === 80 || request.port === 443)
-  // `unmatchedRank` marks a Gateway that does not match the host. On a port other than 80 or 443, a listener is
-  // required.
+  // Keep the entry points that match the host. Unless this is a web request on port 80 or 443, they must also have a
+  // listener on the port.
   const candidates = entryPoints.filter(
     ({ rank, trafficKind }) => rank < unmatchedRank && (isWebPort || trafficKind !== undefined),
   )
-  // A Gateway that has its own Service is reachable only through that Service. This check is limited to Gateways of the
-  // simulated controller, for which `hasOtherController` is false.
+  // A Gateway that has its own Service is reachable only through that Service, so it cannot take this request. This is
+  // assumed only for the ingress controller that Kubewire simulates, not for other controllers.
   const viaOwnService = candidates.filter(
     ({ hasOtherController, gateway }) => !hasOtherController && gateway?.services.length,
   )

@@ -2,8 +2,9 @@
 // an Ingress or route publishes: its backend, whether it requires authentication, and which source ranges it allows.
 // The command line uses them to write a repository's first tests.
 //
-// A `Diagnosis` is the result of `explain` for one request: a verdict, and the steps of the connection (`hops`). A hop
-// that filters by client address lists its source `ranges`.
+// `explain` simulates one request and returns a `Diagnosis`: a verdict, and the steps of the connection (`hops`). A hop
+// that filters by client address lists its source `ranges`. A client is `admitted` if its request is routed to a
+// Service.
 
 import { printRef } from '@kubewire/kube-model'
 import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
@@ -23,13 +24,15 @@ export interface CurrentRules {
   /** Each asserts that a request needs authentication. */
   readonly requireLogin: object[]
   /**
-   * One message for each URL that has no `requireLogin` assertion, and that either reaches no backend or may or may not
-   * require authentication.
+   * One message for each URL that reaches no backend, or whose need for authentication could not be determined. URLs
+   * with a `requireLogin` assertion are not listed.
    */
   readonly gaps: string[]
 }
 
+/** The result of one request from one client. */
 interface ClientResult {
+  /** The client's address, or `''` for an unspecified client outside the cluster. */
   readonly from: string
   readonly credentials: 'all' | 'none'
   readonly diagnosis: Diagnosis
@@ -49,11 +52,12 @@ const isDenied = ({ diagnosis }: ClientResult): boolean => diagnosis.verdict ===
 export async function currentRules(input: Input, options: ExplainOptions): Promise<CurrentRules> {
   const rules: CurrentRules = { connections: [], requireLogin: [], gaps: [] }
   // A publication is an Ingress or route rule (of `owner`) with a sample request for it (`question`). An Ingress rule
-  // is listed for both HTTP and HTTPS, and only its main scheme is asserted.
+  // is listed for both HTTP and HTTPS. `isOtherScheme` marks the second entry, which is skipped.
   const publications = publicationsOf(input).filter(({ isOtherScheme }) => !isOtherScheme)
   const boundaryTestedKeys = new Set<string>()
   for (const { question, owner } of firstOfEach(publications, (one) => one.question)) {
     const { request } = readTarget(question)
+    // A destination that is not a URL has no HTTP request.
     if (request === undefined) continue
     const { to, method, headers = [] } = question
     const requestFields = (from: string): object => ({
@@ -124,8 +128,9 @@ function boundaryExpectation(answer: ClientResult): readonly Expectation[] {
 const expectFailure = (answer: ClientResult): Expectation => ({ ...answer, expect: { verdict: 'fails' } })
 
 /**
- * Explains a request from an arbitrary external client, and from private addresses too if that fails. If this reveals
- * source ranges, the result is instead for one address from each group of addresses that the ranges treat alike.
+ * Chooses the clients for a URL, and returns their results. It starts with an external client, and adds private
+ * addresses if that client fails. If these requests meet source ranges, it returns results for other clients instead:
+ * sample addresses inside and outside the ranges (`addressesAround`).
  */
 async function answersByClient(
   explainFrom: ExplainFrom,
@@ -147,8 +152,8 @@ async function answersByClient(
 }
 
 /**
- * Explains the request from the addresses at the edges of the source ranges. With `satisfy: any`, credentials admit
- * every address, so if none is denied the requests are repeated without credentials.
+ * Explains the request from the addresses at the edges of the source ranges. With nginx's `satisfy any`, credentials
+ * admit every address, so if none is denied the requests are repeated without credentials.
  */
 async function answersAtBoundaries(explainFrom: ExplainFrom, rangeLists: RangeLists): Promise<readonly ClientResult[]> {
   const addresses = boundaryAddresses(rangeLists.flat())

@@ -1,5 +1,6 @@
-// Splits an input into environments. A repository often defines one object several times, in each overlay or for each
-// cluster, so `explain`, `diff` and `lint` analyse each such directory as a separate input.
+// Splits an `Input` (the Kubernetes objects to analyse) into environments, such as staging and production. A repository
+// often defines one object in several directories, one for each overlay or cluster. The commands `explain`, `diff` and
+// `lint` analyse these separately. `input.directories()` returns each directory as an `Input` of its own.
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import type { Input } from './input.ts'
 import { toInput } from './to-input.ts'
@@ -20,7 +21,8 @@ export function directoriesWith(input: Input, names: ReadonlySet<string>): reado
 }
 
 /**
- * Returns the input as it would be deployed with the `chosen` directory. Each other directory is kept as follows:
+ * Returns the input as it would be deployed with the `chosen` directory. `conflicting` lists the directories that
+ * define the same objects as `chosen`. Each directory other than `chosen` is kept as follows:
  *
  * - If Flux or Argo CD assigns both it and `chosen` to a cluster, it is kept if that is the same cluster.
  * - Otherwise, it is kept unless it is in `conflicting`.
@@ -31,6 +33,7 @@ export function environmentOf(input: Input, chosen: Input, conflicting: readonly
       ? !conflicting.some((one) => one.directory === directory)
       : cluster === chosen.cluster
   const others = (input.directories?.() ?? []).filter((one) => one.directory !== chosen.directory && isKept(one))
+  // The result is a single environment, so it has no `directories`. `chosen` comes last, so that its definitions win.
   const { directories: _, ...whole } = input
   return { ...whole, ...toInput([...others, chosen].flatMap(({ objects }) => objects)) }
 }

@@ -5,6 +5,7 @@ import { type KnownPod, misspeltLabel, type PodIndex } from './pod-index.ts'
 
 /** The workload that is closest to matching a selector, and how it differs. */
 export interface SelectorMiss {
+  /** A Pod or Pod template. Its `ref` and `object` are those of the workload, or of the Pod itself. */
   readonly pod: KnownPod
   /** Such as `Deployment shop/api has app=api-v2`. */
   readonly text: string
@@ -13,7 +14,10 @@ export interface SelectorMiss {
    * the workload is in another namespace.
    */
   readonly selector?: Labels
-  /** True if the selector is wrong even if some Pods are missing from the input. */
+  /**
+   * True if the selector is taken to be wrong even though the analysed manifests may omit some Pods: it has a typo, or
+   * the workload has the Service's name and a counterpart of an unmatched label.
+   */
   readonly isCertain: boolean
 }
 
@@ -34,6 +38,7 @@ export function selectorMiss(pods: PodIndex, service: Service): SelectorMiss | u
   if (Object.keys(selector).length === 0) return undefined
   const pod = closestPod(pods, service, selector)
   if (pod !== undefined) return compareLabels(pod, service, selector)
+  // `undefined` searches all namespaces.
   const [elsewhere] = pods.select(undefined, { matchLabels: selector })
   if (elsewhere === undefined) return undefined
   return { pod: elsewhere, text: `${printRef(elsewhere.ref)} matches, but is in another namespace`, isCertain: false }
@@ -74,7 +79,8 @@ function compareLabels(pod: KnownPod, service: Service, selector: Labels): Selec
   const unmatched = wanted.filter(([key, value]) => labels[key] !== value)
   if (unmatched.length === 0) return undefined
   const typo = misspeltLabel(selector, labels)
-  // For each label that does not match, finds the Pod's counterpart: the same key, or else the same value or a typo.
+  // Finds the Pod's counterpart of each unmatched label: its label with the same key or, if it lacks that key, a label
+  // with the same value or the one that differs by a typo (`typo`, as `key=value`).
   const replacements = unmatched.map(([key, value]) =>
     Object.entries(labels).find(([name, text]) =>
       key in labels ? name === key : text === value || `${name}=${text}` === typo,

@@ -1,5 +1,5 @@
-// Generates a string that a regex probably matches, with text in each group, for use in sample requests and queries.
-// Callers simulate the sample, so a string that does not match is harmless.
+// Generates a string that a regex probably matches, for use in sample requests and queries: `^/api/(v\d+)` gives
+// `/api/v7`. Callers only simulate the sample, so a string that does not match is harmless.
 
 const maxRepetitions = 64
 const maxPartLength = 256
@@ -16,8 +16,9 @@ export function regexExample(pattern: string, choice = 0): string {
       .replaceAll(/\(\?[a-z]+\)/g, '')
       .match(/\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|\((?:\?(?:[a-z]*:|<?[=!]|P?<\w+>))?|\{\d+(?:,\d*)?\}|./gs) ?? []
   let position = 0
-  // Consumes the tokens up to the end of the current group, and returns their example. A lookaround adds no text. A
-  // count repeats the previous part its minimum number of times, within a size limit.
+  // Consumes the tokens up to the end of the current group, and returns their example. A count repeats the previous
+  // part its minimum number of times, within a size limit. Anchors and `*`, `+` and `?` are skipped, so an optional
+  // part appears once.
   const readGroup = (): string => {
     const alternatives: string[] = []
     let parts: string[] = []
@@ -27,6 +28,7 @@ export function regexExample(pattern: string, choice = 0): string {
         parts = []
       } else if (token.startsWith('(')) {
         const inner = readGroup()
+        // A lookaround, such as `(?=` or `(?<!`, adds no text.
         parts.push(/[=!]$/.test(token) ? '' : inner)
       } else if (/^\{\d/.test(token)) {
         const count = Math.min(Number.parseInt(token.slice(1), 10), maxRepetitions)
@@ -48,6 +50,7 @@ function characterOf(token: string): string {
     // Try a few typical characters, and then those of the token itself.
     return [...`x7aA-/${token}`].find((character) => set.test(character)) ?? ''
   } catch {
+    // The token is not valid in JavaScript's regex syntax, so guess a character.
     return 'x'
   }
 }

@@ -1,5 +1,6 @@
-// Explains a controller's 502 or 504 when `explain --probe` finds that the backend answers direct requests: the
-// response exceeds `proxy-buffer-size` or `proxy-read-timeout`.
+// `kubewire explain --probe` sends real requests, both through the ingress controller and directly to the backend. If
+// the controller answers 502 or 504, or not at all, while the backend answers, this file checks whether
+// `proxy-buffer-size` or `proxy-read-timeout` is the cause.
 
 import type { ObjectRef } from '@kubewire/kube-model'
 import { fails, type Hop } from '../engine/hop.ts'
@@ -16,7 +17,8 @@ export interface BackendReply {
 
 /**
  * Returns a failing hop (one step of the explained connection) if one of the limits explains the controller's reply,
- * and undefined otherwise.
+ * and undefined otherwise. `controller` names the controller in the message, and `route` is the object whose annotation
+ * should change. The third argument is the controller's reply, and the fourth has the backend's.
  */
 export function diagnoseLimits(
   controller: string,
@@ -41,8 +43,8 @@ export function diagnoseLimits(
       // Round up to a power of two, in KiB.
       `${2 ** Math.ceil(Math.log2(headerBytes / 1024))}k or more`,
     )
-  // nginx retries after a timeout, so its 504 may arrive after the probe has stopped waiting (`silent`). The probe
-  // waits `checkSeconds` for each connection.
+  // The backend answered within the `checkSeconds` that the probe waits, so only a shorter timeout can be the cause.
+  // nginx retries after a timeout, so the probe may stop waiting before the 504 arrives (the outcome `silent`).
   if ((status === 504 || outcome === 'silent') && limits.readSeconds < checkSeconds)
     return exceeds(
       'proxy-read-timeout',

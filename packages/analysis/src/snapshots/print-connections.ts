@@ -13,6 +13,8 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
     .sort(([a], [b]) => compareText(a, b))
     .map(([name, pod]) => [name, peerOf(pod)] as const)
   const otherPods = 'Pods of other namespaces'
+  // A callee is a destination: a Service port, the cluster DNS or the internet. `isExposed` marks a NodePort or
+  // LoadBalancer Service.
   const lines = [...calleesOf(context).values()].flatMap((callee) => {
     // Clients that are not in the input. A peer of kind `unseen` represents any Pod of another namespace.
     const unknownClients: readonly (readonly [string, Peer])[] = [
@@ -23,6 +25,7 @@ export function printConnections(input: Input, options: ExplainOptions = {}): st
       name,
       access: policyAccessOf(context, peer, callee),
     }))
+    // A client that is listed without being fully allowed is marked `(partly allowed)` or `(not known)`.
     const note = (access: PolicyAccess): string => (access === 'allowed' ? '' : ` (${access})`)
     const callers = clients.every(({ access }) => access === 'allowed')
       ? [callee.isExposed ? 'any client, also outside the cluster' : 'any Pod']

@@ -1,5 +1,5 @@
-// Compares the DNS records that two inputs produce in the cluster's zones. Called by `diffDns`. Each result is listed
-// as an effect: a `subject` (the DNS name), a `question` (the record type) and an `answer` (the records).
+// Compares the DNS records that the cluster DNS would serve for an old and a new set of Kubernetes objects. The records
+// are grouped into "effects", each with a `subject` (the DNS name), a `question` (the record type) and an `answer`.
 
 import { type DnsRecord, listClusterZones, printRecord, typeName } from '@kubewire/dns-core'
 import type { ClusterSnapshot } from '@kubewire/kube-model'
@@ -9,8 +9,9 @@ import { diffEffects, type EffectChange } from '../report/effect.ts'
 import { hostnameEffects } from './hostname-effects.ts'
 
 /**
- * Returns the records that differ and, unless `corefile` is given, the changed lines of the CoreDNS ConfigMaps.
- * Behaviour that a zone listing does not show (forwarding, rewrites, TTLs) can change only with the Corefile.
+ * Returns the records that differ. If `corefile` is given, both sides use it. Otherwise each side uses its own, and the
+ * changed lines of the CoreDNS ConfigMaps are returned too, because records do not show a change such as a new
+ * upstream or rewrite. `plugins` defines any plugins that the Corefile uses and that are not built in.
  */
 export function dnsChanges(
   before: ClusterSnapshot,
@@ -22,20 +23,21 @@ export function dnsChanges(
   const changesIn = (zonesOf: typeof forwardZones): readonly EffectChange[] =>
     diffEffects(dnsEffects(before, corefileFor(before), zonesOf), dnsEffects(after, corefileFor(after), zonesOf))
   // `forwardZones` lists the cluster's zones without the reverse ones, and `listClusterZones` lists all of them.
-  const forward = changesIn(forwardZones)
+  const forwardZoneChanges = changesIn(forwardZones)
   // The reverse zones (PTR records) mostly repeat the other zones, so they are compared only if those have no
   // difference.
   return [
     ...(corefile === undefined ? configurationChanges(before, after) : []),
-    ...(forward.length > 0 ? forward : changesIn(listClusterZones)),
+    ...(forwardZoneChanges.length > 0 ? forwardZoneChanges : changesIn(listClusterZones)),
   ]
 }
 
 /**
  * Returns one change for each differing key of the CoreDNS ConfigMaps, with the lines from the first difference to the
- * last.
+ * last. In these changes, `subject` is the ConfigMap and `question` is the key.
  */
 function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
+  // AKS and k3s keep additions to the Corefile in `coredns-custom`.
   return ['coredns', 'coredns-custom'].flatMap((name) => {
     const [oldData = {}, newData = {}] = [before, after].map(
       ({ configMaps }) => configMaps.get(name, 'kube-system')?.data,
@@ -99,8 +101,8 @@ function dnsEffects(
 }
 
 /**
- * The RDATA as text. SRV records are reduced to port and target: the priority is constant, and a zone transfer computes
- * weights per EndpointSlice, so they differ from what queries return and change whenever another endpoint does.
+ * Returns a record's RDATA as text. An SRV record is reduced to its port and target. Its priority is constant, and its
+ * weight in a zone listing depends on the other endpoints of the EndpointSlice, so it would show unrelated changes.
  */
 function comparedData(record: DnsRecord): string {
   if (record.data.kind === 'srv') return `${record.data.port} ${record.data.target}`

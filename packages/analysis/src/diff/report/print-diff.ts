@@ -1,4 +1,5 @@
-// Formats the result of `diff` for the command line and for programs.
+// Formats the result of `kubewire diff`, which compares the network behaviour of two sets of manifests. The result has
+// one section for each kind of change, such as newly exposed hosts, and lists what could not be compared.
 
 import { escapeLine } from '@kubewire/kube-model'
 import { printJson } from '../../report/escape.ts'
@@ -8,7 +9,8 @@ import { printComment } from './print-comment.ts'
 
 /**
  * Formats the result of `diff` as text for a terminal, as Markdown for a pull request comment, or as JSON. The Markdown
- * says that the check fails if a section in `options.failOn` (default: all) has changes that are not accepted.
+ * says that the CI check fails if a section in `options.failOn` (default: all) has changes that the user has not marked
+ * as accepted.
  */
 export function printDiff(
   result: NetworkDiff,
@@ -18,16 +20,19 @@ export function printDiff(
   if (format === 'json') return printJson(result)
   if (format === 'markdown') return printComment(result, options.failOn)
   const { notCompared } = result
-  const keys = sectionNames.filter((key) => result[key].length > 0)
+  const changedSections = sectionNames.filter((key) => result[key].length > 0)
   const indent = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')
-  const sections = keys.map((key) => `${titles[key]}:\n${indent(printChanges(result[key], format))}`)
-  const none = result.hasChanges
+  const sections = changedSections.map((key) => `${titles[key]}:\n${indent(printChanges(result[key], format))}`)
+  const textWithoutSections = result.hasChanges
     ? 'Something differs that could not be compared.\n'
     : `No difference${notCompared.length === 0 ? '' : ' in what was compared'}.\n`
-  return (sections.join('\n') || none) + printNotCompared(result)
+  return (sections.join('\n') || textWithoutSections) + printNotCompared(result)
 }
 
-/** Lists what was not compared. Entries that changed come first, because only they can fail a CI check. */
+/**
+ * Lists what was not compared, in three groups: changes that need review (only these can fail a CI check), changes that
+ * the user has accepted, and the rest.
+ */
 function printNotCompared({ notCompared, uncomparedChanges = [], acceptedUncompared = [] }: NetworkDiff): string {
   const others = notCompared.filter((line) => !uncomparedChanges.includes(line) && !acceptedUncompared.includes(line))
   return [

@@ -1,5 +1,5 @@
-// Compares objects and files that Kubewire has no model for, value by value. This lets `diff` name the changed values,
-// and lets a team declare some of them harmless in `diff.harmlessValues`.
+// Compares, value by value, the objects and files whose effect Kubewire cannot simulate. This lets `kubewire diff` name
+// the changed values, and lets a team declare some of them harmless with the setting `diff.harmlessValues`.
 import { deepEqual, groupBy } from '@kubewire/kube-model'
 import { digestOf } from '../../input/digest.ts'
 import { mayBeHarmless } from './may-be-harmless.ts'
@@ -7,11 +7,15 @@ import { mayBeHarmless } from './may-be-harmless.ts'
 /** A digest of each value of an object or file, by a path such as `image.tag`. The empty path is the whole content. */
 export type DigestsByPath = { readonly [path: string]: string }
 
-/** An object or file, with its values. If `decidesAccess` is true, none of them is suggested as harmless. */
+/**
+ * One definition of an object or file, with its values. `decidesAccess` is true if it controls who may reach something,
+ * and then none of its values is suggested for `diff.harmlessValues`.
+ */
 export type NamedDigests = readonly [name: string, values: DigestsByPath, decidesAccess?: boolean]
 
 /** The result of a comparison by values. Entries look like `name (changed) [path, path]`. */
 export interface ChangedValues {
+  /** The entries that were added or removed, or in which a value changed that is not declared harmless. */
   readonly differing: readonly string[]
   /** The entries in which only harmless values changed. */
   readonly harmless: readonly string[]
@@ -22,6 +26,7 @@ export interface ChangedValues {
   readonly paths: readonly string[]
 }
 
+/** The most paths that are printed in one entry. */
 const maxPaths = 10
 
 /** Returns one report line with the title, the count and all names, or no line if there are no names. */
@@ -74,8 +79,9 @@ function printPaths(paths: readonly string[]): string {
 }
 
 /**
- * Returns the changed paths for a name that may have several definitions. Identical definitions are ignored, and the
- * rest are compared in order. Returns the empty path if the two sides have different numbers of them.
+ * Returns the changed paths of one object or file, which each side may define several times. Definitions that are equal
+ * on both sides are ignored, and the rest are paired in order. If their numbers differ, the result is the empty path,
+ * which means that the whole content changed.
  */
 function changedPaths(before: readonly NamedDigests[], after: readonly NamedDigests[]): readonly string[] {
   const newDefinitions = after.map(([, values]) => values)

@@ -30,19 +30,21 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
+    // The model is the nginx configuration that the controller would build from these objects.
     const { value: model } = translationOf(snapshot)
     return sortedObjects(snapshot.ingresses).flatMap((ingress) => {
       const hasAnnotation = annotationOf(ingress, 'auth-signin') !== undefined
       if (!hasAnnotation && !model.settings['global-auth-signin']) return []
       // A rule without a host, or with a wildcard, needs a concrete name for the request.
-      const pages = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
+      const loopingSignInUrls = (ingress.spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }) =>
         (http?.paths ?? []).flatMap(
           ({ path = '/' }) =>
             protectedSignIn(withEndpoints(model), { scheme: 'https', host: host.replace(/^\*/, 'any'), path }) ?? [],
         ),
       )
-      return pages.slice(0, 1).map((page) => {
+      return loopingSignInUrls.slice(0, 1).map((page) => {
         const message = `the sign-in page ${page} is behind the same authentication, so clients are redirected in a loop`
+        // If the URL comes from the ConfigMap's `global-auth-signin`, the Ingress has no field to point to.
         return finding(ingress, hasAnnotation ? annotationPath('auth-signin') : '', message)
       })
     })

@@ -25,6 +25,7 @@ spec:
   ingressClassName: nginx
   rules: [{host: blog.example.org}]
 `,
+  // `translationOf` builds the nginx configuration as the controller would, and reports each ignored name as a problem.
   check: (snapshot) =>
     translationOf(snapshot).problems.flatMap(({ code, object, path, message }) => {
       const ingress = code === 'NGX_HOST_OWNED' ? snapshot.ingresses.get(object.name, object.namespace) : undefined

@@ -28,7 +28,9 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot) => {
-    // A problem's `missing` field is set if the Secret does not exist. The rule `tls-secret-missing` reports those.
+    // `translationOf` builds the nginx configuration as the controller would, and lists the problems. A problem's
+    // `fallback` says what the controller does instead. Its `missing` field is set if the Secret does not exist, which
+    // the rule `tls-secret-missing` reports.
     return translationOf(snapshot)
       .problems.filter(({ code, missing }) => code === 'NGX_CERTIFICATE' && missing === undefined)
       .sort((a, b) => (printRef(a.object) < printRef(b.object) ? -1 : 1))

@@ -1,5 +1,5 @@
-// The hint of `ingress explain` for a request that nginx answers with 503, because its location is denied or its
-// backend has no endpoints.
+// Tells the user of `kubewire ingress explain` why nginx answers a simulated request with 503: either the controller
+// has denied all requests to the location, or the backend has no endpoints.
 
 import type { Explanation } from '@kubewire/kube-model'
 import type { Decision } from '@kubewire/nginx-gen/internal'
@@ -9,8 +9,8 @@ import { next } from '../../engine/plan.ts'
 import { failureStep } from './failure-step.ts'
 
 /**
- * Returns one explanation step with the reason for the 503. Returns no step unless the location is denied or its
- * backend has no endpoints.
+ * Returns one explanation step with the reason for the 503. The `Decision` is what nginx did with the request. Returns
+ * no step if the decision is neither `denied` nor `no-endpoints`, or if no cause is found.
  */
 export function noEndpointReason(
   context: ExplainContext,
@@ -25,9 +25,10 @@ export function noEndpointReason(
     backend.service ?? (ingress && { kind: 'Service', namespace: ingress.namespace ?? '', name: serviceName })
   if (service === undefined) return []
   const port = /^\d+$/.test(backend.port) ? Number(backend.port) : backend.port
-  // To find the cause, let the `explain` engine follow the connection from the controller, starting at its `backend`
-  // step, which resolves the Service port. A peer of kind `unseen` is a Pod that is not in the input.
+  // To find the cause, simulate the controller's connection to the Service, starting with the lookup of the Service
+  // port (the `backend` step). The controller is an `unseen` client: a Pod that is not among the analysed objects.
   const from = { kind: 'unseen', name: 'the controller', ip: undefined } as const
   const reference = { owner: ingress ?? service, field: '', service, port }
+  // Report the first problem with the Service or with the reference to it. Other stages are ignored.
   return failureStep(follow(context, [next('backend', { from, reference })]), 'service', 'backend')
 }
