@@ -1,6 +1,6 @@
-// Simulates a request against a parsed nginx.conf, and extracts its outcome, access checks and directives. `ingress
-// compare` reads both ingress-nginx's configuration and Kubewire's with this code, so that it compares only what the
-// two files say.
+// Simulates a request against a parsed nginx.conf, and extracts its outcome, access checks and directives. The command
+// `kubewire ingress compare` reads both ingress-nginx's configuration and Kubewire's with this code, so that it
+// compares only what the two files say.
 //
 // `Levels` are the contents of the blocks that apply to a request, outermost first: `http`, `server`, then the matched
 // locations. `effectiveDirectives(levels, name)` returns the directives of that name from the innermost level that has
@@ -27,8 +27,8 @@ import { isKnownScript, luaValue, serversOf } from './read-nginx-conf.ts'
 /** How one nginx configuration handles one request. */
 export interface ConfigResult {
   /**
-   * The response to the request, with the authentication and source ranges that guard it, in the form that `diff`
-   * compares.
+   * The response to the request, with the authentication and source ranges that guard it, in the form that
+   * `kubewire diff` compares.
    */
   readonly accessPath: AccessPath
   readonly outcome: Trace['outcome']
@@ -73,7 +73,7 @@ export function configSimulator(
   config: readonly SourceNode[],
   lua: LuaPort,
 ): (request: SimulatedRequest) => ConfigResult {
-  // The configuration without the servers' checks of a client certificate's subject, which would end the simulation.
+  // A server's check of the client certificate's subject would reject the simulated client, so disable those checks.
   const http = httpLevel(config).map((node) => ({ ...node, children: node.children.map(withoutSubjectCheck) }))
   const nodes = effectiveDirectives([config], 'http').map((node) => ({ ...node, children: http }))
   const ports = { http: listenPort(nodes, 'http'), https: listenPort(nodes, 'https') }
@@ -91,6 +91,7 @@ export function configSimulator(
       simulatedFilter,
       satisfiesAny,
     }
+    // The location of an Ingress sets the nginx variables `$namespace` and `$ingress_name`.
     const { namespace = '', ingress_name: name } = trace.variables
     const owner = name ? { kind: 'Ingress', namespace, name } : undefined
     return {
@@ -127,6 +128,7 @@ function directivesOf({ outcome, variables }: Trace, levels: Levels): Directives
   // Drop the directives of the upstream modules that do not handle this request. `by` is a directive like `grpc_pass`.
   const unused = ['proxy_', 'grpc_', 'fastcgi_'].filter((module) => !outcome.by.startsWith(module))
   const directives = new Map(all.filter(([name]) => !unused.some((module) => name.startsWith(module))))
+  // With `auth-keepalive`, Lua code sends the auth subrequest to `$auth_path`, in place of `auth_request`.
   const authLocation = locationNamed(levels, argumentOf(levels, 'auth_request') ?? variables['auth_path'])
   for (const [name, value] of directivesAt([authLocation]))
     if (/^proxy_(?:set_header|method|cache_valid)/.test(name)) directives.set(`auth_request: ${name}`, value)
@@ -166,7 +168,8 @@ function answerOf(request: SimulatedRequest, trace: Trace, levels: Levels): Acce
     const hasRanges = true
     return nginxResponse(request, { ...trace, outcome: normalized }, hasRanges)
   }
-  // The `what` of such a step is its description, which starts with the status.
+  // The request was proxied only to fetch an error page if there is an `error-page` step. That step's description
+  // (`what`) starts with the status code.
   const errorPage = steps.find(({ phase }) => phase === 'error-page')
   if (errorPage !== undefined)
     return {
@@ -276,7 +279,10 @@ function snippetRules([_http, ...levels]: Levels): readonly SnippetRule[] {
   })
 }
 
-/** Returns why the simulation of a request is unreliable, or undefined if it is reliable. */
+/**
+ * Returns why the simulation of a request is unreliable, or undefined if it is reliable. The only Lua code whose effect
+ * is known (`isKnownScript`) is that of ingress-nginx and Kubewire themselves.
+ */
 function uncertaintyOf({ outcome, steps, unknownVariables }: Trace, levels: Levels): string | undefined {
   if (steps.some(({ fact }) => fact === 'unknown-regex')) return 'a regular expression cannot be evaluated'
   const scripts = ['rewrite', 'access'].flatMap((phase) =>

@@ -1,4 +1,5 @@
-// Represents a suggested fix as a changed object, so that `explain` can simulate the fix before it offers it.
+// Helpers for the fixes that `kubewire explain` suggests for a failing connection. A fix has a changed object, so that
+// it can be simulated before it is offered, and an instruction for the user, in which values are printed as YAML.
 import type { KubeObject } from '@kubewire/kube-model'
 import { parseFieldPath } from '@kubewire/kube-model/internal'
 
@@ -27,6 +28,7 @@ export function printFlowYaml(value: unknown): string {
     const entries = Object.entries(value).map(([key, item]) => `${printFlowYaml(key)}: ${printFlowYaml(item)}`)
     return `{${entries.join(', ')}}`
   }
+  // A simple word needs no quotes, unless YAML 1.1 would read it as a boolean or null.
   const isPlain =
     /^[a-z][\w./-]*$/i.test(String(value)) && !/^(?:true|false|null|yes|no|on|off|y|n)$/i.test(String(value))
   return isPlain ? String(value) : JSON.stringify(value)

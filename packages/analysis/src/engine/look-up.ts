@@ -1,5 +1,5 @@
-// Simulates a client's DNS lookup for `explain`: expands the name with the Pod's search list, and runs the queries
-// against the Corefile. This is the only asynchronous part, so it runs before the other steps.
+// Simulates a client's DNS lookup for `kubewire explain`, which traces a connection through the cluster. It expands the
+// name with the Pod's search list, and sends the queries to an in-process DNS server that runs the Corefile.
 import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import {
   type ClusterSnapshot,
@@ -76,6 +76,8 @@ async function querySearchList(
   try {
     dns = startClusterDns(snapshot, corefile)
   } catch (error) {
+    // If the cluster's Corefile cannot be run, use the default one, which `corefileOf` returns for an empty cluster.
+    // A Corefile that the user passed is never replaced.
     const isUserCorefile = context.options.corefile !== undefined
     if (isUserCorefile || !(error instanceof InputError)) throw error
     context.notes.add(`kubeadm's Corefile is assumed, since the cluster's cannot be run offline: ${error.message}`)
@@ -87,8 +89,7 @@ async function querySearchList(
     for (const name of names) {
       for (const type of ['A', 'AAAA'] as const) {
         const { explanation, addresses } = await sendQuery(plainListener(dns.server), name, type, from)
-        // `step` is the part of the explanation that is reported. An AAAA query is reported only if it finds an
-        // address.
+        // `step` keeps the fields that are shown to the user. An AAAA query is shown only if it finds an address.
         const { outcome, openAlias, zone: _, ...step } = explanation
         if (type === 'A' || addresses.length > 0) steps.push(step)
         isForwarded ||= outcome === 'forwarded'

@@ -1,5 +1,7 @@
-// Computes the request that a controller sends to a backend after rewrites, and the controller's limits on the
-// response. `--probe` uses them to test a backend directly.
+// Computes the request that an Ingress or Gateway controller sends to a backend after rewrites, and the controller's
+// limits on the response. `kubewire explain --probe` uses them to test a backend directly, in a live cluster.
+//
+// A request of kind `tcp` stands for any protocol other than HTTP/1.1, such as gRPC, HTTP/2 or FastCGI.
 
 import { type Ingress, keyOf, type Service } from '@kubewire/kube-model'
 import type { RequestRedirect, ResolvedRule, RouteRule } from '@kubewire/kube-model/gateway'
@@ -23,7 +25,10 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
   }
 }
 
-/** Returns the response limits of the simulated location, which reflects both the annotations and the ConfigMap. */
+/**
+ * Returns the header size limit and read timeout of the nginx location that a simulated request (`trace`) matched.
+ * Returns `undefined` if either is not set, or if the timeout is not a number of seconds.
+ */
 export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
   const setting = (name: string): string => effectiveArgument(model, trace, name) ?? ''
   const [size, timeout] = [setting('proxy_buffer_size'), setting('proxy_read_timeout')]
@@ -32,8 +37,9 @@ export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined
 }
 
 /**
- * Returns the request that an HTTPRoute or GRPCRoute rule sends to a backend. Filters are read from the declared rule
- * (`declaredRule`), because the resolved rule lacks them for controllers other than ingress-ts.
+ * Returns the request that an HTTPRoute or GRPCRoute rule sends to a backend. `rule` has its backends resolved to
+ * Services, and `declaredRule` is the same rule as written in the route. Filters are read from `declaredRule`, because
+ * `rule` lacks them for controllers other than Kubewire's own (ingress-ts).
  */
 export function sentByRule(
   rule: ResolvedRule,

@@ -1,5 +1,6 @@
-// Verifies the fixes that `explain` suggests. Each fix that changes an object is applied in memory, and must remove the
-// failure without cutting another connection or removing a workload's isolation.
+// Verifies the fixes that `kubewire explain` suggests for a failing connection. Each fix that changes an object is
+// applied in memory, and must remove the failure without cutting another connection or ending a workload's isolation by
+// NetworkPolicies. `Question` is the connection that the user asked about, and `Input` holds the cluster's objects.
 
 import { type KubeObject, serviceNameLabel } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -49,7 +50,7 @@ async function objectionTo(
   hop: Hop,
 ): Promise<string | undefined> {
   const changed = inputWithObject(input, edit.object)
-  // Compare the input before and after the edit, as `diff` does: first the endpoints, then what NetworkPolicies allow.
+  // Find the Service ports that the edit leaves without endpoints, and the changes in what NetworkPolicies allow.
   const entries = [...lostEndpoints([input, changed]), ...serviceEntries([input, changed]).entries]
   // A `doubtful` connection may be cut, but the input does not show whether it is.
   const [cut, doubtful] = [inSection(entries, 'cut'), inSection(entries, 'doubtful')]
@@ -57,9 +58,10 @@ async function objectionTo(
   if (cut.length > 0) return `this would cut ${printExamples(cut)}`
   if (doubtful.length > 0) return `this may cut ${printExamples(doubtful)}`
   if (lostIsolation.length > 0) return `this would no longer restrict ${printExamples(lostIsolation)}`
+  // Trace the connection again, with the edit applied.
   const hops = await followQuestion(createExplainContext(changed, options, question), question)
-  // Only this hop's stage is checked. A failure at a later stage is a separate problem, which appears once this one is
-  // fixed.
+  // Only this hop's stage, such as DNS or the Service, is checked. A failure at a later stage is a separate problem,
+  // which appears once this one is fixed.
   const remainingFailure = hops.find(({ stage, verdict }) => stage === hop.stage && verdict !== 'reaches')
   if (remainingFailure === undefined) return undefined
   return `${remainingFailure.verdict === 'unknown' ? 'this may not be enough' : 'this is not enough'} (${remainingFailure.what})`
@@ -84,7 +86,7 @@ function inputWithObject(input: Input, object: KubeObject): Input {
   const isStale = (other: KubeObject): boolean =>
     nameOfObject(other) === nameOfObject(object) || (hasSelector && isOwnSlice(other))
   const objects = [...input.objects.filter((one) => !isStale(one)), object]
-  // NetworkPolicies are read from `objects`, so the snapshot need not be rebuilt.
+  // `input.snapshot` indexes the objects by kind. NetworkPolicies are read from `objects`, so they need no new index.
   if (object.kind === 'NetworkPolicy') return { ...input, objects }
   // For manifests, `toInput` infers all endpoints. A cluster's are real, so only those of this Service are inferred.
   if (!input.isCluster) return { ...input, ...toInput(objects) }

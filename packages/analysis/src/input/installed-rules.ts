@@ -1,5 +1,5 @@
-// Parses the file passed to `--rules`, which is the output of iptables-save or `kubewire proxy render -o save`, into a
-// ruleset through which packets can be traced.
+// Parses a node's iptables rules, from the file that the user passes with `--rules`, so that packets can be traced
+// through them. The file is the output of iptables-save, `iptables -S` or `kubewire proxy render -o save`.
 
 import { listingToSave, parseSave, type Ruleset, unprintedTables } from '@kubewire/iptables-gen'
 import { type IpFamily, quoteFound, type WithProblems } from '@kubewire/kube-model'
@@ -16,7 +16,7 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
     throw new InputError(
       `${fileName}: table ${unprinted} is missing because iptables-save could not print it; the packet cannot be traced`,
     )
-  // The text may also be the output of `iptables -S`, which is converted first.
+  // `listingToSave` converts the output of `iptables -S`, and returns `undefined` if it does not recognize the text.
   const parsed = parseSave(listingToSave(text) ?? familySection(text, family), { family, fileName })
   const tables = Object.values(parsed.value.tables)
   if (tables.length === 0) {
@@ -35,7 +35,8 @@ export function readInstalledRules(text: string, family: IpFamily, fileName: str
 const builtInChains = ['PREROUTING', 'INPUT', 'FORWARD', 'OUTPUT', 'POSTROUTING']
 
 /**
- * Returns the section for one IP family. `proxy render` prints both families, under the headings `# IPv4` and `# IPv6`.
+ * Returns the section for one IP family, or the whole text if it has no heading for that family.
+ * `kubewire proxy render` prints both families, under the headings `# IPv4` and `# IPv6`.
  */
 function familySection(text: string, family: IpFamily): string {
   const parts = text.split(/^# IPv([46])$/m)

@@ -1,4 +1,8 @@
 // Converts the forms of input that the public functions accept (text, objects or an `Input`) into an `Input`.
+//
+// An `Input` keeps all objects in `objects`. Its `snapshot` indexes only those whose API group and kind are analysed
+// (`isReadKind`), so that a Knative Service, for example, is not taken for a core Service. Its `positions` are
+// locations in the source text, so they are empty for an array of objects.
 
 import { type AnyObject, printRef, snapshotOf } from '@kubewire/kube-model'
 import { manifestSnapshot } from '@kubewire/kube-model/infer'
@@ -9,8 +13,8 @@ import type { Input } from './input.ts'
 import { readManifests } from './read-manifests.ts'
 
 /**
- * The input of an analysis: YAML or JSON text, an array of objects (literals or client-node's classes), or the result
- * of `readManifests` or `clusterInput`.
+ * The input of an analysis: YAML or JSON text, an array of objects (literals or instances of the classes of
+ * @kubernetes/client-node), or the result of `readManifests` or `clusterInput`.
  */
 export type Source = string | readonly AnyObject[] | Input
 
@@ -25,7 +29,7 @@ export function toInput(source: Source): Input {
   if ('snapshot' in source) return source
   const { objects, problems } = receivedObjects(source)
   const [problem] = problems
-  // An empty `path` means that the object is too large. The only other problem is a missing `kind`.
+  // `receivedObjects` reports two problems: an object that is too large, with an empty field `path`, and no `kind`.
   if (problem?.path === '') throw new ArgumentError(`${printRef(problem.object)}: ${problem.message}`)
   if (problem !== undefined)
     throw new ArgumentError(`${printRef(problem.object)} has no kind; set it, or pass files to readManifests`)

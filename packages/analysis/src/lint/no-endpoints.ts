@@ -8,9 +8,8 @@ import { slicesOf } from '../input/slices-of.ts'
 import { finding, type LintFinding } from './lint-rule.ts'
 
 /**
- * Returns a function that creates the finding for a Service. If the input may be incomplete, the finding is only a
- * note, because the Pods may be defined elsewhere. That does not apply if the Service has EndpointSlices, or if its
- * selector is clearly wrong.
+ * Returns a function that creates the finding for a Service. The finding has `message`, followed by a hint about the
+ * workload that comes closest to matching the selector, if there is one.
  */
 export function noEndpointsFinding(
   snapshot: ClusterSnapshot,
@@ -20,9 +19,11 @@ export function noEndpointsFinding(
   return (service) => {
     const nearMatch = selectorMiss(podIndex(objects), service)
     const hint = nearMatch === undefined ? '' : `; ${nearMatch.text}`
+    // If the selector is clearly wrong or the Service has EndpointSlices, the finding holds even for a partial input.
     if (nearMatch?.isCertain || slicesOf(snapshot, service).length > 0)
       return finding(service, 'spec.selector', message + hint)
-    // The last argument is the text of the note that replaces the finding if the input may be incomplete.
+    // Otherwise the Pods may be defined elsewhere. If the linted files may not describe the whole cluster, the linter
+    // reports the last argument instead, as a mere note.
     return finding(
       service,
       'spec.selector',

@@ -1,5 +1,6 @@
-// Gives lint rules the ingress controller's model of a snapshot (its translation), which is computed once and shared by
-// all rules.
+// Lets lint rules see what the ingress controller would make of a set of Kubernetes objects (a snapshot), and simulate
+// requests against the result. That result is a `Translation`, whose `value` is a `Model` of the nginx servers and
+// backends. It is computed once for each snapshot and shared by all rules.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import type { Model, RequestOutcome, SimulatedRequest, Translation } from '@kubewire/nginx-gen'
@@ -11,8 +12,8 @@ import { translateInput } from '../input/ingress-input.ts'
 const translations = new WeakMap<ClusterSnapshot, Translation>()
 
 /**
- * Marks the snapshots whose Ingresses belong to other controllers, so that rules apply only what the Ingress
- * specification guarantees.
+ * The snapshots whose Ingresses belong to other controllers. lint.ts adds them, and rules check this set before they
+ * assume behaviour of ingress-nginx that the Ingress specification does not guarantee.
  */
 export const otherControllerSnapshots: WeakSet<ClusterSnapshot> = new WeakSet()
 
@@ -44,7 +45,7 @@ export function outcomeOf(snapshot: ClusterSnapshot, request: SimulatedRequest):
   return simulateIngresses(withEndpoints(model), request).trace.outcome
 }
 
-/** Returns a copy of the model in which every backend has an endpoint. */
+/** Returns a copy of the model in which every backend has one dummy endpoint. `oncePer` caches the copy. */
 export const withEndpoints: (model: Model) => Model = oncePer((model: Model): Model => {
   const endpoints = [{ address: '192.0.2.1', port: 80 }]
   return { ...model, backends: model.backends.map((backend) => ({ ...backend, endpoints })) }

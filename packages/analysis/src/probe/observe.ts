@@ -1,8 +1,10 @@
-// Runs the checks that `explain --probe` planned. It first connects from the clients and lists the backends' sockets,
-// and then investigates failures through port-forwards. The diagnose*.ts files interpret the results.
+// Runs the checks with which `kubewire explain --probe` tests a connection in a live cluster, or prints them for
+// `--dry-run`. It first connects from the clients and lists the backends' sockets, and then investigates failures
+// through port-forwards. The diagnose*.ts files interpret the results.
 //
 // A "check" is one DNS lookup, TCP connection or HTTP request. Its "origin" is where it runs: a Pod, or `here` for this
-// machine. The "caller" is the Pod that connects to the backends: the ingress controller, or else the client.
+// machine. The "caller" is the Pod that connects to the backends: the ingress controller, or else the client. A
+// `ClientPath` holds the checks for one client's way to the backends.
 
 import type { KnownPod } from '../input/pod-index.ts'
 import {
@@ -186,8 +188,8 @@ export function printProbe(plan: ProbePlan): string {
  * Groups the checks by where they run, so that each Pod needs one `kubectl exec`. The key `here` stands for this
  * machine.
  *
- * The request to the destination comes first. To limit its memory use, the shell script in the Pod falls back to
- * Node.js only for the first check.
+ * A shell script runs a Pod's batch with the programs that the Pod has. To limit memory use, it falls back to Node.js
+ * only for the first check, so the request to the destination comes first.
  */
 function batchesOf(clientPaths: readonly ClientPath[]): ReadonlyMap<KnownPod | 'here', readonly ProbeCheck[]> {
   const batches = new Map<KnownPod | 'here', readonly ProbeCheck[]>()
@@ -242,7 +244,8 @@ async function observeBackend(
   directReplies: Promise<readonly (ProbeReply | undefined)[]>,
 ): Promise<BackendObservations> {
   if (pod === undefined) return {}
-  // At first, no ephemeral container is added to list the sockets. One is added below only if the list is needed.
+  // Listing the sockets may need an ephemeral container, which cannot be removed from the Pod. The first attempt adds
+  // none. It is repeated with one only if it fails and the list turns out to be needed.
   const listSockets = ({ mayAddContainer }: { mayAddContainer: boolean }) => session.sockets(pod, mayAddContainer)
   const [knownSockets, direct] = await Promise.all([listSockets({ mayAddContainer: false }), directReplies])
   if (skipsRequest) {
@@ -252,7 +255,7 @@ async function observeBackend(
   }
   const isHttp = check.kind !== 'tcp'
   const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))
-  // The socket list decides a plain TCP check, and any check of a port on which nothing listens.
+  // A port-forward shows no more than the socket list if the check is plain TCP, or if nothing listens on the port.
   const isListening = knownSockets?.some((one) => one.port === check.port && one.protocol === 'TCP')
   const isDecidedBySockets = knownSockets !== undefined && (!isHttp || !isListening)
   if (allDirectSucceeded || isDecidedBySockets) return { sockets: knownSockets }

@@ -89,7 +89,7 @@ export function ingress(
   )
 }
 
-/** Builds a Gateway with one HTTP listener, of a class that ingress-ts does not serve. */
+/** Builds a Gateway with one HTTP listener, of a class that Kubewire's controller does not serve. */
 export function gateway(key: string, spec: object = {}, status?: object): KubeObject {
   const listeners = [{ name: 'http', protocol: 'HTTP', port: 80 }]
   return object(
@@ -176,7 +176,7 @@ export function streamRoute(kind: string, name: string, spec: object = {}, metad
   return object(`gateway.networking.k8s.io/v1alpha2 ${kind}`, name, fullSpec, metadata)
 }
 
-/** Builds a controller's Deployment `edge/NAME`, with the label that its chart sets and no declared port. */
+/** Builds an ingress controller's Deployment `edge/NAME`, with its Helm chart's label and no declared port. */
 export function controller(name: string, container: object = {}, spec: object = {}): KubeObject {
   const labels = { 'app.kubernetes.io/name': name }
   return deployment(`edge/${name}`, { labels, container: { ports: [], ...container }, spec })

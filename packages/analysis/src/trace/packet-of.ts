@@ -1,5 +1,5 @@
-// Turns the `--from` and `--to` of `proxy explain` into a packet, and picks the node whose rules apply. It does no I/O,
-// so the command line and the browser UI share it.
+// `kubewire proxy explain` traces a packet through a node's kube-proxy rules. This file builds that packet from the
+// `--from` and `--to` flags, and picks the node. It does no I/O, so the command line and the browser UI share it.
 
 import type { Packet } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, contains, type Ip, type Node, parseCidr, sortedObjects } from '@kubewire/kube-model'
@@ -50,8 +50,8 @@ export function packetOf(ends: PacketEnds, snapshot: ClusterSnapshot, node: Node
 
 /**
  * Returns the name of the node whose rules apply to a packet, or an empty string if that cannot be determined. In order
- * of preference: a node named as the destination or source, the source Pod's node, or the node that owns the source
- * address.
+ * of preference: a node named as the destination or source, the source Pod's node, or the node whose addresses or Pod
+ * CIDRs include the source address.
  */
 export function nodeForPacket({ from, to }: PacketEnds, snapshot: ClusterSnapshot): string {
   const { nodes, pods } = snapshot

@@ -1,8 +1,10 @@
-// Formats the diff entries for a request that lost a protection, such as authentication or TLS. Called by requests.ts.
+// Formats the entries that `kubewire diff` reports for a request that lost a protection, such as authentication or TLS.
+// A `RequestFinding` holds a sample request, its results with the old and the new input (the two "sides"), and the loss
+// (`finding`). A `Witness` is the example request shown in the report. A `Guard` is one named protection of an Ingress
+// path or route rule.
 //
-// Programs select entries by their `subject` and `question` (the entry's heading), so the two formats of `question`
-// must stay stable. One names the request, and the other names the rule and the protection that it lost. A `Witness` is
-// the example request that demonstrates the loss, and a `Guard` is one named protection of a rule.
+// An entry's heading (`question`) has one of two formats: `PROTECTION on REQUEST` or `PATH: PROTECTION`. Programs
+// select entries by `subject` and `question`, so both formats must stay stable.
 
 import type { Input } from '../../input/input.ts'
 import type { RequestFinding } from '../classify/compare-host.ts'
@@ -82,6 +84,7 @@ function evidenceOf(
   requestFinding: RequestFinding,
 ): Pick<EffectChange, 'before' | 'after' | 'curl' | 'because' | 'url'> {
   const { protection, before, after, toLossCommand } = requestFinding.finding
+  // Some losses show only with a special command. `toLossCommand` then extends `curl`, such as with a forged header.
   const { url, curl } = printRequest(requestFinding.request)
   const fromAddress = protection === 'source ranges' ? `${curl}  # from ${requestFinding.client.address}` : curl
   return { before, after, curl: toLossCommand?.(curl) ?? fromAddress, because: sourcesOf(requestFinding), url }
@@ -106,9 +109,7 @@ function mayProvide(guardName: string, protection: string): boolean {
   return guardName.startsWith('filter ConfigMap ') || providers.get(protection)?.test(guardName) === true
 }
 
-/**
- * Returns the protections that annotations and filters declare on the Ingresses, routes and Gateways behind an answer.
- */
+/** Returns the protections that are declared on the Ingresses, routes and Gateways that handled a request. */
 function declaredGuards(input: Input, { objects = [], rule }: AccessAnswer): readonly Guard[] {
   return objects.flatMap((ref) => {
     if (ref.kind === 'Ingress')

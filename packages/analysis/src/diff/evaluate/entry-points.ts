@@ -8,6 +8,9 @@
 // - A managed Gateway is one that ingress-ts serves. It is simulated.
 // - A foreign Gateway belongs to another implementation. It is simulated with ingress-ts where possible.
 // - An assumed Gateway is one that routes refer to, but that is not in the input. It is specified.
+//
+// The simulation runs on a `Model`, the nginx servers and backends that a controller derives from its objects. The
+// controller's `translation` holds that model as `value`, along with the objects that it accepted and refused.
 
 import { groupBy, type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { anyHostname, coveringHostnames, type ResolvedGateway, servedHostnames } from '@kubewire/kube-model/gateway'
@@ -66,8 +69,8 @@ export function createEvaluator(
   { isWanted, hasAllControllers }: EvaluationScope,
 ): RequestEvaluator {
   const simulator = { side, prepare: oncePer((model: Model) => forSimulation(model, isWanted)) }
-  // `withPassword` adds a dummy password, so that the simulation continues past basic authentication. With only one
-  // entry point, its name is empty.
+  // `withPassword` adds a dummy password, so that the simulation continues past basic authentication. If only the main
+  // controller is evaluated, the result has a single entry point, whose name is empty.
   if (!hasAllControllers) return (request) => new Map([['', sharedEntryPoint(simulator, withPassword(request)).paths]])
 
   const unserved = unservedObjects(side)
@@ -136,16 +139,16 @@ function entryPointOf(
   return { name, rank: simulatedRank(result, request.host), paths: simulatedPaths(simulation, result) }
 }
 
-/** Returns the entry point of a controller that serves only Ingresses. */
+/** Returns the entry point of a controller's Ingress class. Gateways are not considered. */
 function classEntryPoint(simulator: Simulator, model: Model, request: SimulatedRequest): RankedEntryPoint {
   const branch = simulateIngresses(simulator.prepare(model), request)
   return entryPointOf(simulator, model, request, { gateway: undefined, branches: [branch] })
 }
 
 /**
- * Returns the entry point at the address that the main controller shares with its Gateways. `foreignModel` is the model
- * for foreign Gateways. It is built without the controller's ConfigMap, so its result counts only if such a Gateway
- * serves the request.
+ * Returns the entry point at the address that the main controller shares with its Gateways. The request is first tried
+ * on `foreignModel`, which is built without the controller's ConfigMap. That result is kept if a foreign Gateway serves
+ * the request. Otherwise the controller's own `model` decides.
  */
 function sharedEntryPoint(simulator: Simulator, request: SimulatedRequest): RankedEntryPoint {
   const { model, foreignModel, foreignGateways } = simulator.side
@@ -219,6 +222,7 @@ export const unservedObjects: (side: DiffSide) => ReadonlySet<string> = oncePer(
   const ofController = ({
     translation: { accepted, refused, problems, value },
   }: InferredController): readonly string[] => {
+    // `NGX_GATEWAY` is the code of the problems with Gateway API objects.
     const denying = problems.filter(
       ({ effect, code, severity }) => effect === 'denies' || (code === 'NGX_GATEWAY' && severity === 'error'),
     )
@@ -285,6 +289,7 @@ export const specifiedGateways: (side: DiffSide) => ReadonlyMap<string, readonly
   ({ input: { snapshot } }: DiffSide) => {
     const byHostname = new Map<string, SpecifiedGateway[]>()
     if (routesOf(snapshot).length === 0) return byHostname
+    // The second argument lists Gateways to skip, so `undefined` resolves all of them.
     const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
     for (const resolved of resolution.gateways) {
       const listeners = resolved.listeners.filter(({ object }) => /^HTTPS?$/.test(object.protocol))

@@ -1,6 +1,7 @@
-// Compares two ingress controller models: the backend and settings of every path of every host, over HTTP and, if the
-// host has TLS, over HTTPS. Each model is listed as effects, which pair a request or setting (`question`) with its
-// result (`answer`). Called by `diffIngress`.
+// Compares what an ingress controller does with the old and the new objects: the backend and settings of every path of
+// every host, over HTTP and, if the host has TLS, over HTTPS. A `Model` holds the nginx servers and backends that the
+// controller derives from the objects. Each model is flattened into "effects", which pair a request or setting
+// (`question`) with its result (`answer`), and the two lists are compared. Called by `diffIngress`.
 
 import type { ClusterSnapshot } from '@kubewire/kube-model'
 import { deepEqual, groupBy, joinHostPort } from '@kubewire/kube-model'
@@ -36,7 +37,7 @@ function effectsAgainst(
   const sharedBackends = model.backends.filter(({ name }) => backendsByName(otherModel).has(name))
   return [
     ...hostEffects(snapshot, { ...model, servers: changed }),
-    // The ports are omitted, because the backend's name includes them.
+    // Each field of a backend becomes one effect. The ports are omitted, because the backend's name includes them.
     ...sharedBackends.flatMap(({ name, endpoints, service, port: _port, servicePort: _servicePort, ...rest }) =>
       leafEffects(`backend ${name}`, {
         ...rest,
@@ -94,8 +95,8 @@ function requestEffects(model: Model): readonly ObservedEffect[] {
         const request = { scheme, host: name, path }
         const { trace, decision } = simulateIngresses(model, request)
         const { backends: servingBackends } = decision
-        // The choices that nginx makes at run time, such as that of the backend. With `https`, they would repeat
-        // the host's certificate for every path, so the scheme is always `http` here.
+        // Describe each backend that may receive the request. The scheme is forced to `http`, because for `https`
+        // `explainDataPlane` also describes the host's certificate, which would be repeated for every path.
         const dataPlaneSteps = explainDataPlane(model, servingBackends, { ...request, scheme: 'http' })
         return {
           subject: `host ${host}`,

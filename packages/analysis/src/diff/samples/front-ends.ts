@@ -1,5 +1,5 @@
-// Lists the source and destination addresses of the sample packets with which `diffProxy` and `proxy compare` test a
-// Service port.
+// Provides addresses for the simulated packets with which Kubewire compares two sets of kube-proxy rules: the
+// destinations at which a Service port is served, and a source outside the cluster.
 
 import type { PortView } from '@kubewire/iptables-gen'
 import { type Ip, type IpFamily, joinHostPort, parseIp } from '@kubewire/kube-model'

@@ -1,7 +1,9 @@
-// Finds changed ingress-nginx and Gateway API settings that can affect access but whose effect no sample request has
-// shown. `diff` lists them as not compared. The annotation and ConfigMap registries of nginx-gen classify each setting:
-// it is `harmless`, its effect is `simulated`, or it affects access in another way. An unknown setting is assumed to
-// affect access.
+// `kubewire diff` simulates sample requests against the old and the new input (the two "sides"). This file finds the
+// changed ingress-nginx and Gateway API settings that can affect access but whose effect no sample request has shown,
+// so that the report can list them as not compared.
+//
+// @kubewire/nginx-gen gives each known annotation and ConfigMap key an `access` value: `harmless` if it cannot affect
+// access, or `simulated` if sample requests show its effect. Any other or unknown setting is assumed to affect access.
 //
 // The `…Values` functions pick the settings to compare as written, by field path or annotation name. A value is only
 // tested for equality between the two sides, and `undefined` means that it need not be compared.
@@ -37,6 +39,7 @@ interface Coverage {
   isOnBothSides(object: KubeObject): boolean
   /** Reports whether, on either side, the object is not simulated or has a rule that no request matched. */
   isUntested(object: KubeObject): boolean
+  /** Reports whether an HTTPRoute, a GRPCRoute or a changed Ingress has a rule that no request matched. */
   hasUnreachedRule(object: KubeObject): boolean
   /**
    * Reports whether both sides have this Gateway and neither has a route for it. Its routes are then presumably defined
@@ -223,6 +226,7 @@ function referencedValues(
     reference?.kind === 'ConfigMap'
       ? input.snapshot.configMaps.get(reference.name, owner.metadata?.namespace)
       : undefined
+  // `isRangeKey` recognizes the other names of source range allowlists, such as `load-balancer-source-ranges`.
   const accessOf = (key: string): string | undefined =>
     annotationAccess.get(key) ?? settingAccess.get(key) ?? (isRangeKey(key) ? 'simulated' : undefined)
   return unsimulatedValues(input, owner, Object.entries(configMap?.data ?? {}), accessOf, coverage.isUntested(owner))
@@ -242,6 +246,7 @@ function gatewayValues(input: Input, object: Gateway, coverage: Coverage): Objec
     'spec.addresses': addresses,
     'spec.tls': tls && [tls, caBundles],
     'spec.infrastructure.annotations': infrastructure?.annotations,
+    // A ConfigMap is compared by its contents instead, through `referencedValues` above.
     'spec.infrastructure.parametersRef':
       infrastructure?.parametersRef?.kind === 'ConfigMap' ? undefined : infrastructure?.parametersRef,
     'spec.listeners[*].tls.options': options.length > 0 ? options : undefined,

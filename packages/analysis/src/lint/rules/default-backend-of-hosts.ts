@@ -27,8 +27,10 @@ spec:
       http: {paths: [{path: /cup, pathType: Prefix, backend: {service: {name: cup, port: {number: 80}}}}]}
 `,
   check: (snapshot) => {
+    // `model` has the nginx servers that the controller would generate, and `accepted` names the Ingresses it accepts.
     const { value: model, accepted } = translationOf(snapshot)
-    // The hosts on which a default backend is in effect, grouped by the Ingress that defines it.
+    // The hosts on which a default backend is in effect, grouped by the Ingress that defines it. A location's `field`
+    // is the Ingress field from which it was generated.
     const hostsByIngress = groupBy(
       model.servers.flatMap(({ host, locations }) =>
         locations.filter(({ field }) => field === path).map(({ route }) => ({ host, ingress: route.ingress })),

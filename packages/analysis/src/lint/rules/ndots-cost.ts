@@ -27,6 +27,7 @@ spec:
     spec:
       containers: [{name: tea, env: [{name: API, value: "https://api.example.org/v1"}]}]
 `,
+  // `isReadKind` skips the kinds that are not analysed, including custom resources named like a built-in kind.
   check: (snapshot, objects = []) => objects.filter(isReadKind).flatMap((object) => costsOf(object, snapshot)),
 }
 
@@ -62,6 +63,7 @@ function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot
   // A common top-level domain marks a public name, unless a Namespace has that name.
   if (/^(?:com|org|net|edu|gov|info|local|internal|[a-z]{2})$/.test(last) && namespaces.get(last) === undefined)
     return false
+  // Any other name of up to three labels may be `SERVICE.NAMESPACE` or `POD.SERVICE.NAMESPACE`.
   return more.length <= 1
 }
 

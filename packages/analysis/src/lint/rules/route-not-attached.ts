@@ -13,7 +13,10 @@ export const routeNotAttached: LintRule = {
   docs: "A route attaches to a listener if `sectionName` and `port` select it, `allowedRoutes` admits the route's kind and namespace, and their hostnames intersect. By default a listener admits only routes of its own namespace.",
   example: exampleRoute({ namespace: 'edge' }),
   check: (snapshot) => [
+    // The errors that resolving the routes found in `spec.parentRefs`.
     ...gatewayFindings(snapshot, isAttachmentError),
+    // Parents that do not exist, and routes without parentRefs. `translationOf` gives the controller's view of the
+    // routes. `unhandledParents` also returns the parents of other controllers, which are not errors.
     ...(translationOf(snapshot).value.gateway?.resolution.routes ?? []).flatMap((route) =>
       route.object.spec?.parentRefs?.length
         ? unhandledParents(snapshot, route)
