@@ -109,6 +109,8 @@ function compareFamily(
     settings.progress?.(`IPv${family}: destination ${index + 1} of ${destinations.length}`)
     const { service = '' } = destination
     const results = simulateClients(rules, destination, clients, family)
+    // `comparePacket` uses `dropsExternalTraffic` to recognize a known difference: before 1.34, kube-proxy's nftables
+    // mode also dropped in-cluster packets where `externalTrafficPolicy: Local` drops external ones.
     const isDropped = results.some(
       ({ client, generated }) => client.name === 'outside' && generated.outcomes.has('drop'),
     )
@@ -132,8 +134,8 @@ interface NodeRules {
 }
 
 /**
- * Simulates a packet from each client. For each source range that a rule tested those packets against, it also
- * simulates clients at both ends of the range.
+ * Simulates a packet from each client. If such a packet meets a rule that matches on a source CIDR, clients at both
+ * ends of that CIDR are simulated too.
  */
 function simulateClients(
   { running, generated, machine }: NodeRules,

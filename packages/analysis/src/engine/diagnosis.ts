@@ -1,5 +1,6 @@
 // The top level of the `explain` engine. It follows the connection that a `Question` describes, producing one hop for
-// each step (DNS, Service, NetworkPolicy and so on), and summarizes the hops as a `Diagnosis`.
+// each step (DNS, Service, NetworkPolicy and so on), and summarizes the hops as a `Diagnosis`. Each hop has a verdict:
+// `reaches`, `fails`, `partly` (only some connections fail) or `unknown`.
 import { printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { type Input, isUnreadable } from '../input/input.ts'
 import { isVendorNetworking } from '../input/vendor-objects.ts'
@@ -38,8 +39,8 @@ export async function followQuestion(
   }
   const [first] = clients
   if (first === undefined) return []
-  // The oldest of conflicting Ingresses wins, but the input may lack creation times, so try each creation order. Only
-  // the first run reports its steps to `onStep`.
+  // The oldest of conflicting Ingresses wins, but the input may lack creation times, so try each creation order. If the
+  // orders reach different backends, the verdict is `unknown`. Only the first run reports its steps to `onStep`.
   const hops = forEachCreationOrder(context, requestTo(first, target).host, 'verdict-and-backends', (orderContext) =>
     follow(orderContext, [split(plans, 'client Pods')], orderContext === context ? onStep : undefined),
   )
@@ -67,7 +68,8 @@ export function accountForUnreadInput({ problems, skipped = [] }: Input, hops: r
     ...hops.map((hop): Hop => (hop.verdict === 'reaches' ? hop : { ...hop, verdict: 'unknown' })),
   ]
   const namespaces = hops.flatMap(({ objects }) => objects.map(({ namespace }) => namespace))
-  // Skipped input that modifies objects in a namespace on this path.
+  // `skipped` lists the parts of the input that were left out. `alters` names the namespaces whose objects were
+  // rendered without such a part, and so may differ from what is deployed.
   const altering = skipped.find(({ alters }) => alters?.some((namespace) => namespaces.includes(namespace)))
   if (altering !== undefined)
     return asUnknown(unknown('client', { what: `${altering.name} may decide: ${altering.why}`, fix: 'ask a cluster' }))

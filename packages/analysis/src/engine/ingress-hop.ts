@@ -1,6 +1,6 @@
 // Finds the Ingress classes that serve a host, for `explain`, and checks that each has a controller. Classes of
-// ingress-nginx and ingress-ts are simulated; all others are evaluated by the Ingress specification. A *hop* is one
-// reported step of the connection.
+// ingress-nginx and ingress-ts (its reimplementation in Kubewire) are simulated; all others are evaluated by the
+// Ingress specification. A *hop* is one reported step of the connection.
 
 import { groupBy, type Ingress, printRef, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -116,6 +116,8 @@ function nginxController(
   className: string,
   ingresses: readonly Ingress[],
 ): InferredController | undefined {
+  // The main controller serves the class if it selects any of these Ingresses. Otherwise the class may belong to a
+  // second ingress-nginx installation.
   const ignored = new Set(main.ignoredIngresses.map((one) => printRef(refOf(one))))
   if (ingresses.some((one) => !ignored.has(printRef(refOf(one))))) return main
   if (nginxClasses(main).includes(className))
@@ -169,8 +171,9 @@ function classHop(
   const classes = context.input.objects
     .filter(({ kind }) => kind === 'IngressClass')
     .map(({ metadata }) => metadata?.name)
-  // An address in the status shows that some controller serves the Ingress.
+  // The Ingress is served if its status has an address, or if the main controller selects it.
   const hasController = ingress.status?.loadBalancer?.ingress?.length || !main.ignoredIngresses.includes(ingress)
+  // A class in the legacy annotation needs no IngressClass object.
   const hasLegacyClass = ingress.metadata?.annotations?.['kubernetes.io/ingress.class'] !== undefined
   if (hasController || hasLegacyClass || classes.includes(className)) return []
   const filesHaveNoClass = classes.length === 0 && !context.input.isCluster
@@ -198,10 +201,11 @@ function classHop(
         what: `IngressClass ${className} does not exist, so no controller serves the Ingress`,
       }),
     ]
+  // The Ingress has no class. By default, ingress-nginx ignores such an Ingress, but other controllers may serve it.
   const isOnlyNginx = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
   )
-  // The Ingress has no class. ingress-nginx ignores it, so the failure is certain if there is no other controller.
+  // The failure is certain if there is no IngressClass, or if all belong to ingress-nginx and its Pods are known.
   const isNginx = true
   const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', isNginx).length > 0)
   return [

@@ -27,8 +27,8 @@ export interface Question {
   readonly headers?: readonly string[]
   /**
    * The client's credentials: `['none']`, `['all']`, or any of `password`, `certificate` and `session`. `session=URL`
-   * is a session that only the `auth-url` URL accepts. If omitted, a route that requires authentication gives the
-   * verdict `unknown`.
+   * is a session that only the external authentication service at that URL (the `auth-url` annotation) accepts. If
+   * omitted, a route that requires authentication gives the verdict `unknown`.
    */
   readonly credentials?: readonly string[] | undefined
   /** `HOST:PORT:ADDRESS`, like curl's `--resolve`: connects to this address instead of resolving the URL's host. */
@@ -111,6 +111,7 @@ function urlTarget(
 /** Parses a host name or IP address. `whole` is the complete destination, for the error message. */
 function hostOf(text: string, whole: string): Pick<ConnectionTarget, 'host' | 'ip'> {
   const ip = parseIp(text.replace(/^\[(.*)\]$/, '$1'))
+  // A DNS name has at most 253 characters plus a trailing dot. Digits and dots alone are a malformed IPv4 address.
   const isName = text.length <= 254 && /^(?:[\w-]{1,63}\.)*[\w-]{1,63}\.?$/.test(text) && !/^[\d.]+$/.test(text)
   if (ip === undefined && !isName) throw malformed(whole)
   return { host: ip?.text ?? text.toLowerCase(), ip }
@@ -211,8 +212,8 @@ function missingClient(
   const closest = closestNamed(ofKind, name, namespace) ?? closestNamed(all, name, namespace)
   const hint = closest && `; did you mean ${printObjectName(closest)}?`
   if (mayExistOutsideInput)
-    // `missingObjectHop` builds the hop for an absent object. Overriding `hasAll` makes its verdict `unknown`, for
-    // which it supplies its own fix.
+    // `hasAll` reports whether the input has every object of a kind. Forcing it to false makes `missingObjectHop`
+    // return the verdict `unknown` with its own suggested fix, so the empty `fix` is not used.
     return missingObjectHop({ ...context, hasAll: () => false }, 'client', client, { fix: '' }, hint)
   const existing = ofKind.slice(0, 5).map(printObjectName).join(', ') || `no ${kind}`
   throw new ArgumentError(`${kind} ${writtenName} is not in the input${hint ?? `; there is ${existing}`}`)

@@ -1,8 +1,9 @@
 // Determines whether a client is isolated from a Service or workload. Unlike `explain`, which follows one connection,
 // it tries every port, address and route, and does not require DNS.
 //
-// Each of these is a `NetworkPath`, whose `hops` are the steps of the connection, each with a verdict. A `Peer` is one
-// end of a connection: a Pod, an address, or a Pod that is not in the input (`unseen`).
+// Each of these is a `NetworkPath`, whose `hops` are the steps of the connection, each with a verdict. From most to
+// least open, the verdicts are `reaches`, `partly`, `unknown` and `fails`. A `Peer` is one end of a connection: a Pod,
+// an address, or a Pod that is not in the input (`unseen`).
 
 import { keyOf, parseIp, quoteFound, refOf, type Service } from '@kubewire/kube-model'
 import { namedService } from '../engine/destination.ts'
@@ -65,7 +66,8 @@ export function explainAnyPath(
 }
 
 function peersNamed(context: ExplainContext, name: string): readonly Peer[] {
-  // `readClients` reads only `from` here, and serves for either end. Every Pod of a workload is wanted.
+  // `readClients` resolves the name in `from` and ignores `to`, so it can resolve a destination workload as well. Lift
+  // its limit on the number of Pods, because any of them may have an open path.
   const maxPods = Number.POSITIVE_INFINITY
   const peers = readClients(context, { from: name, to: '' }, maxPods)
   // If `readClients` cannot find the Pods, it returns a hop (a reported step of the connection), recognized by `stage`.
@@ -224,8 +226,9 @@ function throughControllerPods(context: ExplainContext, from: Peer, question: Qu
 }
 
 /**
- * Returns `unknown` paths for input that may hide a more permissive route or policy: an unrendered file (unless
- * `isComplete`), or an object other than a Namespace or Secret that has several definitions.
+ * Returns `unknown` paths for input that may hide a more permissive route or policy. This is a file that was not
+ * rendered, unless the user declared the files complete, or an object with several definitions. Repeated Namespaces
+ * and Secrets do not count.
  */
 function unreadPaths({ input, options }: ExplainContext): readonly NetworkPath[] {
   const unread = options.isComplete ? undefined : input.skipped?.find(mayHideObjects)

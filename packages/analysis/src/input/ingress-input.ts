@@ -1,5 +1,5 @@
-// Defines the ingress controller options that the offline tools accept, and translates a snapshot with them. Most
-// callers use it through `findController`.
+// Defines the ingress controller flags that offline commands such as `kubewire lint` accept. It also translates a
+// snapshot of cluster objects into the model of the nginx configuration that a controller with those flags would serve.
 
 import { type ClusterSnapshot, type Problem, printRef, quoteFound, refOf, sortedObjects } from '@kubewire/kube-model'
 import { classOf } from '@kubewire/kube-model/infer'
@@ -19,6 +19,7 @@ export type IngressOptions = Partial<ControllerOptions>
 
 /** Translates the Ingresses of a snapshot as a controller with these flags would. */
 export function translateInput(snapshot: ClusterSnapshot, options: IngressOptions = {}): Translation {
+  // By default, assume the optional nginx modules (Brotli, ModSecurity) that the ConfigMaps or Ingresses enable.
   const translation = translateCluster(snapshot, { modules: imageModules(snapshot), ...definedOptions(options) })
   return { ...translation, problems: [...translation.problems, ...ignoredIngressWarnings(snapshot, translation)] }
 }
@@ -26,8 +27,8 @@ export function translateInput(snapshot: ClusterSnapshot, options: IngressOption
 // Returns a warning for each Ingress of another class. A controller ignores these silently, but a user of the offline
 // tools needs to know why they have no effect.
 function ignoredIngressWarnings(snapshot: ClusterSnapshot, { accepted, refused, problems }: Translation): Problem[] {
-  // This controller also selects an Ingress whose hosts all belong to other namespaces. Such an Ingress is in neither
-  // `accepted` nor `refused`, so it is found by its problem code.
+  // An Ingress of this controller's class is normally in `accepted` or `refused`. The exception is one whose hosts are
+  // all owned by other namespaces, which appears only as an `NGX_HOST_OWNED` problem.
   const withoutOwnedHosts = problems.flatMap(({ code, object }) => (code === 'NGX_HOST_OWNED' ? object : []))
   const selected = new Set([...accepted, ...refused, ...withoutOwnedHosts].map(printRef))
   return sortedObjects(snapshot.ingresses)
@@ -54,6 +55,7 @@ export function optionsOfControllerFlags(flags: { readonly [name: string]: strin
   const gatewayClass = flags['gateway-class']
   return {
     ...controllerOptionsOfArgs(Object.entries(flags).map(([name, value]) => `--${name}=${value}`)),
+    // `--gateway-class` makes the controller handle that GatewayClass, whichever controller the class names.
     ...(gatewayClass !== undefined && {
       gateway: { controllerName: defaultGatewayController, assumedClasses: [gatewayClass] },
     }),

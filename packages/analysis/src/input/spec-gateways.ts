@@ -1,6 +1,7 @@
-// Resolves the Gateways of other controllers using only what the Gateway API specification guarantees, for `explain`,
-// `diff` and `lint`. Implementation-specific fields are removed first, so that the limitations of ingress-ts do not
-// apply. Indexes in `listeners`, `rules` and `backendRefs` are preserved.
+// Works out which routes attach to the Gateways of other controllers, using only what the Gateway API specification
+// guarantees, for `explain`, `diff` and `lint`. It reuses the resolver of ingress-ts, Kubewire's own controller. Fields
+// whose support varies between implementations are removed first, so that the limitations of ingress-ts do not apply.
+// Indexes in `listeners`, `rules` and `backendRefs` are preserved.
 
 import { groupBy, keyOf, refOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import {
@@ -101,6 +102,10 @@ export function specErrors({ resolution }: SpecGateways): readonly ObjectFault[]
   return resolutionFaults(resolution).filter((error) => isSpecReason(error.reason))
 }
 
+/**
+ * Removes a listener's filters and most of its TLS settings. An HTTPS listener that refers to no Secret gets a
+ * placeholder, because its controller may obtain the certificate in another way.
+ */
 function portableListener({ filters: _, tls, ...listener }: Listener): Listener {
   if (listener.protocol === 'TLS') return { ...listener, tls: { mode: tls?.mode ?? 'Terminate' } }
   if (listener.protocol !== 'HTTPS') return listener
@@ -126,6 +131,10 @@ function portableListenerSet(set: ListenerSet): ListenerSet {
   return set.spec ? { ...set, spec: { ...set.spec, listeners: (set.spec.listeners ?? []).map(portableListener) } } : set
 }
 
+/**
+ * Keeps only each rule's matches, backends and redirect filters. Redirects stay because they answer a request without a
+ * backend.
+ */
 function portableRoute(route: GatewayRoute): GatewayRoute {
   const redirects = (filters: readonly RouteFilter[] = []): readonly RouteFilter[] =>
     filters.filter(({ type }) => type === 'RequestRedirect')

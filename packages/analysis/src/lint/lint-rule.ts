@@ -16,7 +16,7 @@ export interface LintFinding {
    * a note with this text.
    */
   readonly ifIncomplete?: string
-  /** Like `ifIncomplete`, but the finding is dropped instead of becoming a note. */
+  /** If true, the finding is dropped unless the input is known to be complete. Takes precedence over `ifIncomplete`. */
   readonly needsComplete?: boolean
 }
 
@@ -38,8 +38,8 @@ export interface LintRule {
   /** A minimal manifest that triggers the rule. */
   readonly example: string
   /**
-   * Returns the rule's findings. `objects` are the input's objects as they were read, including kinds that a snapshot
-   * does not contain.
+   * Returns the rule's findings. `snapshot` has the kinds that the controllers watch, such as Services and Ingresses.
+   * `objects` has all objects of the input, including other kinds such as Deployments.
    */
   readonly check: (snapshot: ClusterSnapshot, objects?: readonly KubeObject[]) => readonly LintFinding[]
 }

@@ -26,7 +26,12 @@ const requiredKinds: { readonly [rule: string]: readonly string[] } = {
 /** The rules that report a missing object which may be in another namespace. */
 const crossNamespaceRules = ['auth-service-unreachable', 'route-not-attached']
 
-/** Returns the findings in the order of the rules. Suppressed findings are included and marked. */
+/**
+ * Returns the findings in the order of the rules. Suppressed findings are included and marked.
+ *
+ * @param options - `isComplete` says that the input describes the whole cluster. `today` is the date against which
+ * suppressions expire. `onRule` is called before each rule runs.
+ */
 export function runLint(
   input: Input,
   rules: readonly LintRule[],
@@ -58,10 +63,14 @@ function isHiddenByRbac(input: Input, ruleId: string, findingNamespace: string |
   if (!input.isCluster) return false
   const namespace = crossNamespaceRules.includes(ruleId) ? undefined : findingNamespace
   const kinds = requiredKinds[ruleId] ?? ['Service']
+  // The `false` is `isComplete`, which `hasAllOfKind` ignores for a live cluster.
   return kinds.some((kind) => !hasAllOfKind(input, false, kind, namespace))
 }
 
-/** Returns a milder form of a message that quotes a template placeholder. */
+/**
+ * Returns a milder form of a message that quotes a template placeholder, such as `${HOST}`, which may be substituted
+ * before deployment. Returns `undefined` for other messages.
+ */
 function placeholderCaveat(message: string): string | undefined {
   return placeholder.test(message) ? `unless the placeholder is substituted: ${message}` : undefined
 }

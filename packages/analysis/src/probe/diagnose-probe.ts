@@ -88,6 +88,7 @@ export function diagnoseProbe(
     ...(fix !== undefined && { fix }),
     hops,
     backends: verdict === 'fails' ? [] : (predicted.backends ?? []),
+    // `assumptions` lists what could still fail. Nothing remains, because the connection was observed to work.
     ...(verdict === 'reaches' && { assumptions: [] }),
     notes: [...new Set(notes)],
     probe: {
@@ -173,7 +174,8 @@ function revisePrediction(
     // An `unknown` prediction is dropped if an observation replaces it, or names the same object as a cause.
     const hasObservedCause = cause?.object !== undefined && observedCauses.includes(printRef(cause.object))
     if (verdict === 'unknown' && (isReplaced || hasObservedCause)) return []
-    // One successful connection does not refute a prediction that only some connections fail.
+    // A hop that was seen to pass overrides the prediction, unless only some connections were predicted to fail
+    // (`partly` or `failsForSome`). One successful connection does not refute that.
     if (wasSeenToPass && verdict !== 'partly' && !hop.failsForSome) {
       const isPolicy = cause?.object?.kind === 'NetworkPolicy'
       if (verdict === 'fails')
@@ -197,7 +199,7 @@ function revisePrediction(
 function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): readonly ProbedHop[] {
   const observedHops = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
   const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
-  // The lookup goes first if it passed, or if it is the first observed hop and no failure was predicted.
+  // The observed DNS lookup goes first if it passed, or if it is the first observed hop and no failure was predicted.
   const isLeadingDnsHop = (hop: Hop): boolean => {
     if (hop.stage !== 'dns') return false
     return hop.verdict === 'reaches' || (failure === undefined && hop === observedHops[0])
@@ -224,6 +226,8 @@ function allClientsPassed(stage: Hop['stage'], observed: readonly Hop[], { clien
   return (
     clientPaths.length > 0 &&
     clientPaths.every(({ clientPath, direct, exchanges }) => {
+      // `direct` has the results of connecting straight to each backend. If an ingress controller is on the path, it
+      // makes those connections, so the client's first request, to the controller, must have connected too.
       const replies = [...direct.values(), ...(clientPath.controller ? [exchanges[0]?.reply] : [])]
       return direct.size > 0 && replies.every(isConnected)
     })

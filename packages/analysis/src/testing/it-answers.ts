@@ -13,6 +13,7 @@ import { outcomeOf, runningCluster } from './outcome.ts'
 
 /** The connection to explain, the options, and how the objects were read. */
 interface CaseSettings extends Partial<Question>, ExplainOptions, Pick<Input, 'skipped'> {
+  /** Treats the objects as a live cluster, with addresses and endpoints filled in, rather than as manifests. */
   readonly isCluster?: boolean
   /** Treats the objects as a live cluster in which RBAC hides these kinds. */
   readonly hidden?: readonly string[]
@@ -74,6 +75,7 @@ function inputOf(objects: readonly KubeObject[], { isCluster, hidden, skipped }:
   if (hidden === undefined)
     return isCluster ? runningCluster(objects) : { ...toInput(objects), ...(skipped && { skipped }) }
   const visible = runningCluster(objects).objects.filter(({ kind = '' }) => !hidden.includes(kind))
+  // `partial` maps each hidden kind to the namespaces in which it could be listed: none.
   return { ...clusterInput(visible), partial: Object.fromEntries(hidden.map((kind) => [kind, []])) }
 }
 
@@ -103,7 +105,7 @@ function answerOf(diagnosis: Diagnosis): object {
 
 /**
  * Returns the texts of a diagnosis that are empty, badly spaced, or contain `undefined` or `NaN`. Every hop must have a
- * description, and a hop that does not pass also needs a cause and a fix.
+ * description, and a hop that does not pass also needs a cause and a fix. A missing one is returned as `'undefined'`.
  */
 function malformedTexts({ hops, notes }: Diagnosis): readonly string[] {
   const texts = hops.flatMap(({ stage, verdict, what, objects, cause, fix }) => [

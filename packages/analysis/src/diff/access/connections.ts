@@ -2,9 +2,11 @@
 // and denies on the other. `diff` reports them as opened or cut, and try-fixes.ts uses them to check a proposed fix.
 //
 // A callee is the destination of a connection: a Service port, the cluster DNS or the internet. Its `endpoints` are the
-// Pods or addresses behind it. An "answer" says whether one side allows a connection. `classify` compares two answers
-// and picks the `section` of the report, such as `cut`. An entry is headed by its `subject` (the destination or
-// workload) and `question` (the connection), and its `witness` is an example that demonstrates it.
+// Pods or addresses behind it. An "answer" says whether one side allows a connection.
+//
+// Each change becomes an entry of the report, for example "TCP 80 from the frontend" (its `question`) under a Service
+// (its `subject`). Its `witness` is an example that demonstrates the change. `classify` compares the old and the new
+// answer and picks the entry's `section` of the report, such as `cut`.
 
 import { groupBy, joinHostPort, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import type { Callee } from '../../engine/connections.ts'
@@ -208,8 +210,8 @@ function workloadEntriesFor(
   const newPolicies = podPolicies(sides[newSide], newSide, checks)
   const findings = connections.flatMap((connection): readonly WorkloadFinding[] => {
     const [oldAnswer, newAnswer] = [oldPolicies.answer(connection), newPolicies.answer(connection)]
-    // With `isExcluded`, admitting this peer is a lost protection: it is an arbitrary one, or the old policies excluded
-    // it.
+    // `isExcluded` marks a peer that stands for any client or destination, or that the old policies explicitly
+    // excluded. If only the new side admits such a peer, `classify` reports a lost protection.
     return (
       classify(oldAnswer, newAnswer, { kind: 'policy', isExcluded: connection.other.isExcluded ?? false })
         // A `doubtful` finding is a connection that may be cut. Only `serviceEntries` reports those.
@@ -217,6 +219,7 @@ function workloadEntriesFor(
         .map(({ section }) => ({ section, connection, oldAnswer, newAnswer }))
     )
   })
+  // Only the first finding of each section is reported, so prefer those without an `unknown` outcome.
   const certainFirst = findings.toSorted((a, b) => Number(isUncertain(a)) - Number(isUncertain(b)))
   return firstOfEach(certainFirst, ({ section }) => section).map((finding) => {
     const { section, connection, oldAnswer, newAnswer } = finding

@@ -17,6 +17,7 @@ const outcomes = { reaches: 'admitted', partly: 'partly', unknown: 'unknown', fa
  */
 export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
   const outcome = outcomes[verdictOf(hops)]
+  // Only these stages concern whether the destination works, rather than whether the client is allowed to use it.
   const unknownHops = hops.filter(
     ({ verdict, stage }) => verdict === 'unknown' && ['dns', 'service', 'backend'].includes(stage),
   )
@@ -31,8 +32,9 @@ export function hopsAnswer(hops: readonly Hop[]): AccessAnswer {
 }
 
 /**
- * Looks up the Service in the input by name. The client is admitted if the port has usable endpoints. The outcome is
- * `unknown` for an ExternalName Service.
+ * Determines whether a Service port has endpoints in the input that are ready, or terminating but still serving. Only
+ * the name and namespace of the given Service are used, to look it up in the input, where it may differ or be gone.
+ * The outcome is `unknown` for an ExternalName Service.
  */
 export function endpointsAnswer(
   { snapshot }: Input,

@@ -1,5 +1,6 @@
-// Describes what the sample requests of a diff cannot show about Gateway API objects: the objects that are not served,
-// and the limits of the comparison. Called by gateway-effects.ts.
+// `kubewire diff` simulates sample requests against an old and a new input (its two sides). This file describes what
+// those requests cannot show about Gateway API objects: the objects that are not served, and the limits of the
+// comparison. The simulated controller is ingress-ts, Kubewire's reimplementation of ingress-nginx.
 
 import { type KubeObject, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { type GatewayKind, gatewaySchemaFaults } from '@kubewire/kube-model/gateway'
@@ -141,6 +142,10 @@ function isStreamRoute({ kind }: KubeObject): boolean {
   return /^(TLS|TCP|UDP)Route$/.test(kind ?? '')
 }
 
+/**
+ * Reports whether an object is a policy that Kubewire does not analyse. A policy is recognized by its `targetRef` or
+ * `targetRefs`, and `isReadKind` is true for the kinds that are analysed.
+ */
 function isVendorPolicy(
   object: KubeObject & { readonly spec?: { readonly targetRef?: unknown; readonly targetRefs?: unknown } },
 ): boolean {

@@ -1,5 +1,6 @@
-// Chooses the sample clients of a diff: one from each group of addresses and credentials that the access rules of the
-// old or the new input treat differently.
+// Chooses the source addresses and credentials with which `kubewire diff` tests the access rules of the old and the new
+// manifests. Clients that the rules treat alike need only one sample. For example, a single allowlist of 10.0.0.0/8
+// needs one address inside that range and one outside it.
 
 import { ipOf } from '@kubewire/kube-model'
 import {
@@ -22,7 +23,8 @@ export function addressesAround(allLists: readonly (readonly string[])[]): reado
   const lists = firstOfEach(nonEmptyLists, (list) => list.join())
   if (lists.length === 0) return [outsideAddress]
   const edges = lists.flatMap(parsedRanges).flatMap(({ family, first, last }) =>
-    // `first + 1n` comes first so that the sample is a host address rather than the network address.
+    // `first + 1n` comes first so that the sample is a host address rather than the network address. `asUintN` wraps
+    // a value that lies beyond either end of the address space.
     [first + 1n, first, last + 1n, first - 1n].map(
       (value) => ipOf(family, BigInt.asUintN(family === 4 ? 32 : 128, value)).text,
     ),

@@ -1,5 +1,5 @@
-// Compares, as written, object fields and annotations that can affect access but whose effect is not simulated. Used by
-// uncompared.ts and unsimulated.ts.
+// Finds changes in object fields and annotations that can affect access, but whose effect `kubewire diff` cannot
+// simulate. It compares digests of their values between the old and the new input (the two sides).
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { nginxPrefix } from '../../engine/ingress-rules.ts'
@@ -72,12 +72,15 @@ const knownHarmless =
   /timeouts?(?:-\w+)?$|health-?check|health-probe|threshold-count$|success-codes$|body-size$|buffer|affinity|sticky|[/-]tags$|target-type$|cross-zone|connection-draining|access-log|\/load-balance$|\/description$/
 
 /**
- * Compares the vendor annotations of Services, Ingresses, Gateways and routes, except ingress-nginx's on an Ingress.
- * Those that match `knownHarmless` are skipped, unless they contain `auth` or belong to external-dns.
+ * Compares the annotations of Services, Ingresses, Gateways and routes that a controller may act on.
+ *
+ * ingress-nginx's annotations on an Ingress are skipped, because they are simulated. Those that match `knownHarmless`
+ * are skipped too, unless they contain `auth` or belong to external-dns.
  */
 export function foreignAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>
     objects
+      // `isReadKind` checks the API group, which excludes unrelated kinds of the same name, such as a Knative Service.
       .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isReadKind(object))
       .map((object) => {
         const { annotations = {} } = object.metadata ?? {}

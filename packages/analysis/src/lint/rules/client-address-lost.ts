@@ -27,13 +27,16 @@ metadata: {name: ingress-nginx-controller}
 data: {whitelist-source-range: 10.0.0.0/8}
 `,
   check: (snapshot, objects = []) => {
+    // `model` describes the nginx configuration that the controller would generate from these objects.
     const { value: model } = translationOf(snapshot)
     const snatServices = servicesWithSnat(frontServices({ snapshot, objects }, model), model)
     if (snatServices.length === 0) return []
-    const ofIngresses = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
+    // `features` are the parsed annotation values that apply to one nginx location.
+    const ingressFeatures = model.servers.flatMap(({ locations }) => locations.map(({ features }) => features))
     // Source ranges may come from the ConfigMap, from an Ingress, or from a Gateway or route. `model.plain` holds what
     // an Ingress without annotations inherits from the ConfigMap.
-    const hasRanges = [model.plain, ...ofIngresses, ...Object.values(model.gateway?.features ?? {})]
+    const hasRanges = [model.plain, ...ingressFeatures, ...Object.values(model.gateway?.features ?? {})]
+      // The path is left empty, because only the allowed and denied source ranges are needed.
       .map((features) => protectionsOf(model, features, ''))
       .some(({ allowed, denied }) => allowed.length + denied.length > 0)
     return hasRanges ? snatServices.map((one) => finding(one, 'spec.externalTrafficPolicy', printSnatWarning(one))) : []

@@ -20,6 +20,7 @@ spec: {rules: [{host: shop.example.org}]}
   check: (snapshot) => {
     if ([...snapshot.ingressClasses].some(isDefault)) return []
     const message = 'the Ingress has no class and there is no default IngressClass: no controller serves it'
+    // Reported as a note instead of `message` if the input may lack some of the cluster's IngressClasses.
     const ifIncomplete = 'the Ingress has no class, so the cluster needs a default IngressClass; none is in the files'
     return sortedObjects(snapshot.ingresses)
       .filter(({ spec }) => spec?.ingressClassName === undefined)

@@ -1,6 +1,6 @@
 // Lint rule `regex-spreads-over-host`: reports paths that become regular expressions because another Ingress for the
-// same host has `use-regex` or `rewrite-target`. ingress-nginx then renders every location of that host as `~*
-// "^PATH"`.
+// same host has `use-regex` or `rewrite-target`. ingress-nginx then renders every location of that host as
+// `location ~* "^PATH"`, a case-insensitive prefix match.
 
 import { type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { annotationOf, isCanary } from '../ingress-annotations.ts'
@@ -39,12 +39,14 @@ spec:
   check: (snapshot) => {
     const byRef = new Map([...snapshot.ingresses].map((ingress) => [printRef(refOf(ingress, 'Ingress')), ingress]))
     const findings = new Map<string, LintFinding>()
+    // `servers` are the nginx `server` blocks that the controller would generate, one for each host.
     for (const { host, usesRegex, locations } of translationOf(snapshot).value.servers) {
       if (!usesRegex) continue
       const ingresses = [...new Set(locations.map(({ route }) => route.ingress).filter((ref) => ref !== undefined))]
       const cause = ingresses.find((ref) => wantsRegex(byRef.get(printRef(ref))))
       if (cause === undefined) continue
       for (const { route, field } of locations) {
+        // Skip locations that come from no Ingress, and `/`, which as a prefix matches every path anyway.
         if (route.ingress === undefined || route.rulePath === '/') continue
         if (wantsRegex(byRef.get(printRef(route.ingress)))) continue
         const message = `${host}${route.rulePath} matches as a case-insensitive prefix, because ${printRef(cause)} uses regex paths`
@@ -55,6 +57,7 @@ spec:
   },
 }
 
+/** Reports whether an Ingress itself enables regex paths. ingress-nginx ignores both annotations on a canary. */
 function wantsRegex(ingress: Ingress | undefined): boolean {
   if (ingress === undefined || isCanary(ingress)) return false
   return annotationOf(ingress, 'use-regex') === 'true' || (annotationOf(ingress, 'rewrite-target') ?? '') !== ''

@@ -5,6 +5,7 @@ import type { Condition, GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { isInspected, type Model, type Trace } from '@kubewire/nginx-gen'
 import type { GatewayTrace } from '@kubewire/nginx-gen/gateway'
 
+/** A Gateway or ListenerSet, with the status that the cluster reports for its listeners. */
 interface ListenerOwner {
   readonly metadata?: object
   readonly status?: {
@@ -13,8 +14,11 @@ interface ListenerOwner {
 }
 
 /**
- * Returns a warning, as a step of the explanation, for each of these that applies: ModSecurity inspects the request,
- * the Ingress has a snippet that nginx may reject, or the cluster reports the listener as not programmed.
+ * Returns warnings, as steps of the explanation. Any request gets one if ModSecurity inspects it. A request to an
+ * Ingress gets one if the Ingress has a snippet, and a request to a Gateway if its listener is not programmed.
+ *
+ * @param trace - the result of simulating the request in nginx
+ * @param gatewayTrace - the Gateway API details of that simulation, or undefined if no Gateway handles the request
  */
 export function runtimeWarnings(
   snapshot: GatewaySnapshot,
@@ -35,6 +39,7 @@ export function runtimeWarnings(
  * controller quarantines the Ingress: it does not serve this version of it.
  */
 function untestedSnippet({ ingresses }: GatewaySnapshot, { variables }: Trace): readonly Explanation[] {
+  // The nginx variables `$ingress_name` and `$namespace` identify the Ingress that matched the request.
   const ingress = ingresses.get(variables['ingress_name'] ?? '', variables['namespace'])
   if (!ingress || !Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.endsWith('-snippet'))) return []
   const what = 'if nginx rejects a value in its snippet, the Ingress is quarantined; its Events would say so'
