@@ -50,9 +50,11 @@ export function comparePacket(
   if (running.unknown !== undefined) return notCompared('the packet meets a rule that is not understood')
   const cause = causeOf(running, generated)
   if (cause === undefined) return sameResult
+  // The difference may come from the assumed endpoints rather than from the rules.
   if (context.hasAssumedEndpoints) return notCompared(assumedCause)
   // Before kube-proxy 1.34, nftables mode dropped even in-cluster packets where `externalTrafficPolicy: Local` drops
-  // external ones. version-changes.ts calls this symptom `local drop`.
+  // external ones. If the node drops such a packet, `knownAs` adds that version change to the entry as the explanation.
+  // The change is identified by its `symptoms` pattern, which matches the label `local drop`.
   const isLocalDrop = running.outcomes.has('drop') && context.dropsExternalTraffic
   const explainingChanges = isLocalDrop ? context.changes.filter(({ symptoms }) => symptoms?.test('local drop')) : []
   return { verdict: 'different', cause, ...knownAs(explainingChanges), witness: describeSample() }

@@ -1,6 +1,7 @@
 // The steps of `explain` that determine what receives a connection to a Service reference, an IP address or a public
 // name: a Service, a Gateway, an ingress controller, a Pod, or a host outside the cluster. Each step returns a `Plan`:
 // a list of results (hops) and next steps. `after(plan, then)` runs `plan`, and passes its hops to `then`.
+// `next(name, inputs)` schedules another step. A hop's verdict is `reaches`, `fails`, `partly` or `unknown`.
 //
 // An `EntryPoint` is an Ingress class or Gateway that could take the request. Its `rank` says how closely it matches
 // the host, from best to worst: `exactHostRank`, a wildcard, `anyHostRank` (a rule without a host), `unmatchedRank`.
@@ -122,6 +123,8 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
   const nodePortCall = isNodeAddress && serviceWithPort === undefined ? atNodePort(context, request) : undefined
   if (nodePortCall !== undefined) return toService(context, target, { from, ...nodePortCall, ip })
   const isGatewayService = service !== undefined && gatewayOfService(service) !== undefined
+  // A cluster IP, the address of a Gateway's own Service and a Pod IP lead to that Service or Pod, so no entry point is
+  // looked up for them.
   const hasOtherOwner = isClusterIp || isGatewayService || context.pods.at(ip.text) !== undefined
   const sharesAddress = serviceWithPort !== undefined || isNodeAddress
   // The Ingress classes and Gateways that publish this address in their status or spec.
@@ -210,6 +213,7 @@ function atAddress(
   sharesAddress: boolean,
 ): readonly EntryPoint[] {
   const withAddress = entryPoints.filter(({ addresses }) => addresses.includes(address))
+  // A Gateway's `trafficKind` is undefined if it has no listener on the port. An Ingress class listens on 80 and 443.
   const listening = withAddress.filter(({ trafficKind, gateway }) =>
     gateway ? trafficKind !== undefined : port === 80 || port === 443,
   )
@@ -231,8 +235,8 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
   const sharesAddress = publishingService !== undefined
   // The entry points whose own address is this name, such as that of a cloud load balancer.
   const withAddress = atAddress(all, name, port, sharesAddress)
-  // A rule without a host matches any request that reaches the controller. But a Pod's request for an arbitrary name is
-  // not sent to the controller, so such rules are not considered for it.
+  // A rule without a host would match every name. It counts only if the client is not a Pod, whose request for an
+  // arbitrary name does not go to the controller, and if no Service or entry point has this name as its address.
   const allowsRulesWithoutHost = from.kind === 'address' && publishingService === undefined && withAddress.length === 0
   const rankLimit = allowsRulesWithoutHost ? unmatchedRank : anyHostRank
   const entryPoints = all.filter((one) => one.rank < rankLimit || withAddress.includes(one))

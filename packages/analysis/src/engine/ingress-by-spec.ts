@@ -43,6 +43,8 @@ export function bySpecification(
     const fix = 'the specification says 404, but this controller may differ; try the request'
     return { hops: [{ ...hop, verdict: 'unknown', fix }] }
   }
+  // An annotation may change the result if its name suggests access control (`isProtectionKey`), custom actions or
+  // conditions, or a configuration snippet.
   const decidingAnnotation = annotations.find(
     (key) => isProtectionKey(key) || /actions\.|conditions\.|snippet/.test(key),
   )
@@ -74,7 +76,8 @@ export function bySpecification(
 }
 
 /**
- * Returns the rules that match a request or might, in order of precedence.
+ * Returns the rules that match a request or might, in order of precedence: paths before default backends, then the
+ * closer host, then the longer literal prefix, then `Exact` before the other path types.
  *
  * Source: the `pathType` and `host` documentation of networking.k8s.io/v1 Ingress.
  */
@@ -85,6 +88,7 @@ export function matchingRules(
 ): readonly IngressPathRule[] {
   // The part of the path before its first regular expression character.
   const literalPrefix = (rule: IngressPathRule): string => rule.path.replace(/^\^/, '').split(/[*([{.+?|$\\]/)[0] ?? ''
+  // Appending `/` makes a Prefix path match whole segments: `/tea` matches `/tea` and `/tea/cup`, but not `/teapot`.
   const matches = (rule: IngressPathRule): boolean => {
     if (mayBePattern(rule, path)) return `${path}/`.startsWith(literalPrefix(rule))
     return rule.pathType === 'Exact' ? rule.path === path : `${path}/`.startsWith(`${rule.path.replace(/\/$/, '')}/`)

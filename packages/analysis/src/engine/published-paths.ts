@@ -33,8 +33,8 @@ export function unknownPath(what: string, object?: ObjectRef): NetworkPath {
 }
 
 /**
- * Returns a path for each rule that refers to the Service, and an `unknown` path for anything else that may send
- * traffic to it.
+ * Returns a path for each Ingress or route rule that refers to the Service's `port`, and an `unknown` path for anything
+ * else that may send traffic to the Service. Returns no paths if the Service has no such port.
  *
  * @param port - The name or number of one Service port, or an empty string for all ports.
  * @param send - Simulates a rule's sample request. Returns its hops (steps), and in `arrivals` the backends that may
@@ -64,14 +64,15 @@ export function publishedPaths(
 function conclusivePath({ owner, service, question }: Publication, { hops, arrivals }: FollowedPath): NetworkPath {
   const isService = (ref: ObjectRef | undefined): boolean => ref !== undefined && printRef(ref) === printRef(service)
   const path = { name: question.to, hops, arrivals: arrivals.filter((one) => isService(one.service)) }
+  // The deciding hop is the step that determines the verdict. Its `cause` names the responsible object and field.
   const { verdict, stage, cause } = decidingHop(hops) ?? {}
   if (path.arrivals.length > 0 || verdict === 'unknown') return path
   // A failure before routing, or at the Service and its Pods, applies to every request.
   const failsBeforeRouting = !hops.some((hop) => hop.stage === 'route')
   const failsAtService = stage !== 'route' && hops.some(({ objects }) => objects.some(isService))
-  // A failure also applies to every request if a specific field causes it, in the rule's own Ingress or route, a
-  // Gateway or the ConfigMap. An unmatched path (`spec.rules`) or a cause without a field, such as a snippet, may
-  // depend on the request.
+  // A failure also applies to every request if its cause is a specific field of the rule's own Ingress or route, of a
+  // Gateway, or of a ConfigMap. Two causes are not specific, because they may depend on the request: an unmatched path
+  // (the field `spec.rules`), and a cause without a field, such as an nginx snippet.
   const hasSpecificField = cause !== undefined && !['', 'spec.rules'].includes(cause.field)
   const isOwnerOrSettings = (ref: ObjectRef): boolean =>
     printRef(ref) === printRef(owner) || ['ConfigMap', 'Gateway'].includes(ref.kind)
@@ -89,6 +90,7 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
   const ref = refOf(service, 'Service')
   const isService = (one: { readonly service?: ObjectRef | undefined }): boolean =>
     one.service !== undefined && printRef(one.service) === printRef(ref)
+  // The nginx configuration that each simulated ingress controller derives from the input.
   const models = controllersOf(input, options.ingress).map(({ translation }) => translation.value)
   // The formats of other routing APIs are unknown, so look for the Service's name or DNS name among all words.
   const namesService = (object: object): boolean =>

@@ -46,13 +46,15 @@ export async function explainVerdict(
   return conclude(context, question, hops)
 }
 
+/** Builds the diagnosis. The verdict becomes `unknown` if input that could not be read might change it. */
 function conclude(context: ExplainContext, { from, to }: Question, hops: readonly Hop[]): Diagnosis {
   return diagnosisOf(context, `${from || 'a client outside'} → ${to}`, accountForUnreadInput(context.input, hops))
 }
 
 /**
  * Follows the connection in each environment that defines its objects, and combines the hops. `context` covers the
- * whole input, and `decidingContext` only the environment that the returned hops come from.
+ * whole input. `decidingContext` covers the environment that the returned hops come from, or the whole input if they
+ * come from no single environment.
  */
 async function followInEachEnvironment(
   source: Source,
@@ -85,14 +87,15 @@ async function followInEachEnvironment(
   }
   if (followed.length > 1)
     context.notes.add(`${followed.length} directories define these objects; each was followed on its own`)
+  // If no environment was followed separately, the first pass is the result.
   if (followed.length === 0) followed.push({ context, hops: firstHops })
   const hops = combineAlternatives(
     followed.map((one) => one.hops),
     'the directories that define these objects differ',
     'name one of them with -f or -k',
   )
-  // If the environments agree, `combineAlternatives` returns the very hops of one of them. Otherwise the combined hops
-  // belong to none, and have no fix to verify.
+  // If the environments agree, `combineAlternatives` returns the same array that one of them produced, so `===` finds
+  // that environment. Otherwise the combined hops belong to none, and have no fix to verify.
   const decidingContext = followed.find((one) => one.hops === hops)?.context ?? context
   // `arrivals` lists the backends that the connection reached.
   return { context: { ...context, arrivals: followed.flatMap((one) => one.context.arrivals) }, decidingContext, hops }

@@ -25,7 +25,8 @@ import { isStreamKind, routeKinds } from '@kubewire/kube-model/internal/gateway'
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
- * Validates an object against its CRD. A malformed object is omitted from the result, because it cannot be resolved.
+ * Validates an object against its CRD, and returns the problems. Also returns the object, even if the API server would
+ * reject it, unless it is `Malformed`: the references of such an object cannot be followed.
  */
 export function checkGatewayObject(
   kind: GatewayKind,
@@ -73,8 +74,8 @@ export interface UnhandledParent {
 }
 
 /**
- * Returns the Gateways and ListenerSets in a route's parentRefs that do not exist or that the controller does not
- * handle.
+ * Returns the Gateways and ListenerSets in a route's parentRefs that do not exist, or that are not handled by the
+ * simulated Gateway controller for which the route was resolved.
  */
 export function unhandledParents(
   snapshot: GatewaySnapshot,
@@ -83,8 +84,8 @@ export function unhandledParents(
   return (object.spec?.parentRefs ?? []).flatMap((parentRef, refIndex) => {
     const { kind = 'Gateway', name, namespace = ref.namespace } = parentRef
     const key = parentKey(ref, parentRef)
-    // An empty key means that the parent is in another API group. `parents` has the parents that the controller
-    // handles.
+    // `key` names the parent, and is empty if the parent is in another API group. Skip such a parent, and those that
+    // the controller handles (`parents`).
     if (key === '' || parents.some((one) => one.parentRef === parentRef)) return []
     const gateway = kind === 'Gateway' ? snapshot.gateways?.get(name, namespace) : undefined
     const isMissing = (kind === 'ListenerSet' ? snapshot.listenerSets?.get(name, namespace) : gateway) === undefined
@@ -112,7 +113,10 @@ export interface ServedRule {
   readonly target: RuleTarget
 }
 
-/** Returns every combination of listener, hostname, match and backend that the Gateways of a model serve. */
+/**
+ * Returns every combination of listener, hostname, match and backend that a controller serves. The argument is the
+ * controller's configuration, in which `gateway.ports` groups the listeners of its Gateways by port.
+ */
 export function servedRules({
   gateway,
 }: {

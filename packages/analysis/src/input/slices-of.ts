@@ -1,4 +1,5 @@
-// Looks up the EndpointSlices of a Service and selects their usable endpoints, for `explain`, `diff` and `lint`.
+// Looks up the EndpointSlices of a Service and selects their usable endpoints, for `explain`, `diff` and `lint`. For a
+// Service without slices, it provides the fields that would determine its endpoints.
 
 import {
   type ClusterSnapshot,
@@ -58,5 +59,6 @@ export function endpointDeterminingFields(snapshot: ClusterSnapshot, service: Se
   const targetPort = Object.fromEntries(
     ports.map(({ port, protocol = 'TCP', targetPort = port }) => [`${port}/${protocol}`, targetPort]),
   )
+  // `false` is the default, so it becomes `undefined` and compares equal to an omitted field.
   return { selector, targetPort, publishNotReadyAddresses: publishNotReadyAddresses || undefined }
 }

@@ -11,13 +11,14 @@ import type { LintFinding } from './lint-rule.ts'
 import { translationOf } from './translation-of.ts'
 
 /**
- * Returns a finding for each Gateway API error that `isWanted` accepts, for the Gateways of ingress-ts and of other
- * controllers.
+ * Returns a finding for each Gateway API error that `isWanted` accepts, for the Gateways of ingress-ts (Kubewire's
+ * ingress and Gateway controller) and of other controllers.
  */
 export function gatewayFindings(
   snapshot: ClusterSnapshot,
   isWanted: (error: ObjectFault) => boolean,
 ): readonly LintFinding[] {
+  // `translationOf(snapshot).value` is the configuration that ingress-ts derives from the objects.
   const ownErrors = gatewayFaults(translationOf(snapshot).value)
   return [...ownErrors, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
     const { object, path, message, fallback } = gatewayProblem(error)
@@ -46,7 +47,7 @@ const otherGatewayErrors = oncePer((snapshot: ClusterSnapshot) =>
 
 /**
  * Reports whether a missing ReferenceGrant may be defined elsewhere. A grant is kept with the object that it exposes,
- * so files that lack the object probably lack its grant too.
+ * so files that lack that object (`ungranted`, a Service or Secret) probably lack its grant too.
  */
 function mayBeGranted({ services, secrets }: ClusterSnapshot, { ungranted }: ObjectFault): boolean {
   if (ungranted === undefined) return false

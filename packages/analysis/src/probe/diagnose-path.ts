@@ -117,6 +117,7 @@ function combineDespiteSuccess(
 /** Reports whether the reply to the real request confirms a failure that the checks of a backend only suggest. */
 function confirmsFailure(real: ProbeReply, direct: ProbeReply | undefined, forwarded: ProbeReply | undefined): boolean {
   if (forwarded?.outcome === 'refused') return !isSuccess(real)
+  // `silent` means that the backend accepted the connection but did not reply in time, which a proxy reports as 504.
   const isBackendSilent = direct?.outcome === 'silent' || forwarded?.outcome === 'silent'
   return isBackendSilent && real.status === 504
 }
@@ -135,6 +136,7 @@ export function printCheck({ kind, address, port, host, path }: ProbeCheck): str
  */
 function isEndToEnd(observations: PathObservations, { check, reply }: ProbeExchange): boolean {
   const { client, controller, backendCount } = observations.clientPath
+  // If the name resolves to none of the controller's addresses, the reply may come from another server.
   if (resolvesElsewhere(observations)) return false
   // A redirect is final only if it comes from the application and leads to another host.
   if (reply.location !== undefined) return !controller && redirectOf(check, reply.location).kind === 'away'
@@ -229,8 +231,8 @@ function diagnoseUnconnected(
   const directReplies =
     clientPath.controller || exchanges.length > 1 ? [] : [...direct.values()].flatMap((one) => one ?? [])
   const hasBackendFailure = ['fails', 'partly'].includes(verdictOf(backendHops))
-  // A failing backend explains the result if it rejects direct connections too or, where none was tried, if the
-  // connection was refused with no controller in between.
+  // A failing backend explains the result if a direct connection to a backend failed too. Without direct replies, it
+  // explains only a refused connection that did not go through a controller.
   const isExplained =
     directReplies.length > 0 ? !directReplies.every(isConnected) : !clientPath.controller && reply.outcome === 'refused'
   if (hasBackendFailure && isExplained) return undefined
@@ -360,9 +362,11 @@ function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: Candid
  */
 function diagnoseProxy({ clientPath, lookup }: PathObservations): Hop | undefined {
   const { client, destination } = clientPath
+  // `noProxy` has the entries of NO_PROXY, and is set only if the container has an HTTP proxy configured.
   if (lookup?.noProxy === undefined || client === 'here') return undefined
   if (destination === undefined || destination.kind === 'tcp') return undefined
   const name = destination.address
+  // The entries `example.org`, `.example.org` and `*.example.org` each match that domain and its subdomains.
   const isInNoProxy = lookup.noProxy.some((one) => one === '*' || `.${name}`.endsWith(one.replace(/^\*?\.?/, '.')))
   if (isInNoProxy) return undefined
   return unknown('client', {

@@ -22,7 +22,7 @@ export interface ProbeFixture extends Partial<Question>, Partial<ProbeOptions>, 
    * the host, `as NAME` is appended.
    */
   readonly outputs?: { readonly [pattern: string]: string }
-  /** The listening sockets, each as a /proc/net table and address, such as `tcp 00000000:1F90`. */
+  /** The listening sockets, each as a /proc/net table and hex address. `tcp 00000000:1F90` is 0.0.0.0:8080. */
   readonly sockets?: readonly string[]
   /**
    * The error output of kubectl, keyed by a regular expression over its first six arguments. The values `deadline` and
@@ -61,6 +61,7 @@ export async function probeIn(
     ...Array.from({ length: replicas }, (_, index) => pod(`api-${index + 1}`, `10.244.1.${index + 1}`)),
     service('api', { clusterIP: '10.96.0.80' }),
   ]
+  // An object of the fixture replaces the usual one of the same kind and name.
   const byName = new Map([...usual, ...objects].map((one) => [`${one.kind} ${one.metadata?.name}`, one]))
   const input = { ...runningCluster([...byName.values()]), ...(fixture.partial && { partial: fixture.partial }) }
   const question = { from: 'pod/client', to: 'http://api', ...fixture }
@@ -90,15 +91,18 @@ function resultOf(
   const stderr = find(errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
-  // `node` returns the arguments for Node.js, given a local port, which is arbitrary here. The check follows the first
-  // five: `-e`, the script, `--`, the method and the headers.
+  // A command with `node` runs the Node.js script on this machine, through a port-forward if it also has `kubectl`.
+  // `node(localPort)` returns the arguments: `-e`, the script, `--`, the method, the headers, and then the check. The
+  // port is arbitrary here.
   if (node) return { stdout: outputOf(kubectl.length > 0 ? 'forward' : 'here', node('1').slice(5)), stderr: '' }
+  // The probe lists a Pod's sockets with grep on /proc/net. State `0A` is TCP LISTEN, and `07` is unconnected UDP.
   const rows = sockets.map((socket) => {
     const [table = '', address] = socket.split(' ')
     return `/proc/net/${table}:   0: ${address} 00000000:0000 ${table.startsWith('tcp') ? '0A' : '07'} 0`
   })
   if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
-  // The script's name, the method and the headers are followed by six arguments for each check.
+  // `kubectl exec` runs the shell script in a Pod. The script's name (`kubewire-probe`), the method and the headers are
+  // followed by six arguments for each check.
   const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
   const origin = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
   // The script prefixes each line of output with the index of its check.

@@ -2,9 +2,9 @@
 // client without cluster DNS. It follows each connection on both sides of the diff (the old and the new input) with the
 // engine of `explain`. Called by `diff` and try-fixes.ts.
 //
-// An "answer" is the result of one connection on one side. `classify` compares two answers and picks the section of the
-// report, such as `cut`. An entry is headed by its `subject` (a host or Service) and `question` (the connection), and
-// its `witness` is an example that demonstrates it.
+// An "answer" is the result of one connection on one side. Its outcome is `admitted` if the connection works.
+// `classify` compares two answers and picks the section of the report, such as `cut` for a connection that stops
+// working. In an entry, `subject` is the host or Service, `question` is the connection, and `witness` is an example.
 
 import { groupBy, keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { createExplainContext, type ExplainContext, type ExplainOptions } from '../../engine/explain-context.ts'
@@ -32,13 +32,14 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
   const [before, after] = [createExplainContext(inputs[0], options), createExplainContext(inputs[1], options)]
   const { checks, omittedUrls } = connectionChecks(inputs, urlBudget)
   const followedEntries = checks.flatMap((check) => {
-    // The client is put on the private network, so that it reaches internal load balancers too.
+    // `check.follow` simulates the connection, and `hopsAnswer` reduces its steps to an answer. The client is put on
+    // the private network, so that it reaches internal load balancers too.
     const answerIn = (context: ExplainContext): AccessAnswer =>
       hopsAnswer(check.follow({ ...context, isOnPrivateNetwork: true }))
     const oldAnswer = answerIn(before)
     const newAnswer = answerIn(after)
-    // The suggested `explain` command uses a client on the internet, so it is omitted if only a client on the private
-    // network sees the change.
+    // An entry suggests an `explain` command that reproduces the change, but from a client on the internet. Omit the
+    // command if that client's old outcome differs from that of the client on the private network.
     const isSeenOnlyPrivately =
       oldAnswer.outcome !== newAnswer.outcome && hopsAnswer(check.follow(before)).outcome !== oldAnswer.outcome
     return entriesOf(inputs, isSeenOnlyPrivately ? { ...check, explain: undefined } : check, oldAnswer, newAnswer)
@@ -49,7 +50,12 @@ export function brokenConnectionEntries(inputs: Inputs, options: ExplainOptions,
   }
 }
 
-/** @param otherObjects - where to look for the changed fields if none of the objects in the answers has changed */
+/**
+ * Returns the report's entries for the differences between the old and the new answer for one connection.
+ *
+ * @param otherObjects - The witness names the changed fields of the objects in the answers. If none of those objects
+ * has changed, it looks in these instead.
+ */
 function entriesOf(
   inputs: Inputs,
   sample: ConnectionSample,
@@ -82,7 +88,8 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
       if (oldAnswer.outcome !== 'admitted' || newAnswer.outcome !== 'not-admitted') return []
       const subject = printRef(refOf(service, 'Service'))
       const question = `${protocol} ${port}`
-      // `callees` has the Service ports, by keys such as `Service shop/tea TCP 80`.
+      // The cause may be a change in the workloads that were behind the port, such as their labels. `callees` has the
+      // endpoints of each Service port, under a key such as `Service shop/tea TCP 80`.
       const { endpoints = [] } = workloadsOf(before).callees.get(`${subject} ${question}`) ?? {}
       const workloads = (): readonly ObjectRef[] =>
         endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? peer.pod.ref : []))
@@ -99,7 +106,7 @@ export function lostEndpoints(inputs: Inputs): readonly AccessEntry[] {
 function unverifiablePortChanges(inputs: Inputs): readonly AccessEntry[] {
   const [before, after] = inputs
   const ruleKeyOf = ({ question, service }: Publication): string => `${question.to} ${printRef(service)}`
-  // A publication is one backend of an Ingress or route rule. Its `question` is a sample request for that rule.
+  // A publication is one backend of an Ingress or route rule. Its `question.to` is a sample URL for that rule.
   const oldByRule = groupBy(publicationsOf(before), ruleKeyOf)
   return publicationsOf(after).flatMap((publication) => {
     const { owner, service, port, question, isOtherScheme } = publication

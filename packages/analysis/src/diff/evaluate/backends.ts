@@ -9,8 +9,9 @@ import { workloadPortsOf, workloadsOf } from '../samples/workloads.ts'
 import type { ReachedBackend } from './answer.ts'
 
 /**
- * Resolves the Service and port that a rule refers to. The port may be a number or a name or, as in ingress-nginx, a
- * targetPort.
+ * Resolves the Service and port that an Ingress or route rule refers to. `portRef` is the number or name of a Service
+ * port or, as in ingress-nginx, its targetPort. In the result, `isAbsent` means that the Service is known to lack that
+ * port.
  */
 export function backendAt(
   input: Input,
@@ -27,6 +28,7 @@ export function backendAt(
   // `callees` has each Service port with its endpoints, under a key such as `Service shop/web TCP 80`.
   const callee = workloadsOf(input).callees.get(`Service ${key} ${protocol} ${servicePort?.port}`)
   const portNumber = servicePort?.port ?? Number(portRef)
+  // A port cannot be reported as absent if the Service is not in the input, lists no ports, or is an ExternalName.
   const hasKnownPorts = ports.length > 0 && externalName === undefined
   return {
     service: externalName === undefined ? key : `${key} (${externalName})`,
@@ -36,7 +38,10 @@ export function backendAt(
   }
 }
 
-/** Returns the ports of each workload: those that its containers declare, and those that Services target. */
+/**
+ * Returns the ports of each workload: those that its containers declare, and those that Services target. The result is
+ * cached for each input.
+ */
 export const portsOfWorkloads: (input: Input) => ReadonlyMap<string, ReadonlySet<number>> = oncePer((input: Input) => {
   // `clients` has a Pod for each workload, by the workload's name.
   const { clients, callees } = workloadsOf(input)

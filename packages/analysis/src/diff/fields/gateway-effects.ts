@@ -15,7 +15,9 @@ import { errorEffects, limitationsOf, unservedRoutes } from './gateway-gaps.ts'
 export interface GatewayDiff {
   /** Changes in the errors that keep an object from being served as written. */
   readonly errors: readonly EffectChange[]
+  /** Changes in the specs. Empty unless both sides have Gateway API objects. */
   readonly fields: readonly EffectChange[]
+  /** Lines for the report that say what the diff could not compare, such as routes that receive no requests. */
   readonly notCompared: readonly string[]
   /** Whether the diff is a migration: only one side has Ingresses. In that case the sample requests cover all hosts. */
   readonly isConversion: boolean
@@ -30,10 +32,12 @@ export interface GatewayDiff {
 export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff | undefined {
   const inputs = sides.map(({ input }) => input)
   if (!inputs.some(hasGatewayObjects)) return undefined
+  // The Gateway API objects of each side, as `kubectl apply` would store them.
   const [before = [], after = []] = inputs.map(({ objects }) => appliedObjects(objects.filter(gatewayKindOf)))
   const isMigration = isConversion(inputs)
   const routeHostnames = new Set(sides.flatMap(({ model }) => servedRules(model).map(({ hostname }) => hostname)))
-  // A host has moved if an Ingress serves it on only one side, and a route covers it on either side.
+  // A host has moved if an Ingress serves it on only one side, and a route on either side has that hostname or a
+  // wildcard for it. A side's `model` is the configuration that the simulated controller derives from its input.
   const moved = sides
     .flatMap(({ model }) => model.servers.flatMap(({ host, aliases }) => [host, ...aliases]))
     .filter((host) => hasIngressHost(sides[0].model, host) !== hasIngressHost(sides[1].model, host))
@@ -53,8 +57,8 @@ export function diffGateways(sides: readonly [DiffSide, DiffSide]): GatewayDiff 
 
 /** Returns one "effect", a path and a value for the diff to compare, for each field of the object's spec. */
 function specEffects(object: GatewayRoute): readonly ObservedEffect[] {
-  // Converts lists to objects, so that each field is compared separately. A listener is the exception: it is compared
-  // whole, as one string. Listeners are keyed by name, so that reordering them is not a change.
+  // `leafEffects` descends only into objects, so convert each list to an object keyed by index. Listeners are keyed by
+  // name instead, so that reordering them is not a change, and each listener is compared whole, as one string.
   const fields: unknown = JSON.parse(JSON.stringify(withSortedKeys(object.spec ?? {})), (key, value: unknown) => {
     if (!Array.isArray(value)) return value
     if (key !== 'listeners') return { ...value }

@@ -10,15 +10,15 @@ import type { Input } from '../../input/input.ts'
 import { hostnameOf } from './sample-requests.ts'
 import { workloadPortsOf, workloadsOf } from './workloads.ts'
 
-/** One side of a diff: its input, and the model of each simulated controller. */
+/** One side of a diff: its input, and the nginx configuration (model) of each simulated controller. */
 export interface ControllerModels {
   readonly input: Input
   readonly models: readonly Model[]
 }
 
 /**
- * Returns the hostnames whose servers, backends or Ingresses differ. If `globalState` differs, returns only `*`, which
- * stands for all hosts.
+ * Returns the hostnames whose servers, backends or Ingresses differ. If something differs that can affect any host,
+ * such as a controller flag, returns only `*`, which stands for all hosts.
  */
 export function changedHostnames(before: ControllerModels, after: ControllerModels): ReadonlySet<string> {
   const globalStates = ({ input, models }: ControllerModels): unknown =>
@@ -38,11 +38,12 @@ export function hasPatternName({ host, aliases }: Server): boolean {
   return host === '_' || aliases.some((alias) => alias.startsWith('~') || alias.endsWith('*'))
 }
 
+// The keys of the controller's ConfigMap that may affect which requests are admitted.
 const accessKeys = Object.entries(settings).flatMap(([key, { access }]) => (access === 'harmless' ? [] : [key]))
 
 /**
- * Returns what can affect access to any host: the flags, the ConfigMap keys that are not marked `harmless`, the number
- * of the controller's Services that hide client addresses (SNAT), and pattern aliases.
+ * Returns what can affect access to any host: the flags, the values of `accessKeys`, the number of the controller's
+ * Services that hide client addresses (SNAT), and the aliases of the servers that may receive a request for any host.
  */
 function globalState(input: Input, model: Model): unknown {
   // Omit the options `configMap` and `gateway`, because the objects that they refer to are compared by content instead.
@@ -56,6 +57,7 @@ function globalState(input: Input, model: Model): unknown {
 /** Returns, for each hostname, everything that can affect its requests, in a form that is used only for comparison. */
 function stateByHostname({ input, models }: ControllerModels): ReadonlyMap<string, readonly unknown[]> {
   const states = new Map<string, unknown[]>()
+  // `hostnameOf` turns an nginx server name into the hostname to request. A regex becomes a matching example.
   const add = (name: string, state: unknown): void => {
     const known = states.get(hostnameOf(name))
     if (known === undefined) states.set(hostnameOf(name), [state])

@@ -9,7 +9,7 @@ import { trafficAnnotations, vendorAnnotations } from '../../input/vendor-object
 import { leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { changedValues, type NamedDigests } from './changed-values.ts'
 
-/** An object's name, and the content of one of its definitions. */
+/** An object's name and content. A name occurs several times if the input defines the object more than once. */
 export type NamedContent = readonly [name: string, content: unknown]
 
 /** Returns each name whose definitions differ, followed by `(added)`, `(removed)` or `(changed)`. */
@@ -17,7 +17,10 @@ export function changedNames(before: readonly NamedContent[], after: readonly Na
   return changedValues(before.map(asOneValue), after.map(asOneValue)).differing
 }
 
-/** Converts a definition for `changedValues`, so that it is compared as a whole. */
+/**
+ * Converts a definition to the form that `changedValues` compares: a hash for each field path. The only path is the
+ * empty one, which stands for the whole content.
+ */
 export function asOneValue([name, content]: NamedContent): NamedDigests {
   return [name, { '': digestOf(content) }]
 }

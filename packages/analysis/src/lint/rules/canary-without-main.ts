@@ -21,6 +21,8 @@ export const canaryWithoutMain: LintRule = {
       annotations: tenPercentCanary,
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
+  // `translationOf` builds the nginx configuration as ingress-nginx would, and reports canary problems as `NGX_CANARY`.
+  // A problem's `fallback` says what the controller does instead.
   check: (snapshot) =>
     translationOf(snapshot)
       .problems.filter(({ code }) => code === 'NGX_CANARY')
@@ -28,8 +30,9 @@ export const canaryWithoutMain: LintRule = {
         object,
         path,
         message: `${message}; ${fallback}`,
-        // Unless the input is known to be complete, `ifIncomplete` turns the finding into a note with that text.
-        ...(hasMain(snapshot, object)
+        // If nothing serves the canary's hosts, the main Ingress may be in other files. `ifIncomplete` then turns the
+        // finding into a note with that text, unless the input is known to be complete.
+        ...(hasServedHost(snapshot, object)
           ? {}
           : { ifIncomplete: 'the main Ingress of this canary is not in the files; it must be defined elsewhere' }),
       }))
@@ -40,7 +43,9 @@ export const canaryWithoutMain: LintRule = {
  * Reports whether another Ingress serves a path on one of the canary's hosts. If so, the main Ingress is assumed to be
  * in the files, but with paths that do not match the canary's.
  */
-function hasMain(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef): boolean {
+function hasServedHost(snapshot: ClusterSnapshot, { name, namespace }: ObjectRef): boolean {
+  // A rule without a host belongs to nginx's catch-all server, `_`. The `/` location that a server gets if no rule
+  // defines one (`isDefaultBackend`) does not count as a served path.
   const hosts = (snapshot.ingresses.get(name, namespace)?.spec?.rules ?? []).map(({ host }) => host || '_')
   return translationOf(snapshot).value.servers.some(
     ({ host, locations }) => hosts.includes(host) && locations.some(({ isDefaultBackend }) => !isDefaultBackend),

@@ -37,7 +37,8 @@ spec:
         const missing = whatIsMissing(snapshot, namespace, backend)
         if (missing === undefined) return []
         const name = backend?.service?.name ?? ''
-        // `otherControllerSnapshots` marks a snapshot whose Ingresses are not served by ingress-nginx or ingress-ts.
+        // A snapshot is in `otherControllerSnapshots` if its Ingresses belong to a controller other than ingress-nginx
+        // or Kubewire's replacement for it. That controller's status code is not known.
         const message = `${missing}: requests ${otherControllerSnapshots.has(snapshot) ? 'fail' : 'return 503'}`
         if (snapshot.services.get(name, namespace) !== undefined) return [finding(ingress, path, message)]
         const intended = similar(namespace, name)
@@ -70,7 +71,8 @@ function similarServices({
 }: ClusterSnapshot): (namespace: string | undefined, name: string) => string | undefined {
   const stem = (name: string): string => name.replaceAll(/\d+|\b[a-z]\b/g, '')
   const names = [...services].map(({ metadata }) => ({ namespace: metadata?.namespace, name: metadata?.name ?? '' }))
-  // The stem is a name without its numbers and one-letter words. Only one Service of each stem is a candidate.
+  // The stem is a name without its numbers and one-letter words. Of the Services in a namespace that share a stem, such
+  // as `api-1` and `api-2`, the Map keeps only the last as a candidate.
   const byNamespace = groupBy(
     new Map(names.map((one) => [`${one.namespace}/${stem(one.name)}`, one])).values(),
     ({ namespace }) => namespace,
@@ -95,7 +97,7 @@ function whatIsMissing(
   // For an ExternalName Service, a port number that the Service does not list is used as it is (ingress-nginx
   // externalNamePorts).
   if (service.spec?.type === 'ExternalName' && number !== undefined) return undefined
-  // `findServicePort` also matches the `targetPort`, as only ingress-nginx does.
+  // Other controllers match a port by name or number. ingress-nginx (`findServicePort`) also accepts its `targetPort`.
   const hasPort = otherControllerSnapshots.has(snapshot)
     ? service.spec?.ports?.some((port) => (name ? port.name === name : port.port === number))
     : findServicePort(service, String(name || number)) !== undefined

@@ -29,22 +29,23 @@ spec:
 `,
   check: (snapshot) => {
     const redirecting = sortedObjects(snapshot.ingresses).filter((ingress) =>
-      redirects.some((name) => annotationOf(ingress, name) !== undefined),
+      redirectAnnotations.some((name) => annotationOf(ingress, name) !== undefined),
     )
     if (redirecting.length === 0) return []
     const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
     return redirecting.flatMap((ingress) => {
-      const findings = startsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
+      const findings = startingRequestsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
         const urls = loopFrom(request, simulate)
         return urls === undefined ? [] : [finding(ingress, path, `redirect loop: ${urls.join(' → ')}`)]
       })
+      // Several requests may lead into the same loop, so report only the first finding for each Ingress.
       return findings.slice(0, 1)
     })
   },
 }
 
 // The redirect annotations that make an Ingress a starting point. From there, redirects of any cause are followed.
-const redirects = ['permanent-redirect', 'temporal-redirect', 'app-root', 'from-to-www-redirect', 'force-ssl-redirect']
+const redirectAnnotations = ['permanent-redirect', 'temporal-redirect', 'app-root', 'from-to-www-redirect', 'force-ssl-redirect']
 
 interface Start {
   readonly request: SimulatedRequest
@@ -52,7 +53,11 @@ interface Start {
   readonly path: string
 }
 
-function startsOf({ spec }: Ingress): Start[] {
+/**
+ * Returns an HTTP request for each path of the Ingress, and one for `/`, which `app-root` redirects. A missing or
+ * wildcard host is replaced by an example: `*.example.org` becomes `any.example.org`.
+ */
+function startingRequestsOf({ spec }: Ingress): Start[] {
   return (spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }, ruleIndex) =>
     (http?.paths ?? []).flatMap(({ path = '/' }, pathIndex) =>
       [...new Set([path, '/'])].map((target) => ({
@@ -74,6 +79,7 @@ function loopFrom(
   const urls = [urlOf(start)]
   for (let request = start; urls.length < 10; ) {
     const outcome = simulate(request)
+    // A redirect is a response from nginx itself (the kind `answer`) that has a Location header.
     if (outcome.kind !== 'answer' || outcome.location === undefined) return undefined
     const target = URL.canParse(outcome.location, urlOf(request))
       ? new URL(outcome.location, urlOf(request))

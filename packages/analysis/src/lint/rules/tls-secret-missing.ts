@@ -1,5 +1,5 @@
-// Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names, unless it exists or
-// cert-manager will issue it. Clients then get the default certificate.
+// Lint rule `tls-secret-missing`: reports a Secret that an Ingress's `tls` section names but that does not exist, so
+// that clients get the controller's default certificate. Secrets that cert-manager will issue are not reported.
 
 import { type KubeObject, sortedObjects } from '@kubewire/kube-model'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
@@ -21,6 +21,7 @@ spec:
   rules: [{host: shop.example.org}]
 `,
   check: (snapshot, objects = []) => {
+    // `snapshot` does not index cert-manager's Certificates, so they are taken from `objects`, the whole input.
     const pendingSecrets = new Set(objects.flatMap(certificateSecret))
     return sortedObjects(snapshot.ingresses).flatMap((ingress): LintFinding[] => {
       const { namespace, annotations = {} } = ingress.metadata ?? {}
@@ -30,6 +31,7 @@ spec:
         const secret = `${namespace}/${secretName}`
         if (snapshot.secrets.get(secretName, namespace) !== undefined || pendingSecrets.has(secret)) return []
         const message = `there is no Secret ${secret}: the default certificate is served`
+        // Unless the input is known to be the whole cluster, the finding is only a note with this text.
         const ifIncomplete = `Secret ${secret} is not in the files; it must be defined elsewhere`
         return [finding(ingress, `spec.tls[${i}].secretName`, message, ifIncomplete)]
       })

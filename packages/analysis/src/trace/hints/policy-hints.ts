@@ -1,4 +1,5 @@
-// The hint of `proxy explain` for a packet that kube-proxy's rules accept but a NetworkPolicy may deny.
+// `proxy explain` traces a packet through kube-proxy's rules. This file adds a step to that trace if the rules accept
+// the packet but a NetworkPolicy may deny it.
 
 import type { Outcome, Packet } from '@kubewire/iptables-gen'
 import type { Explanation } from '@kubewire/kube-model'
@@ -26,9 +27,12 @@ export function policyHints(input: Input, sent: Packet, arrived: readonly Outcom
     const to =
       owner.kind === 'address' && isDnat ? ({ kind: 'unseen', name: `the endpoint ${ip.text}`, ip } as const) : owner
     const flow = { from: peerAt(context, sent.source), to, port: destinationPort, protocol: protocol.toUpperCase() }
+    // The connection to the Service, if the client sent the packet to a Service's address.
     const call = service && { ...flow, service, port: sent.destinationPort ?? 0, via: 'clusterIP' as const }
+    // Simulate the connection to the endpoint, and keep only the steps (hops) that check egress and ingress policies.
     return follow(context, toEndpoint(flow, call)).filter(({ stage }) => stage === 'egress' || stage === 'ingress')
   })
+  // Take the endpoint with the worst result, and the step that causes it. There is none if every policy check passes.
   const hop = decidingHop(combineShares(paths, 'endpoints'))
   return hop === undefined
     ? []
