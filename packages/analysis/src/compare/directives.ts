@@ -18,9 +18,10 @@ export type Directives = ReadonlyMap<string, string>
 
 /** The names of the directives that are not compared. */
 const ignoredDirectives = [
-  // The simulated requests already show the effect of these directives.
+  // Routing and access. `ingress compare` also simulates requests on both configurations, which shows their effect.
   /^(?:server|server_name|location|if|set|set_(?!real_ip)\w+|rewrite|return|allow|deny|satisfy|\w+_pass|mirror)$/,
-  // `certificate_name` is the pseudo-directive with which config-simulator.ts marks a check of a certificate's subject.
+  // Authentication. `certificate_name` is not an nginx directive: it is the simulator's mark for a check of a
+  // certificate's subject.
   /^(?:auth_request|auth_digest\w*|certificate_name)$/,
   // Definitions, Lua code, and files that the two controllers name differently.
   /^(?:map|geo\w*|upstream|include|fastcgi_param)$|lua|_(?:zone|path|user_file|certificate|certificate_key|crl)$/,
@@ -44,8 +45,9 @@ const impliedDirectives = [
   /^error_page 401 = @(?:signin-)?[\da-f]+$/,
 ]
 
-// Returns the directives of one block that are compared, including the headers-more directives (CORS) inside its `if`
-// blocks. Cached, because the `http` block grows with the number of hosts.
+// Returns the directives of one block that are compared. From its `if` blocks, only the `more_*` directives of the
+// headers-more module are kept, which set the CORS headers. `oncePer` caches the result for each block, because the
+// `http` block grows with the number of hosts.
 const comparedIn = oncePer((level: readonly SourceNode[]) =>
   level
     .flatMap((node) => (node.name === 'if' ? node.children.filter(({ name }) => name.startsWith('more_')) : node))
@@ -105,8 +107,9 @@ function zoneOf({ name, args: [zone = ''] }: SourceNode, http: Levels): readonly
   const prefix = `zone=${zone.replace('zone=', '')}:`
   const [key = '', _zoneAndSize, ...rate] =
     effectiveDirectives(http, `${name}_zone`).find(({ args }) => args[1]?.startsWith(prefix))?.args ?? []
-  // To exempt clients, the zone's key is a `map` over a `geo` variable. That variable is 1 for exempt ranges, and the
-  // map's entry for 0 is the real key.
+  // If some clients are exempt, the zone's key is a variable such as `$limit`, whose entry for 0 is the real key:
+  //   geo $remote_addr $exempt { default 0; 10.0.0.0/8 1; }
+  //   map $exempt $limit { 0 $binary_remote_addr; 1 ""; }
   const map = effectiveDirectives(http, 'map').find(({ args }) => args[1] === key)
   const exempt = map && effectiveDirectives(http, 'geo').find(({ args }) => args[1] === map.args[0])
   const ranges = exempt?.children.flatMap((range) => (range.args[0] === '1' ? `except ${range.name}` : [])) ?? []
@@ -132,7 +135,7 @@ export const notSet = 'not set'
 
 /**
  * Returns the directives whose values differ. Values that may contain a secret token, such as headers sent to a backend
- * and the entries of a map, are hidden.
+ * and the entries of a map, are hidden unless they consist only of nginx variables.
  */
 export function differingDirectives(
   running: Directives,

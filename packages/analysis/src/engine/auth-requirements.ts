@@ -19,8 +19,10 @@ export interface RequestAccess extends AuthPolicy {
 }
 
 /**
- * Extracts the access controls from a simulation result. The model must come from `forSimulation` and the request from
- * `withPassword`, so that the simulation reaches every check.
+ * Extracts the access controls from the result of simulating a request in nginx. To reach every check, the simulation
+ * needs a model (the controller's configuration) from `forSimulation` and a request from `withPassword`.
+ *
+ * @param gateway - How a Gateway routed the request. Absent for an Ingress.
  */
 export function accessOf(
   model: Model,
@@ -28,8 +30,9 @@ export function accessOf(
   { trace, decision, features = model.plain, target }: RequestBranch,
   gateway?: GatewayTrace,
 ): RequestAccess {
-  // `no-auth-locations` is matched against the path of the nginx location, not of the rule. The Prefix path `/a` has
-  // two locations, `/a` and `/a/`.
+  // The path is needed for the ConfigMap setting `no-auth-locations`, which exempts paths from authentication. For an
+  // Ingress, it is that of the innermost nginx location, without the `^` of a regex. It can differ from the rule's: the
+  // Prefix path `/a` has the locations `/a` and `/a/`. A Gateway route has its path in `$location_path`.
   const path = gateway ? trace.variables['location_path'] : trace.location.at(-1)?.args.at(-1)?.replace(/^\^/, '')
   // `features` has the annotation values of the matched rule. `model.plain` has those of an Ingress without
   // annotations.
@@ -52,7 +55,8 @@ export function accessOf(
   const isChecked =
     traceEvents.has('needs-password') || traceEvents.has('needs-subrequest') || traceEvents.has('address-denied')
   if (traceEvents.has('needs-password') || (isChecked && passwords !== undefined))
-    // A check that no annotation configures must come from a snippet.
+    // `accepts` identifies the valid credentials, here by hashes of htpasswd entries. A check that no annotation
+    // configures must come from a snippet, so the placeholder `a snippet` identifies its credentials.
     requirements.push({ kind: 'basic authentication', accepts: passwords ?? ['a snippet'] })
   if (traceEvents.has('needs-subrequest') || (isChecked && authUrl !== undefined))
     requirements.push({ kind: 'external authentication', accepts: [authUrl ?? 'a snippet'] })

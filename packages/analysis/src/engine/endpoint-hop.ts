@@ -1,5 +1,8 @@
 // The `endpoint` step of `explain`, which handles the Pod or address that receives a connection. If it is an ingress
 // controller, the path continues. Otherwise the step checks whether anything is likely to listen on the port.
+//
+// A hop is one check along the connection's path. `passes` and `unknown` build a hop with that verdict. Their first
+// argument is its stage: `backend` for the receiving process, or `ingress` for the NetworkPolicies in front of it.
 import { joinHostPort, type Labels, printRef, refOf } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod, lacksPort } from '../input/pod-index.ts'
 import { printLabels } from '../input/selector-miss.ts'
@@ -13,9 +16,9 @@ import type { Plan, ServiceCall, StepInputs } from './plan.ts'
 import { beyondEndpoint } from './proxy-service.ts'
 
 /**
- * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Returns hops (checks along the path, each
- * with a verdict) or the steps to follow next, and records a final destination in `context.arrivals`. `call` is the
- * connection to a Service that led here, if there was one.
+ * Handles the arrival at one Pod or address, after the NetworkPolicy checks. Returns hops or the steps to follow next,
+ * and records a known final destination in `context.arrivals`. `call` is the connection to a Service that led here, if
+ * there was one.
  */
 export function endpointHop(context: ExplainContext, { flow, call }: StepInputs['endpoint']): Plan {
   const { to, port, protocol } = flow
@@ -47,6 +50,7 @@ export function endpointHop(context: ExplainContext, { flow, call }: StepInputs[
 function unseenHops(context: ExplainContext, { to }: Flow, { service }: ServiceCall): readonly Hop[] {
   const { namespace } = refOf(service)
   const policy = context.policies.all.find((one) => one.metadata?.namespace === namespace && rulesOf(one, 'ingress'))
+  // `hasAll` is false if the input may lack some of the namespace's policies.
   const mayHaveUnreadPolicy = context.input.isCluster && !context.hasAll('NetworkPolicy', namespace)
   if (policy === undefined && !mayHaveUnreadPolicy) return []
   return [
@@ -91,12 +95,15 @@ function podHop(context: ExplainContext, pod: KnownPod, flow: Flow, call: Servic
   return portHop(context, pod, flow, call)
 }
 
-/** Compares the connection's port with the ports that the Pod declares. */
+/**
+ * Compares the connection's port with the ports that the Pod declares. The verdict is `unknown` if the Pod seems to
+ * lack the port, or the Service seems to select the Pod by mistake.
+ */
 function portHop(context: ExplainContext, pod: KnownPod, { port, protocol }: Flow, call: ServiceCall | undefined): Hop {
   const name = printRef(pod.ref)
   const selectorProblem = call && wideSelectorProblem(context, pod, port, call)
-  // `lacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. A Pod
-  // that declares no port therefore passes.
+  // `lacksPort` is true only if the Pod declares other application ports and its spec does not mention this one. It is
+  // false for a Pod that declares no port.
   if (selectorProblem === undefined && !lacksPort(pod, port)) {
     if (!declaredPorts(pod).some((one) => one.port === port))
       noteAssumption(

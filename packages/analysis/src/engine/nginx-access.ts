@@ -1,5 +1,6 @@
 // Reports what stops a request in nginx before it is proxied to an Ingress backend: source ranges, authentication,
 // invalid configuration, or a response from nginx itself. The results are hops (steps of the connection) for `explain`.
+// `fails` and `unknown` build a hop with that verdict. Their first argument, `route`, is the stage of the connection.
 
 import { type Ingress, type Problem, refOf } from '@kubewire/kube-model'
 import type { Model } from '@kubewire/nginx-gen'
@@ -28,17 +29,21 @@ export function accessHops(
   const { status } = decision
   if (decision.kind === 'denied' && decision.by === 'problem') {
     const what = `the controller denies the request with ${status ?? 503}`
+    // The configuration is invalid. `decidingHop` picks the first problem that fails, or else the first uncertain one.
     const hops = decision.problems.map((problem) => problemHop(context, model, problem, what))
     return [decidingHop(hops) ?? fails('route', { what, object, fix: 'see kubewire lint' })]
   }
+  // With SSL passthrough, nginx does not see the HTTP request.
   if (decision.kind === 'proxied' && decision.isPassthrough) return []
   const access = accessOf(model, request, branch)
   // Add a note if source ranges are configured but nginx may see a node's address instead of the client's.
   noteReplacedAddress(context, model, access)
-  // An unevaluated regex location may take the request instead, so this location's access checks may not apply.
+  // The simulator could not evaluate the regex of a location. That location may take the request, so it is not known
+  // which access checks apply.
   const isUncertain = decision.kind === 'unknown' && decision.by === 'regex'
   if (isUncertain) return decisionHops(model, ingress, decision)
   const fieldOf = fieldLocatorFor(model, ingress)
+  // Check the client's address and credentials against the access controls.
   const hops = clientHops(access, decision, request, fieldOf)
   const url = fieldOf('external authentication')
   const signIn = { ...url, field: url.field?.replace('auth-url', 'auth-signin') ?? '' }
@@ -126,7 +131,8 @@ export function problemHop(context: ExplainContext, model: Model, problem: Probl
       message,
       fix: "add the controller's ConfigMap to the input, or its settings to controller.config of kubewire.yaml",
     })
-  // Manifest files often contain placeholders for credentials or for the URL of the auth service.
+  // Manifest files often contain placeholders for credentials or for the URL of the auth service. An invalid value is
+  // therefore a certain failure only if the input is known to have all Secrets of the namespace (`hasAll`).
   const isAuthField = Object.values(credentialKinds).some(
     (kind) => field === annotationField(accessControlFields[kind].names[0]),
   )

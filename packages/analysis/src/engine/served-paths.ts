@@ -1,5 +1,6 @@
-// Lists the hosts and paths that each Ingress serves, for the route listings. They come from the controller's model
-// where there is one, and otherwise from the Ingress's spec.
+// Lists the hosts and paths that each Ingress serves. For an Ingress that ingress-nginx or ingress-ts (Kubewire's
+// replacement for it) accepts, they come from the controller's model: the nginx servers and locations that it would
+// generate. For any other Ingress, they come from the spec.
 
 import { groupBy, type Ingress, printRef, refOf } from '@kubewire/kube-model'
 import { backendsByName, defaultBackendName, ingressFeatures, type Route } from '@kubewire/nginx-gen'
@@ -55,17 +56,20 @@ function declaredPaths(ingress: Ingress): readonly ServedPath[] {
   }))
 }
 
+/** Indexes the nginx locations of one controller, and returns a function that lists an Ingress's paths from them. */
 function pathsInModel({ snapshot, translation: { value: model } }: InferredController): PathsOf {
   const backends = backendsByName(model)
   const pathLocations = model.servers.flatMap(({ host, aliases, locations }) =>
     locations
+      // Skip the controller's own default backend, which gets the requests that match no rule.
       .filter(({ route }) => route.backend !== defaultBackendName)
       // `_` is nginx's catch-all server.
       .map(({ route, field }) => ({ host: host === '_' ? '' : host, aliases, route, field })),
   )
   const byIngress = groupBy(pathLocations, ({ route }) => route.ingress && printRef(route.ingress))
-  // Group the locations by the name of their canary backend (`alternatives`), without the `~NAMESPACE~SERVICE` suffix
-  // that resolves name collisions. nginx only ever uses the first canary of a backend.
+  // A canary Ingress has no locations of its own. Its upstream, `NAMESPACE-SERVICE-PORT`, is listed in `alternatives`
+  // of the main backend, and nginx uses only the first of those. Group the locations by that name, without the suffix
+  // `~NAMESPACE~SERVICE` that the model adds if two names collide.
   const byCanary = groupBy(pathLocations, ({ route }) =>
     backends.get(route.backend)?.alternatives[0]?.replace(/~.*/, ''),
   )
@@ -97,8 +101,11 @@ function pathsInModel({ snapshot, translation: { value: model } }: InferredContr
 }
 
 /**
- * Reports whether a location was generated from this rule. The location's own `field`, such as `spec.rules[1]…`, cannot
- * be used: its index is counted after the rules for hosts that another namespace owns have been removed.
+ * Reports whether a location's `route` on the host `server` was generated from this rule. The `pathType` `default`
+ * stands for `spec.defaultBackend`, which never matches here.
+ *
+ * Values are compared because the index in the location's `field`, such as `spec.rules[1]…`, may not fit the manifest.
+ * The controller counts the rules after it has removed those for hosts that another namespace owns.
  */
 function isRuleOf({ host, path, pathType, backend }: IngressPathRule, server: string, route: Route): boolean {
   return (

@@ -59,9 +59,9 @@ export const admitsAll = (ranges: readonly string[], client: { readonly family: 
 
 /** Which clients can reach the routes of a Gateway. An empty list imposes no restriction. */
 interface GatewayAccess extends Privacy {
-  /** The source ranges that the Gateway's load balancer allows. */
+  /** The allowed source ranges from the Gateway's annotations and parameters, other than those in `allowed`. */
   readonly ranges: readonly string[]
-  /** The source ranges of the allowlist that nginx applies. `denied` holds those of its denylist. */
+  /** The allowlist in the Gateway's own parameters, which nginx applies. `denied` is the denylist there. */
   readonly allowed: readonly string[]
   readonly denied: readonly string[]
   /** The keys in the Gateway's parameters that require authentication. */
@@ -76,15 +76,16 @@ const listOf = (text: unknown = ''): readonly string[] =>
     .filter(Boolean)
 
 /**
- * Infers which clients can connect to a Gateway from its name, class and annotations, and from the parameters that
- * ingress-ts reads.
+ * Infers which clients can connect to a Gateway from its name, class and annotations, and from its parameters. These
+ * are the data of the ConfigMaps named by `parametersRef` of the Gateway and of its GatewayClass, with the keys that
+ * Kubewire's nginx-based controller, ingress-ts, understands.
  */
 export function gatewayAccess(snapshot: GatewaySnapshot, { metadata, spec }: Gateway): GatewayAccess {
   const { annotations = {}, parametersRef } = spec?.infrastructure ?? {}
   const dataOf = (reference: typeof parametersRef, namespace: string | undefined): { readonly [key: string]: string } =>
     (reference?.kind === 'ConfigMap' && snapshot.configMaps.get(reference.name, namespace)?.data) || {}
   const classParametersRef = snapshot.gatewayClasses?.get(spec?.gatewayClassName ?? '')?.spec?.parametersRef
-  // nginx applies the allowlist of the Gateway's own parameters. It is taken out here, so that `ranges` omits it.
+  // Separate the Gateway's own allowlist from its other parameters, so that it is in `allowed` but not in `ranges`.
   const {
     'whitelist-source-range': whitelist,
     'allowlist-source-range': allowed = whitelist,

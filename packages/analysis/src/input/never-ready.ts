@@ -21,7 +21,8 @@ type Probes = {
 
 /**
  * Returns the first broken probe if every Pod that the Service selects has one, so that the Service never gets a ready
- * endpoint. Returns `undefined` with `publishNotReadyAddresses`.
+ * endpoint. Returns `undefined` otherwise, and also if the Service selects no Pod, or sets `publishNotReadyAddresses`,
+ * which makes readiness irrelevant.
  */
 export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): BrokenProbe | undefined {
   const { selector = {}, publishNotReadyAddresses } = spec
@@ -30,6 +31,7 @@ export function neverReady(pods: PodIndex, { metadata, spec = {} }: Service): Br
   return probes.includes(undefined) ? undefined : probes[0]
 }
 
+/** Returns the Pod's first broken probe. `pod` is a real Pod, or stands for the Pod template of a workload. */
 function brokenProbe(pod: KnownPod): BrokenProbe | undefined {
   for (const [index, container] of (pod.spec.containers ?? []).entries())
     for (const name of ['readinessProbe', 'startupProbe'] as const) {

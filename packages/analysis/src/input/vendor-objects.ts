@@ -1,6 +1,7 @@
 // Recognizes the networking objects and annotations of other products, such as Istio and Traefik. Kubewire does not
 // simulate them, so `explain`, `diff` and `lint` use this file to say when a result may be incomplete.
-// `isReadKind` is true for the kinds that Kubewire does analyse. An API group without a dot is built into Kubernetes.
+// `isReadKind` is true for the kinds that Kubewire does analyse. An API group without a dot, such as `apps`, is built
+// into Kubernetes, so it never belongs to another product.
 
 import { type KubeObject, type ObjectRef, refOf, type Service, withDefaultNamespace } from '@kubewire/kube-model'
 import { isReadKind } from './api-versions.ts'
@@ -35,7 +36,7 @@ export function hasUnsimulatedEffect(object: KubeObject): boolean {
   const { apiVersion = '', kind = '' } = object
   const [group = ''] = apiVersion.split('/')
   if (isVendorNetworking(object) || /^(?:Ingress|Gateway)Class$/.test(kind)) return true
-  // A document without a name or a spec is the configuration of some tool.
+  // A document with neither a name nor a spec is taken to be a tool's configuration file, not a cluster object.
   if (!object.metadata?.name && !('spec' in object)) return false
   return !isReadKind(object) && group.includes('.') && !harmlessGroups.test(group) && !harmlessKinds.test(kind)
 }
@@ -45,6 +46,8 @@ export function hasUnsimulatedEffect(object: KubeObject): boolean {
  * destinations rather than names that are served.
  */
 export function hostsIn(text: string): readonly string[] {
+  // Also remove the escape sequence `\n`, whose `n` would otherwise become part of the next word. A DNS name has at
+  // most 253 characters.
   const words = text.replaceAll(/\\n|:\/\/[\w.-]+/g, ' ').split(/[^\w.-]+/)
   return [...new Set(words.filter((word) => word.length < 254 && /^(?:[a-z0-9-]+\.)+[a-z]+$/.test(word)))]
 }
@@ -102,7 +105,7 @@ export const vendorRouteKinds: readonly { group: string; kind: string; plural: s
   return { group, kind, plural, isNamespaced: true }
 })
 
-/** Returns the objects whose kind is in `vendorRouteKinds`. */
+/** Returns the objects whose kind is in `vendorRouteKinds`. `oncePer` caches the result for each array. */
 export const otherRoutes: (objects: readonly KubeObject[]) => readonly KubeObject[] = oncePer((objects) =>
   objects
     .filter(({ apiVersion, kind }) =>
@@ -124,9 +127,10 @@ export function vendorObjectForHost(objects: readonly KubeObject[], host: string
 /** Returns the Istio VirtualService that applies to a Service inside the mesh, if there is one. */
 export function meshRouteFor(objects: readonly KubeObject[], { metadata }: Service): ObjectRef | undefined {
   const route = otherRoutes(objects).find((object) => {
+    // `mesh` is Istio's reserved gateway name for all sidecars, and the default.
     const { hosts, gateways = ['mesh'] } = (object as { spec?: { hosts?: unknown; gateways?: unknown } }).spec ?? {}
-    // A short host name is relative to the namespace of the VirtualService. With that namespace appended, `tea`,
-    // `tea.shop` and `tea.shop.svc.cluster.local` all start with `tea.shop.`.
+    // A short host name is relative to the namespace of the VirtualService, so append that namespace. In namespace
+    // `shop`, the hosts `tea`, `tea.shop` and `tea.shop.svc.cluster.local` then all start with `tea.shop.`.
     const isNamed = (host: unknown): boolean =>
       `${host}.${object.metadata?.namespace}.`.startsWith(`${metadata?.name}.${metadata?.namespace}.`)
     return object.kind === 'VirtualService' && [gateways].flat().includes('mesh') && [hosts].flat().some(isNamed)

@@ -4,7 +4,7 @@
 import type { Problem } from '@kubewire/kube-model'
 import type { RuleFinding } from './rule-finding.ts'
 
-/** For each problem code, the name that is reported in place of a rule name. */
+/** Every finding needs a rule name, but no lint rule produces these. This table gives a name for each problem code. */
 const ruleNames: { readonly [code: string]: string } = {
   CLI_DUPLICATE_KEY: 'duplicate-key',
   CLI_DUPLICATE_OBJECT: 'duplicate-object',
@@ -15,14 +15,18 @@ const ruleNames: { readonly [code: string]: string } = {
 }
 
 /**
- * Reports whether a problem says that input was unreadable, rejected or duplicated, and so belongs in a lint report.
- * Notes about inferred addresses and endpoints (`CLI_ASSUMED_*`) do not.
+ * Reports whether a problem from reading the input belongs in a lint report. This holds for the codes in `ruleNames`,
+ * and for all `MODEL_*` codes, such as `MODEL_FIELD_TYPE` for a field of the wrong type. Notes about inferred addresses
+ * and endpoints (`CLI_ASSUMED_*`) are left out.
  */
 export function isReportedByLint({ code }: Problem): boolean {
   return code.startsWith('MODEL_') || code in ruleNames
 }
 
-/** Returns a finding for each document, object or field that was unreadable, rejected or duplicated. */
+/**
+ * Converts the problems that `isReportedByLint` accepts to findings. A problem's `fallback` is text that says what
+ * happens as a result.
+ */
 export function unreadFindings(problems: readonly Problem[]): readonly RuleFinding[] {
   return problems.filter(isReportedByLint).map(({ code, severity, object, path, message, fallback, position }) => ({
     rule: ruleNames[code] ?? 'unreadable-input',
@@ -34,7 +38,10 @@ export function unreadFindings(problems: readonly Problem[]): readonly RuleFindi
   }))
 }
 
-/** Returns an error finding for a file or directory that cannot be read at all. */
+/**
+ * Returns an error finding for a file or directory that cannot be read at all. There is no Kubernetes object to name,
+ * so the finding names the command-line option `-f` instead.
+ */
 export function unreadPath(message: string): RuleFinding {
   return { rule: 'unreadable-input', severity: 'error', object: { kind: 'File', name: '-f' }, path: '', message }
 }

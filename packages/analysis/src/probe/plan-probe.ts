@@ -75,8 +75,8 @@ export interface ClientPath {
   readonly clusterIp: ProbeCheck | undefined
   readonly controller: FrontController | undefined
   /**
-   * The Pod that connects to the backends: the controller, or else the client. Undefined if it has a mesh sidecar,
-   * which connects on its behalf.
+   * The Pod that connects to the backends: the controller, or else the client. Undefined if there are no
+   * backends, if it is not a real Pod, or if it has a mesh sidecar, which connects on its behalf.
    */
   readonly caller: KnownPod | undefined
   readonly backends: readonly ProbeBackend[]
@@ -117,6 +117,7 @@ export function checkProbe(question: Question): void {
       `a probe sends no body, and only headers of printable ASCII, found ${quoteFound(unsafeHeader)}`,
     )
   const { host } = readTarget(question)
+  // The host becomes an argument of a command, which would take a leading `-` for an option.
   if (host.startsWith('-')) throw new ArgumentError(`expected a host name, found ${quoteFound(host)}`)
 }
 
@@ -255,7 +256,7 @@ function clientPathOf(
   }
 }
 
-/** Returns the peer's Pod if it is a real Pod object, rather than one inferred from a workload. */
+/** Returns the peer's Pod if it is a real Pod object, rather than one inferred from a workload. Ignores its phase. */
 function runningPod(peer: Peer): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
@@ -279,6 +280,7 @@ function externalHostPort({ snapshot }: ExplainContext, { service, port, via }: 
   return { address, port: via === 'nodePort' ? (nodePort ?? port) : port }
 }
 
+/** Describes the controller that routes the request. Its Pod gets a check of its own only for an HTTP(S) request. */
 function controllerOf(
   context: ExplainContext,
   route: StepInputs['route'],
@@ -353,6 +355,7 @@ function forwardedRequest(
 ): Pick<ProbeBackend, 'check' | 'isGuess' | 'limits'> {
   if (route === undefined) return { check: request, isGuess: false }
   const { entryPoint } = route
+  // The kind `requests` means that the controller routes HTTP requests, rather than forwarding whole connections.
   const terminatesHttp = entryPoint.trafficKind === 'requests'
   // A controller that terminates HTTP does not pass the client's TLS server name on.
   const serverNameOverride = terminatesHttp && { serverName: undefined }

@@ -7,8 +7,8 @@ import type { Input } from '../input/input.ts'
 import { clusterInput } from '../input/to-input.ts'
 
 /**
- * Summarizes a diagnosis as `reaches` with the backends' Services, or as the verdict with the cause's object and field.
- * Omits the namespace `default`.
+ * Summarizes a diagnosis as its verdict, such as `reaches`, followed by the object and field of its cause. Without a
+ * cause, the names of the backends' Services or workloads follow instead. Omits the first `default/` namespace prefix.
  */
 export function outcomeOf({ verdict, cause, backends = [] }: Diagnosis): string {
   const rest = cause
@@ -18,8 +18,8 @@ export function outcomeOf({ verdict, cause, backends = [] }: Diagnosis): string 
 }
 
 /**
- * Returns the objects as a live cluster would have them: with addresses and endpoints, but without an inferred
- * IngressClass.
+ * Returns the objects as a live cluster would have them. `manifestObjects` infers what manifests lack, such as
+ * addresses, endpoints and IngressClasses. The inferred IngressClasses are dropped, because a cluster creates none.
  */
 export function runningCluster(objects: readonly KubeObject[]): Input {
   const written = new Set(objects.map(({ kind, metadata }) => `${kind} ${metadata?.name}`))

@@ -19,10 +19,13 @@ export interface NameLookup {
 
 /** The queries of a lookup, in order. The last has the final answer. There are none if the Pod bypasses cluster DNS. */
 export interface NameLookupResult {
-  /** True if the search list produced several candidates, even if the first one was answered. */
+  /**
+   * True if the search list gave several names to query in turn, even if the first one was answered. Always false if
+   * the Pod bypasses cluster DNS.
+   */
   readonly isWalk: boolean
   readonly tried: readonly TriedName[]
-  /** Notes on non-default resolver settings of the client Pod. */
+  /** Notes on the client Pod's non-default resolver settings and, if it bypasses cluster DNS, the names it queries. */
   readonly notes: readonly string[]
 }
 
@@ -69,7 +72,7 @@ export async function simulateLookup(
   return { isWalk: names.length > 1, tried, notes: resolver?.notes ?? [] }
 }
 
-/** Returns the lookup as one explanation tree. If the search list applied, each query is a step under a common root. */
+/** Returns the lookup as one explanation tree. If `isWalk` is set, each query is a step under a common root. */
 export function explainNameAnswer({ isWalk, tried, notes }: NameLookupResult): Explanation {
   const steps = tried.map(({ explanation }) => explanation)
   const resolverSteps = notes.map((what): Explanation => ({ where: 'resolver', what }))

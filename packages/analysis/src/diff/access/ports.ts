@@ -1,10 +1,12 @@
 // Compares external access that does not go through HTTP routing: load balancers, node ports, host ports and TCP/UDP
 // listeners. Called by `diff`.
 //
-// The sides are the old and the new input. A `PortPath` is one way in to a port, with its source ranges and required
-// credentials. Its `subject` and `portLabel` name the object and the port, and its `target` is the argument with which
-// `kubewire explain` reaches it. An "answer" says whether one client is admitted on one side. `classify` compares two
-// answers, and returns findings. Each has a `section` of the report, such as `exposed` or `cut` (no longer reachable).
+// The two sides are the old and the new input. For each port, sample clients are tried on both sides. An answer says
+// whether one side admits a client, and a finding is a difference between the two answers. Its `section` in the report
+// is, for example, `exposed` (newly reachable) or `cut` (no longer reachable).
+//
+// A `PortPath` is one way to reach a port, with its source ranges and required credentials. Its `subject` names the
+// object, and its `portLabel` the port.
 
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type Client, isPrivateAddress, printClient } from '../../engine/client.ts'
@@ -35,7 +37,7 @@ interface PortFinding {
   readonly paths: readonly PortPath[]
 }
 
-/** Returns one entry for each port that is newly exposed or cut, and one for each protection that a port loses. */
+/** Returns the report's entries for ports that are newly reachable, no longer reachable, or lose a protection. */
 export function portEntries([before, after]: readonly [DiffSide, DiffSide]): readonly AccessEntry[] {
   const inputs = [before.input, after.input] as const
   const byPort = (side: DiffSide): ReadonlyMap<string, readonly PortPath[]> =>
@@ -53,8 +55,8 @@ function comparePort(
   oldPaths: readonly PortPath[],
   newPaths: readonly PortPath[],
 ): readonly PortFinding[] {
-  // The kind `entry` tells `classify` to compare whether an external client is admitted. `mayBeServedUnseen` reports
-  // whether only the new side has an unrendered part, such as a remote chart, that might serve the client.
+  // The kind `entry` tells `classify` that the clients are outside the cluster. `mayBeServedUnseen` reports whether
+  // only the new input has a part that was not rendered, such as a remote Helm chart, which might serve the client.
   const context = {
     kind: 'entry',
     oldWorkloads: () => portsOfWorkloads(before),
@@ -80,10 +82,10 @@ function entryOf(
 ): AccessEntry {
   const { subject = '', portLabel = '' } = paths[0] ?? {}
   const { section, protection } = finding
-  // If something else now serves the client, such as a public load balancer, show that change instead of the old and
-  // new answers.
-  const isOtherFrontEnd = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
-  const [oldText, newText] = isOtherFrontEnd
+  // `servedBy` describes what serves the client, such as `a public load balancer`. If it has changed, and the finding
+  // is not about a protection, show that change instead of the old and new answers.
+  const isServedByOther = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
+  const [oldText, newText] = isServedByOther
     ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
     : [finding.before, finding.after]
   const change = {
@@ -102,12 +104,13 @@ function explainArgs(
   { client, newAnswer, finding, paths }: PortFinding,
   allPaths: readonly PortPath[],
 ): readonly string[] | undefined {
+  // `target` is the port's destination argument for `explain`, such as `svc/…`.
   const { subject, portLabel, target } = paths[0] ?? {}
   const address = addressToExplain(client, paths)
   const isPartialCut = finding.section === 'cut' && mayBeAdmitted(newAnswer)
   if (!target || !address || isPartialCut) return undefined
-  // `explain` must not be able to reach a Service in another way: by its cluster IP from a private address, through an
-  // Ingress or route (a "publication"), or by another kind of port.
+  // The command demonstrates nothing about this port if `explain` can reach the Service in another way: by its cluster
+  // IP from a private address, through an Ingress or route (`publicationsOf`), or by another kind of port.
   if (target.startsWith('svc/')) {
     if (isPrivateAddress(address)) return undefined
     if (inputs.flatMap(publicationsOf).some(({ service }) => printRef(service) === subject)) return undefined

@@ -9,6 +9,7 @@ import type { PolicyChecks, PolicyConnection } from '../samples/policy-checks.ts
 import type { Workloads } from '../samples/workloads.ts'
 import type { AccessAnswer } from './answer.ts'
 
+/** The possible results for a connection. `partly allowed` means that only some of its endpoints can be reached. */
 const answers = {
   allowed: { outcome: 'admitted', text: 'allowed' },
   'partly allowed': { outcome: 'partly', text: 'partly allowed' },
@@ -16,7 +17,10 @@ const answers = {
   denied: { outcome: 'not-admitted', text: 'denied' },
 } as const satisfies Record<string, AccessAnswer>
 
-/** Evaluates whether the policies at both ends allow a client to connect to a Service port. */
+/**
+ * Evaluates whether the policies at both ends allow a client to connect to `callee`: a Service port, the cluster DNS or
+ * the internet. A callee that does not exist on this side is `undefined`, and counts as denied.
+ */
 export function pairAnswer({ context }: Workloads, from: Peer, callee: Callee | undefined): AccessAnswer {
   return answers[callee === undefined ? 'denied' : policyAccessOf(context, from, callee)]
 }
@@ -39,7 +43,8 @@ export interface PodPolicies {
 }
 
 /**
- * Collects the policies that isolate `subject` on one side, with a function that evaluates a connection against them.
+ * Collects the policies that isolate the Pod under test (`subject`) on one side, with a function that evaluates a
+ * connection against them. Each end of a connection has `peers`: its Pod or address on the old and on the new side.
  *
  * @param sideIndex - 0 for the old side, 1 for the new one
  */
@@ -68,7 +73,7 @@ export function podPolicies(
       allMatch([matchPorts(rule, flow), matchPeers(rule, peer, namespace, environment)]),
     )
     if (matches.includes(true)) return answers.allowed
-    // A match that is neither true nor false is undecided.
+    // A match is true, false, or a string that says why it could not be decided.
     return matches.some((match) => match !== false) ? answers['not known'] : answers.denied
   }
   return { names: policies.map(keyOf), answer }

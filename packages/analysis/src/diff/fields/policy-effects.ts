@@ -1,5 +1,5 @@
-// Lists the fields of NetworkPolicies, and the name resolution fields of workloads, for the `changes` section of
-// `diff`. Each field becomes an effect: a path and a value that are compared between the two inputs.
+// Flattens NetworkPolicies and the DNS settings of workloads, so that `kubewire diff` can compare the old and the new
+// manifests field by field. An "effect" is one such field: its object, its path and its value.
 
 import { printRef, refOf } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
@@ -9,7 +9,10 @@ import { networkPolicies } from '../../policy/policy-index.ts'
 import { leafEffects, type ObservedEffect } from '../report/effect.ts'
 import { withSortedKeys } from '../report/flatten-value.ts'
 
-/** Returns effects for the Pod selector and the rules of each NetworkPolicy. */
+/**
+ * Returns effects for the Pod selector and the rules of each NetworkPolicy. The selector is one JSON string, so it is
+ * compared as a whole.
+ */
 export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
   return networkPolicies(objects).flatMap((policy) => {
     // `rulesOf` returns `undefined` for a direction that the policy does not restrict, and that direction is omitted.
@@ -26,7 +29,7 @@ export function policyEffects({ objects }: Input): readonly ObservedEffect[] {
 
 /**
  * Returns effects for `dnsConfig` and `hostAliases` of each workload that also exists in `other`, the other side of the
- * diff.
+ * diff. An added or removed workload is skipped, because it has no settings to compare with.
  */
 export function resolverEffects({ objects }: Input, other: Input): readonly ObservedEffect[] {
   const workloadsInOther = new Set(podIndex(other.objects).all.map(({ ref }) => printRef(ref)))

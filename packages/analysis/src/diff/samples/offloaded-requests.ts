@@ -1,5 +1,5 @@
-// Generates sample requests as they arrive from a load balancer that terminates TLS and sets `X-Forwarded-Proto`. Used
-// by access/requests.ts.
+// `kubewire diff` compares two sets of manifests by simulating sample requests. This file generates the samples that
+// arrive through a proxy: a load balancer that terminates ("offloads") TLS and sets `X-Forwarded-Proto`.
 
 import type { Model, SimulatedRequest } from '@kubewire/nginx-gen'
 import { isListed } from '../../engine/client.ts'
@@ -9,8 +9,8 @@ import type { HostRequests } from './sample-requests.ts'
 const schemeHeader = 'x-forwarded-proto'
 
 /**
- * Returns sample addresses of proxies from which at least one of the models trusts `X-Forwarded-Proto`. Addresses that
- * are in exactly the same lists of trusted CIDRs share one sample.
+ * Returns sample addresses of proxies whose `X-Forwarded-Proto` is trusted in at least one of `models`, the ingress
+ * controllers' configurations. Addresses that are in exactly the same lists of trusted CIDRs share one sample.
  */
 export function trustedProxies(models: readonly Model[]): readonly string[] {
   // Each list has the trusted CIDRs of one controller ConfigMap or one Gateway.
@@ -37,6 +37,7 @@ export function withOffloadedRequests(hostRequests: HostRequests, proxies: reado
       return { ...request, headers: { ...forwarded, ...request.headers }, proxyAddress }
     }),
   )
+  // `firstOfEach` removes duplicates, which arise if two samples differ only in the headers that were just added.
   return { ...hostRequests, requests: [...direct, ...firstOfEach(offloaded, (request) => request)] }
 }
 

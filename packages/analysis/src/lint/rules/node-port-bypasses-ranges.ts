@@ -1,5 +1,5 @@
 // Lint rule `node-port-bypasses-ranges`: reports a load balancer with source ranges whose node ports are open to any
-// client that can reach a node. kube-proxy applies the KUBE-FW chain only to load balancer addresses.
+// client that can reach a node. kube-proxy enforces `loadBalancerSourceRanges` only on the load balancer's addresses.
 
 import { finding, type LintRule } from '../lint-rule.ts'
 import { rangedPorts } from '../ranged-ports.ts'
@@ -18,6 +18,7 @@ metadata: {name: tea, namespace: shop}
 spec: {type: LoadBalancer, loadBalancerSourceRanges: [203.0.113.0/24], ports: [{port: 80, nodePort: 30080}]}
 `,
   check: (snapshot) => {
+    // `rangedPorts` lists each LoadBalancer Service with source ranges once per IP family, so duplicates are removed.
     const open = rangedPorts(snapshot).filter(({ ports }) => ports.some(({ nodePort }) => nodePort !== undefined))
     return [...new Set(open.map(({ service }) => service))].map((service) =>
       finding(

@@ -1,5 +1,5 @@
 // Lint rule `route-policy-ignored`: reports another Gateway API implementation's access policy on a route or Gateway
-// that ingress-ts serves. ingress-ts does not enforce the policy.
+// that ingress-ts, Kubewire's ingress and Gateway controller, serves. ingress-ts does not enforce the policy.
 
 import { printRef } from '@kubewire/kube-model'
 import { isAccessPolicy, selects, targetsOf } from '../../input/attached-policies.ts'
@@ -24,6 +24,7 @@ spec:
   check: (snapshot, objects = []) => {
     const policies = objects.filter(isAccessPolicy)
     if (policies.length === 0) return []
+    // Take the Gateways and routes as ingress-ts resolves them. A route that is left without rules serves nothing.
     const { gateways = [], routes = [] } = translationOf(snapshot).value.gateway?.resolution ?? {}
     const served = [
       ...gateways,
