@@ -1,6 +1,6 @@
 // Implements `kubewire ingress compare`. It simulates sample requests against the nginx.conf of a running ingress-nginx
-// (`theirs`) and the one that Kubewire generates from the same objects (`ours`). The sample requests and the
-// classification of differences come from `diff`, with ingress-nginx as the "before" side.
+// (`theirs`) and the one that Kubewire generates from the same objects (`ours`). It reuses the code of `kubewire diff`
+// to choose the requests and classify the differences, with ingress-nginx as the "before" side.
 
 import { groupBy, keyOf } from '@kubewire/kube-model'
 import { definedOptions } from '@kubewire/kube-model/internal'
@@ -88,6 +88,7 @@ export function compareIngress(
   const detected = findController(input, flags)
   const controller = findController(input, { ...detected.options, ...detected.args, ipv6, ...definedOptions(flags) })
   const configMapNote = describeConfigMap(input, controller, flags.configMap ?? detected.args?.configMap)
+  // The range of ingress-nginx versions that could have generated the running nginx.conf.
   const possibleVersions = versionsOf(running)
   // Trust the user's version. Trust an image tag only if that version could have generated this nginx.conf.
   const exactVersion = runningVersions('ingress-nginx', input.objects, runningVersion).find(
@@ -95,7 +96,9 @@ export function compareIngress(
   )
   // Otherwise assume the oldest possible version, so that no change since then is missed.
   const version = exactVersion ?? { number: possibleVersions.since, source: { kind: 'File', name: config.fileName } }
+  // `changes` lists how ingress-nginx has changed since that version, which may explain a difference.
   const context = { ...controller, input, changes: ingressChanges(input, controller, version) }
+  // The model describes the nginx configuration that Kubewire derives from the objects.
   const model = controller.translation.value
   const ours = sourceTree(renderConfig(model))
   // The simulator cannot run Lua, so each side passes a function that imitates its controller's Lua blocks.
@@ -131,6 +134,7 @@ function listensOnIpv6(config: readonly SourceNode[]): boolean {
   )
 }
 
+/** Returns the report's note on which ConfigMap the controller's settings were taken from. */
 function describeConfigMap(
   { partial }: Input,
   { snapshot, options: { configMap } }: InferredController,
@@ -163,7 +167,7 @@ function withEndpoints(model: Model): LuaPort {
 
 /**
  * Compares each sample request of one host, from each client address. If the outcomes agree, compares the directives
- * that apply to the request. In a result, `witness` is the request with both outcomes, as the report prints it.
+ * that apply to the request. In a result, `witness` is the request (`question`) with both outcomes.
  */
 function compareHost(samples: HostRequests, simulators: Simulators, context: IngressCompareContext): SampleResult[] {
   // Caches the directive differences, which are the same for all requests that reach the same locations.

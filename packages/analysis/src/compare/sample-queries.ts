@@ -1,5 +1,6 @@
-// Chooses the sample queries of `dns compare`: the records of the cluster zones, the reverse names of their addresses,
-// similar names that should not exist, every Service, and the names that appear in the Corefile.
+// Chooses the sample queries with which `kubewire dns compare` compares the answers of a running CoreDNS with
+// Kubewire's. They cover the records of the cluster zones, the reverse names of their addresses, similar names that
+// should not exist, every Service, and the names that appear in the Corefile.
 
 import { type DnsRecord, type ListedZone, rrType, typeName } from '@kubewire/dns-core'
 import { type CorefileBlock, type Directive, parseZones } from '@kubewire/dns-core/corefile'
@@ -14,13 +15,13 @@ export interface SampleQuery {
   /** The Service that the name belongs to, formatted by `printRef`. */
   readonly service?: string
   /**
-   * True if the answer is a record of a cluster zone. Other queries are sent only if Kubewire can answer them without
-   * an upstream server.
+   * True if the query asks for a record of a cluster zone. A query whose answer needs an upstream server is not sent.
+   * The report then lists it as `not compared` only if this is true.
    */
   readonly isClusterRecord: boolean
   /**
-   * True for a non-reverse name that comes from a Service or the Corefile. If such a query is not sent, the report says
-   * so.
+   * True for a non-reverse name that comes from a Service or the Corefile. If no query for such a name is sent, the
+   * report mentions the name in a note.
    */
   readonly isConfiguredName?: boolean
 }
@@ -94,6 +95,7 @@ function directiveQueries(
     rrType.AAAA,
     ...Object.values(rrType).filter((type) => type !== rrType.ANY && tokens.includes(typeName(type))),
   ]
+  // The first argument of `hosts` is the path of its hosts file.
   if (plugin === 'hosts') return hostsQueries(String(files[tokens[0] ?? ''] ?? ''), block, types)
   if (!['rewrite', 'template', 'file', 'forward', 'acl'].includes(plugin)) return []
   return tokens.flatMap((token) => {
@@ -118,7 +120,10 @@ function hostsQueries(fileText: string, block: readonly Directive[], types: read
   })
 }
 
-/** Converts Go's named groups to JavaScript's, and `*` to `+` so that the example has no empty label. */
+/**
+ * Returns a name that matches a regular expression of the Corefile, which uses Go's syntax. Named groups are converted
+ * to JavaScript's syntax, and `.*` and `[…]*` are made to match at least once so that the name has no empty label.
+ */
 function nameMatching(goRegex: string): string {
   return regexExample(goRegex.replaceAll('(?P<', '(?<').replaceAll(/(?<=[.\]])\*/g, '+'))
 }
@@ -130,8 +135,8 @@ function tokenQueries(token: string, types: readonly number[]): readonly SampleQ
 }
 
 /**
- * Returns the fully qualified domain name in a Corefile token, if it has one. Requires a dot or a port, to distinguish
- * names from keywords.
+ * Returns the fully qualified domain name in a Corefile token, if it has one. For example, `dns://Example.org:53`
+ * gives `example.org.`. The token must contain a dot or a colon, which distinguishes names from keywords.
  */
 function nameIn(token: string): string | undefined {
   const name = /^(?=.*[.:])(?:dns:\/\/)?\.?((?:[\w-]{1,63}\.)*[a-z][\w-]{0,62})\.?(?::\d+)?$/i.exec(token)?.[1]
@@ -139,6 +144,7 @@ function nameIn(token: string): string | undefined {
   return name === undefined || name.length + absentLabel.length > 250 ? undefined : `${name.toLowerCase()}.`
 }
 
+/** Returns the PTR name of an IP address, such as `1.0.0.10.in-addr.arpa.`, or `undefined` for any other text. */
 function reverseNameOf(address: string): string | undefined {
   const ip = parseIp(address)
   return ip && parseZones(`${address}/${ip.family === 4 ? 32 : 128}`)?.[0]
@@ -184,6 +190,7 @@ function recordQueries({ name, type, data }: DnsRecord, zone: string): readonly 
     ...(isServiceAddress
       ? [relatedQuery(name, otherFamilyType), relatedQuery(`_${absentLabel}._tcp.${name}`, rrType.SRV)]
       : []),
+    // The namespace's own name, in upper case because DNS names are case-insensitive.
     relatedQuery(inNamespace.toUpperCase(), rrType.A),
     relatedQuery(`${absentLabel}.${inNamespace}`, rrType.A),
     // An external name after a Pod's resolver has appended a search domain.

@@ -1,5 +1,6 @@
-// Follows a request to an Ingress of ingress-nginx or ingress-ts for `explain`, by simulating the generated nginx
-// configuration. For other controllers, see ingress-by-spec.ts.
+// Follows a request through an Ingress for `kubewire explain`, by simulating the generated nginx configuration. It
+// covers ingress-nginx and ingress-ts, Kubewire's reimplementation of it. For other controllers, see
+// ingress-by-spec.ts.
 //
 // A *hop* is one reported step of the connection, built by `passes`, `fails` or `unknown`. A controller's `translation`
 // is the result of converting its Ingresses: the `Model` of its nginx configuration (`value`), the `problems` found,
@@ -25,8 +26,8 @@ import { limitsOf, sentByNginx } from './sent-request.ts'
 import type { WebRequest } from './web-request.ts'
 
 /**
- * Simulates the request. The result's `hops` has the checks along the path, each with a verdict, and then the steps
- * with which `explain` continues to the backends.
+ * Simulates the request. The result's `hops` starts with the hops at the controller. If nginx forwards the request,
+ * it ends with a `split`, which tells the caller to continue separately to each backend.
  *
  * @param ingresses - The Ingresses of this class that match the host.
  * @param closestIngress - The Ingress with the closest host match. It is reported if the selected nginx location
@@ -57,8 +58,8 @@ export function throughNginx(
       hops: [passes('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
       location: decision.url,
     }
-  // A request that matches no rule goes to the default backend or is denied. The cause is reported only if the
-  // simulation is certain of that.
+  // A request that matches no rule goes to the default backend or is denied. Unless the simulation is uncertain,
+  // report the first cause that applies: a rejected Ingress, a host of another namespace, or no matching path.
   const hasNoRule =
     targets.length > 0
       ? targets.every(({ backend }) => backend.name === defaultBackendName)
@@ -70,6 +71,7 @@ export function throughNginx(
       noServedPath(controller, ingresses, closestIngress, request)
     return { hops: [{ ...hop, steps }] }
   }
+  // The controller's checks before it forwards the request, such as source ranges and authentication.
   const access = accessHops(context, model, ingress, branch, request)
   // The request goes no further. The simulation's steps are attached to the first hop.
   if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
@@ -212,7 +214,7 @@ function noServedPath(
   )
 }
 
-/** Returns the model as it would be without `--host-ownership`. */
+/** Returns the model as it would be without `--host-ownership`, the flag that reserves a host for one namespace. */
 const withoutOwnership = oncePer(
   ({ snapshot, options }: InferredController): Model =>
     translateInput(snapshot, { ...options, hostOwnership: false }).value,

@@ -1,5 +1,5 @@
 // Lists the Ingress and route rules that expose a Service, each with a sample request that probably matches the rule.
-// Callers such as `explain` and `diff` must follow that request to learn whether it really reaches the Service.
+// To learn whether it really reaches the Service, a caller can simulate that request with `followPublished`.
 import { type Ingress, keyOf, type ObjectRef, refOf } from '@kubewire/kube-model'
 import { oncePer } from '../input/completeness.ts'
 import {
@@ -38,7 +38,7 @@ export interface Publication {
   readonly isOtherScheme?: boolean
 }
 
-/** The hops of a connection, and the backends that may receive it. */
+/** The steps of a connection, each with a verdict (`hops`), and the backends that may receive it (`arrivals`). */
 export interface FollowedPath {
   readonly hops: readonly Hop[]
   readonly arrivals: readonly Arrival[]
@@ -59,8 +59,8 @@ export const publicationsOf: (input: Input) => readonly Publication[] = oncePer(
 export function followPublished(context: ExplainContext, from: Peer, question: Question): FollowedPath {
   const target = readTarget(question)
   const pathContext: ExplainContext = { ...context, arrivals: [] }
-  // The oldest of conflicting Ingresses wins. Manifests have no creation times, so the verdict is checked in each
-  // order.
+  // The oldest of conflicting Ingresses wins. Manifests have no creation times, so several creation orders are
+  // tried. `'verdict'` compares only whether the connection succeeds in each, not which backend it reaches.
   const hops = forEachCreationOrder(pathContext, target.host, 'verdict', (orderContext) =>
     follow(orderContext, [next('publicName', { from, target, name: target.host })]),
   )
@@ -119,17 +119,18 @@ function ingressPublications(ingress: Ingress): readonly Publication[] {
 
 function routePublications({ snapshot }: Input): readonly Publication[] {
   if (routesOf(snapshot).length === 0) return []
-  // With `undefined` as the list of ingress-ts's own Gateways, every Gateway counts as "other" and is resolved by the
-  // Gateway API specification alone. `assumed` has the Gateways that routes refer to but that are not in the input.
+  // `undefined` excludes no Gateway, so all are resolved by the Gateway API specification, whatever their controller.
+  // `assumed` has the Gateways that routes refer to but that are not in the input.
   const { resolution, assumed } = resolveOtherGateways(snapshot, undefined)
   return resolution.gateways.flatMap(({ object, listeners }) => [
+    // Streams are the routes that forward whole connections, such as TCPRoute and UDPRoute.
     ...servedStreams({ listeners }).map(({ route, hostname, port, backend: { port: servicePort, ...service } }) => ({
       owner: route,
       service,
       port: servicePort,
       question: { to: `${sampleHost(hostname)}:${validPort(port) ?? 443}${route.kind === 'UDPRoute' ? '/udp' : ''}` },
     })),
-    // `servedRules` takes a controller's model, of which it reads only the listeners.
+    // HTTPRoutes and GRPCRoutes. `servedRules` reads only the listeners, but expects them nested in this way.
     ...servedRules({ gateway: { ports: [{ listeners }] } }).flatMap((rule) => {
       const listener = assumed.has(keyOf(object)) ? assumedListener(rule.listener) : rule.listener.object
       return rulePublications(snapshot, rule, listener)
@@ -161,6 +162,7 @@ function rulePublications(
  * routes' parentRefs.
  */
 function assumedListener({ object, routes }: ServedRule['listener']): ListenerAddress {
+  // `object` is a stand-in for the real listener, so its port counts only if a route names it.
   const isPortInParentRefs = routes.some((route) =>
     route.object.spec?.parentRefs?.some(({ port }) => port === object.port),
   )

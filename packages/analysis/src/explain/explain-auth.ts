@@ -1,5 +1,5 @@
-// Determines whether a URL requires authentication, by following a request without credentials. Used by the test
-// matchers, by scenarios, by `currentRules` and by the map in the UI.
+// Determines whether a URL requires authentication, by simulating a request without credentials. The simulation returns
+// hops: the steps of the connection, each with a `stage` and a `verdict`. The stage `route` is the ingress controller.
 
 import { printRef } from '@kubewire/kube-model'
 import { forEachCreationOrder } from '../engine/creation-orders.ts'
@@ -29,8 +29,7 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
   const target = readTarget(question)
   const context = createExplainContext(toInput(source), options, question)
   const clients = readClients(context, question)
-  // If `readClients` cannot find the client's Pods, it returns a `Hop` (a step of the connection) that says why. Only a
-  // `Hop` has a `stage`.
+  // If `readClients` cannot find the client's Pods, it returns a `Hop` that says why. Only a `Hop` has a `stage`.
   if ('stage' in clients) throw new ArgumentError(clients.what)
   // The plan lists the steps to follow: each client starts by resolving the host name.
   const plan = [
@@ -45,6 +44,8 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
     context.input,
     forEachCreationOrder(context, target.host, 'verdict', (orderContext) => follow(orderContext, plan)),
   )
+  // The result is also `unknown` if the files define a routing object on the path more than once, for example for
+  // staging and for production, because the definitions may differ in their authentication.
   const multiplyDefined = path
     .filter(({ stage }) => stage === 'route')
     .flatMap(({ objects }) => objects.map(printRef))
@@ -59,8 +60,8 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
 }
 
 /**
- * Infers from the hops of a request without credentials whether authentication is required. Uncertain hops behind the
- * ingress controller are ignored.
+ * Infers from the hops of a request without credentials whether authentication is required. `absent` does not imply
+ * that the request succeeds: it may still fail for another reason, at the controller or behind it.
  */
 function authOf(hops: readonly Hop[]): AuthAnswer['login'] {
   const atController = hops.filter(({ stage }) => stage === 'route')

@@ -1,7 +1,7 @@
-// Infers from an input how the ingress controller is installed (its arguments, class and ConfigMap), and translates the
-// Ingresses as that controller would. Every analysis of Ingresses starts here. A translation is the nginx configuration
-// model that the controller builds from the objects, with the problems found on the way. An input may have several
-// controllers; the main one serves the class that the user requested, by default `nginx`.
+// Infers how the ingress controller is installed (its arguments, class and ConfigMap) from an input, the objects read
+// from files or a cluster. It then translates the Ingresses as that controller would. A translation is a model of the
+// resulting nginx configuration, with the problems found on the way. An input may have several controllers. The main
+// one serves the class that the user requested; without a request it is that of class `nginx`, or else the first found.
 
 import {
   type ClusterSnapshot,
@@ -55,6 +55,7 @@ export function findController(input: Input, userOptions: IngressOptions = {}): 
 }
 
 function readController(input: Input, userOptions: IngressOptions): InferredController {
+  // Keep only the API groups and kinds that Kubewire analyses. A Knative Service, for example, is dropped.
   const objects = input.objects.filter(isReadKind)
   const classes: readonly IngressClass[] = objects.filter(({ kind }) => kind === 'IngressClass')
   const requestedClass = classes.find(({ metadata }) => metadata?.name === userOptions.ingressClass)
@@ -68,7 +69,8 @@ function readController(input: Input, userOptions: IngressOptions): InferredCont
     ...installedFlags,
     ...definedOptions(userOptions),
   }
-  // A cluster's IngressClasses are used as they are if all could be listed. Otherwise the missing ones are assumed.
+  // A cluster's IngressClasses are used as they are if all could be listed. Otherwise, and for files, the
+  // controller's IngressClass is added if it is missing.
   const { ingressClasses } =
     input.isCluster && input.partial?.['IngressClass'] === undefined
       ? input.snapshot
@@ -134,6 +136,7 @@ export function nginxClasses({ ignoredIngresses, snapshot }: InferredController)
     const controller = snapshot.ingressClasses.get(name)?.spec?.controller
     const isAnnotated = Object.keys(ingress.metadata?.annotations ?? {}).some((key) => key.startsWith('nginx.ingress.'))
     const looksLikeNginx = name.includes('nginx') || (isAnnotated && !otherProduct.test(name))
+    // The IngressClass decides if there is one. The controller name of ingress-nginx is `k8s.io/ingress-nginx`.
     const isNginx = controller === undefined ? looksLikeNginx : controller.startsWith('k8s.io/')
     return isNginx && name !== '' ? [name] : []
   })
@@ -142,7 +145,10 @@ export function nginxClasses({ ignoredIngresses, snapshot }: InferredController)
 
 const otherProduct = /\b(?:alb|gce|azure|traefik|haproxy|kong|istio|cilium|contour|apisix|tailscale|openshift)\b/
 
-/** Returns the ConfigMaps that have the name or labels that the Helm charts give to a controller's settings. */
+/**
+ * Returns the ConfigMaps whose name or labels suggest the settings of ingress-nginx, or of ingress-ts, Kubewire's
+ * reimplementation. The name suffixes exclude a chart's other ConfigMaps, which may have the same labels.
+ */
 export function controllerConfigMaps({ configMaps }: ClusterSnapshot): readonly ConfigMap[] {
   return sortedObjects(configMaps).filter(({ metadata: { name = '', labels = {} } = {} }) => {
     const isLabelled =

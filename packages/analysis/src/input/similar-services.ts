@@ -3,8 +3,8 @@
 import { compareText, isOneEditAway, keyOf, type Service } from '@kubewire/kube-model'
 
 /**
- * Returns the similar Services, most likely first: the same name in another namespace, then typos, then names with one
- * word more or less.
+ * Returns the similar Services, most likely first: the same name in another namespace, then, within `namespace`,
+ * typos and names with one word more or less.
  */
 export function similarServices(
   services: Iterable<Service>,

@@ -1,7 +1,8 @@
-// Interprets the DNS lookup that `explain --probe` ran on the client. Called from diagnose-path.ts.
-// The result is a hop, one step of the connection's path, built with `passes`, `fails` or `unknown`.
-// `clientPath` is what was planned and predicted, `lookup` is the observed result of the lookup alone, and `exchanges`
-// are the client's request and the redirects that it followed.
+// `kubewire explain --probe` tests a real connection from a client. This file decides whether its DNS lookup worked
+// and, if not, why. The result is a hop, one step of the report, built with `passes`, `fails` or `unknown`.
+//
+// In `PathObservations`, `clientPath` holds the planned checks and the addresses that the name should resolve to.
+// `lookup` is the result of a separate DNS lookup, and `exchanges` are the client's request and its redirects.
 
 import { parseIp, printRef } from '@kubewire/kube-model'
 import type { ExplainContext } from '../engine/explain-context.ts'
@@ -9,7 +10,7 @@ import { fails, type Hop, passes, unknown } from '../engine/hop.ts'
 import type { PathObservations } from './observe.ts'
 import { isConnected, isSuccess } from './read-output.ts'
 
-/** Returns the `dns` hop, or undefined if the destination is not a name or nothing about the lookup was observed. */
+/** Returns the `dns` hop, or undefined if the destination is not a name or the observations are inconclusive. */
 export function diagnoseName(context: ExplainContext, observations: PathObservations): Hop | undefined {
   // `clusterIp` is the result of connecting directly to the Service's cluster IP, which needs no DNS lookup.
   const { clientPath, lookup, exchanges, clusterIp } = observations
@@ -19,8 +20,8 @@ export function diagnoseName(context: ExplainContext, observations: PathObservat
   if (lookup?.outcome === 'found') return diagnoseAddresses(name, lookup.addresses, observations)
   // A connection that was accepted or refused proves that the name resolved.
   if (isConnected(reply) || reply?.outcome === 'refused') return passes('dns', `${name} resolves`)
-  // Some tools report a lookup timeout like a connection timeout. If the cluster IP accepts connections, the lookup
-  // must have timed out.
+  // `silent` is a lookup timeout, and `dropped` a connection timeout. Some tools report the first as the second, so
+  // `dropped` counts as a lookup timeout if the cluster IP accepts connections.
   const isTimeout = lookup?.outcome === 'silent' || (reply?.outcome === 'dropped' && isConnected(clusterIp))
   const hasFailed = isTimeout || lookup?.outcome === 'missing' || reply?.outcome === 'unresolved'
   if (!hasFailed) return undefined
@@ -48,6 +49,7 @@ export function diagnoseName(context: ExplainContext, observations: PathObservat
       field: 'spec.dnsPolicy',
       fix: "correct the Pod's dnsPolicy and dnsConfig, or the kubelet's clusterDNS",
     })
+  // A short name such as `tea.shop` resolves only through a search domain such as `svc.cluster.local` in resolv.conf.
   const needsSearchList = isClusterName && !name.includes('.svc.')
   const lacksClusterDomains = !search.some((domain) => domain.startsWith('svc.'))
   if (!isTimeout && needsSearchList && lacksClusterDomains)
@@ -67,7 +69,7 @@ export function diagnoseName(context: ExplainContext, observations: PathObservat
   })
 }
 
-/** Reports whether a public name resolves to none of the addresses that its controller publishes. */
+/** Reports whether a name outside the cluster DNS resolves to none of its ingress controller's published addresses. */
 export function resolvesElsewhere({ clientPath, lookup }: PathObservations): boolean {
   const published = clientPath.controller?.addresses ?? []
   const isPublicName = clientPath.addresses.length === 0
@@ -81,6 +83,7 @@ export function resolvesElsewhere({ clientPath, lookup }: PathObservations): boo
   )
 }
 
+/** Returns the hop for a successful lookup, by comparing the addresses that it found with the expected ones. */
 function diagnoseAddresses(name: string, addresses: readonly string[], observations: PathObservations): Hop {
   const { clientPath, exchanges } = observations
   const what = `${name} resolves to ${addresses.slice(0, 3).join(', ')}`

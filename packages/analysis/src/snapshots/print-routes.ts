@@ -1,6 +1,6 @@
 // Prints everything that lets traffic into a cluster, for any controller, as stable text for snapshot tests. Fields
-// that may route or protect traffic are printed as declared, so that any change to them changes the text. Which paths
-// are served comes from the controller's model. For example:
+// that may route or protect traffic are printed as declared, so that any change to them changes the text. An Ingress
+// path also gets a note if the controller would not serve it at its declared host and path. For example:
 //
 //   Ingress shop/front, class nginx
 //     shop.example.org/ (Prefix) → Service tea:80
@@ -49,8 +49,8 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   const snapshot: GatewaySnapshot = input.snapshot
   const controllers = controllersOf(input, options)
   const { value: model } = controllers[0].translation
-  // The errors that ingress-ts reports for its own Gateways and, for the Gateways of other controllers, those that
-  // every conformant implementation would report.
+  // The errors that ingress-ts (Kubewire's ingress controller) reports for its own Gateways and, for the Gateways of
+  // other controllers, those that every conformant implementation would report.
   const routeErrors = [
     ...gatewayFaults(model),
     ...(routesOf(snapshot).length === 0 ? [] : specErrors(resolveOtherGateways(snapshot, model.gateway?.resolution))),
@@ -141,6 +141,7 @@ function isDenied(
   { translation: { value: model, problems } }: InferredController,
   [first]: readonly ServedPath[],
 ): boolean {
+  // `placeholder` matches a variable that has not been substituted, such as `${NAME}`.
   if (first === undefined || placeholder.test(JSON.stringify(first.ingress.metadata?.annotations ?? {}))) return false
   const denyingProblems = problems.filter(
     ({ code, effect, object }) =>
@@ -161,6 +162,7 @@ function fieldLines(value: object): readonly string[] {
   })
 }
 
+/** Prints the annotations that may affect traffic, such as those of ingress controllers and external-dns. */
 function annotations(object: KubeObject): readonly string[] {
   return fieldLines(trafficAnnotations(object))
 }

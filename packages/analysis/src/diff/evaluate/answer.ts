@@ -1,6 +1,9 @@
-// Defines `AccessAnswer`, the result of one access check on one side of a diff (the old or the new input), and computes
-// it for a given client. HTTP requests, open ports and Pod-to-Pod connections all use this form, whether they come from
-// manifests or from a running program's configuration, so that `classify` can compare any two.
+// Defines `AccessAnswer`, which says whether a client is admitted and what it reaches. `kubewire diff` computes one
+// answer for the old input and one for the new input (the two sides), and compares them. HTTP requests, open ports and
+// Pod-to-Pod connections all use this form, whether the input is manifests or a running program's configuration.
+//
+// A protection is a restriction on clients, such as source ranges, authentication or a rate limit. A loss is a
+// protection that is missing or weaker on the new side.
 
 import { groupBy, type ObjectRef, printPercent } from '@kubewire/kube-model'
 import { type AuthPolicy, type Client, isListed, printRequirement, unmetRequirement } from '../../engine/client.ts'
@@ -20,8 +23,8 @@ export interface AccessAnswer {
   /** The node port, if the Service sets it explicitly. */
   readonly nodePort?: number | undefined
   /**
-   * For `unknown`: the reasons for the uncertainty. A reason that only the new side has may mean that the connection is
-   * cut.
+   * For `unknown`: the reasons for the uncertainty. If only the new side has a reason, the change may break the
+   * connection.
    */
   readonly uncertainties?: readonly string[]
   /** The source ranges that the network path allows, such as `10.0.0.0/8` or `any client`. */
@@ -112,7 +115,10 @@ export interface AccessPath extends AuthPolicy {
   readonly isInternal?: boolean
   /** Source address filters. The client must pass all of them. */
   readonly filters?: readonly AddressFilter[]
-  /** A filter that the simulation has already applied. It is used only to choose further client addresses to test. */
+  /**
+   * A filter whose effect `answer` already includes, so `answerFor` does not apply it again. It appears in `ranges`,
+   * and is used to choose further client addresses to test.
+   */
   readonly simulatedFilter?: AddressFilter
 }
 
@@ -122,7 +128,7 @@ export interface AddressFilter {
   readonly denied?: readonly string[]
 }
 
-/** Returns all address filters of a path, including the one that the simulation has already applied. */
+/** Returns all address filters of a path, including its `simulatedFilter`. */
 export function filtersOf({ filters = [], simulatedFilter }: AccessPath): readonly AddressFilter[] {
   return simulatedFilter === undefined ? filters : [...filters, simulatedFilter]
 }
@@ -165,6 +171,7 @@ export function answerFor(
   if (answers.length < 2) return first
   const objects = answers.flatMap((one) => one.objects ?? [])
   if (admitting.length === 0) return { ...first, objects }
+  // The text lists each distinct result. A result that only some requests get is followed by its percentage.
   const byText = groupBy(answers, ({ text }) => text)
   const texts = [...byText].map(([text, matching]) => {
     const share = matching.reduce((sum, { probability }) => sum + probability, 0)

@@ -1,6 +1,7 @@
-// Lists the raw fields of objects that the ingress controller's model does not fully represent, so that `diffIngress`
-// does not miss a change to them. Each field becomes an effect: a name (`question`) and a value (`answer`) that are
-// compared between the two inputs.
+// `kubewire diff` compares the nginx configurations that the ingress controller would build from an old and a new set
+// of objects. Some objects are missing from that configuration, wholly or in part, so this file lists their fields
+// directly. Each field becomes an effect: a `subject` (an object or host), a field name (`question`) and a value
+// (`answer`). The caller reports the effects that differ between the two sets.
 
 import { type Ingress, keyOf, printRef, refOf } from '@kubewire/kube-model'
 import { controllerConfigMaps, type InferredController } from '../../input/find-controller.ts'
@@ -11,9 +12,9 @@ import { withSortedKeys } from '../report/flatten-value.ts'
 /**
  * Returns effects for:
  *
- * - Ingresses that have an error or a canary problem. They may work in the cluster, if the cause is a Secret or setting
- *   that the input lacks.
- * - TLS Secrets that are not in the input.
+ * - Ingresses that the controller rejects, that have an error, or that are canaries it cannot use (`NGX_CANARY`). They
+ *   may still work in the cluster, if the cause is a Secret or setting that the given objects lack.
+ * - TLS Secrets that this controller's Ingresses refer to, but that are not among the given objects.
  * - The Ingresses and ConfigMaps of other controllers, if `includesOtherControllers` is set.
  */
 export function foreignEffects(
@@ -23,17 +24,18 @@ export function foreignEffects(
   const errors = translation.problems.filter(
     ({ object, severity, code }) => object.kind === 'Ingress' && (severity === 'error' || code === 'NGX_CANARY'),
   )
-  const rejected = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
+  const faultyIngresses = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
   const foreign = new Set(ignoredIngresses)
   const ownEffects = [
-    ...[...new Set(rejected)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
+    ...[...new Set(faultyIngresses)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
     ...[...snapshot.ingresses]
       .filter((ingress) => !foreign.has(ingress))
       .flatMap((ingress) => missingSecretEffects(snapshot, ingress)),
   ]
   if (!includesOtherControllers) return ownEffects
+  // Every controller ConfigMap except the one that this controller reads.
   const configMaps = controllerConfigMaps(snapshot).filter((one) => keyOf(one) !== translation.value.options.configMap)
   return [
     ...ownEffects,
@@ -46,6 +48,7 @@ function missingSecretEffects(
   snapshot: InferredController['snapshot'],
   { metadata, spec }: Ingress,
 ): readonly ObservedEffect[] {
+  // An entry without hosts is listed under `_`, the name of nginx's catch-all server.
   return (spec?.tls ?? []).flatMap(({ hosts = ['_'], secretName = '' }) => {
     if (secretName === '' || snapshot.secrets.get(secretName, metadata?.namespace) !== undefined) return []
     return hosts.map((host) => ({
@@ -56,9 +59,12 @@ function missingSecretEffects(
   })
 }
 
+/** Returns effects for the annotations, paths and other spec fields of an Ingress. `label` says why it is listed. */
 function fieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[] {
   const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
+  // kubectl's own annotations, such as `last-applied-configuration`, do not affect traffic.
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
+  // `[{}]` gives a rule without paths one entry, so that its host is still compared.
   const paths = rules.flatMap(({ host = '*', http }) =>
     (http?.paths ?? [{}]).map(({ path = '', pathType = '', backend }) => [
       `${host}${path} (${pathType})`,

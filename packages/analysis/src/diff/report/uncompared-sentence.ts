@@ -1,5 +1,6 @@
-// Rewrites the lines of `notCompared`, which describe the input that `diff` could not compare, as sentences for a pull
-// request comment. The lines themselves must keep their format, because programs parse them.
+// The result of `kubewire diff` has a list, `notCompared`, whose lines describe what it could not compare. Programs
+// parse those lines, so their format is fixed. This file rewrites them as sentences for a pull request comment. An
+// environment is one variant of the manifests, such as `staging` or `prod`.
 
 /** For each title of a `notCompared` line, why the effect of its items is unknown. */
 const reasons = new Map([
@@ -24,22 +25,26 @@ const reasons = new Map([
 ])
 
 /**
- * Converts a line of the form `TITLE: COUNT (ITEMS)`, optionally preceded by `in ENVIRONMENTS: `, into sentences. Any
- * other line only gets a capital letter and a full stop.
+ * Converts a line of the form `TITLE: COUNT (ITEMS)`, optionally preceded by `in ENVIRONMENTS: `, into sentences. For
+ * example, `objects of other APIs that differ: 1 (Widget shop/a (added))` becomes `Widget shop/a was added. Kubewire
+ * does not evaluate this API.` A line of another form keeps its wording, and is only punctuated as a sentence.
  */
 export function uncomparedSentence(line: string): string {
   const [, environments, rest = line] = /^in ([\w./, -]+): (.*)$/s.exec(line) ?? []
   const [, title, list] = /^([^:]+): \d+ \((.*)\)$/s.exec(rest) ?? []
+  // Only a first word made of lower-case letters is capitalized, so a name such as `values.yaml` stays as it is.
   const startSentence = (text: string): string =>
     environments ? `In ${environments}, ${text}` : text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())
   if (title === undefined || list === undefined) return `${startSentence(rest).replace(/\.$/, '')}.`
   // For example, `NAME (changed) [PATHS]` becomes `NAME changed in PATHS`, and `NAME (added)` becomes `NAME was added`.
+  // PATHS may contain brackets, so it ends only at a `]` that is followed by the next item or the end of the list.
   const items = list
     .replaceAll(/ \(changed\) \[(.*?)\](?=, [^[\]]* \((?:changed|added|removed)\)|$)/g, ' changed in $1')
     .replaceAll(' (changed)', ' changed')
     .replaceAll(/ \((added|removed)\)/g, ' was $1')
   const reason = reasons.get(title)
   if (reason === undefined) return `${startSentence(title)}: ${items}.`
+  // If nothing was replaced, the items are bare names and still need a verb.
   const change = items === list ? `${items} changed` : items
   return `${environments ? startSentence(change) : change}. ${reason}.`
 }

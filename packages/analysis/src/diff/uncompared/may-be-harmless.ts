@@ -1,5 +1,6 @@
-// Decides from its name whether a changed value may affect access, and therefore whether `diff` may suggest it for
-// `diff.harmlessValues`. A team can still list any value by hand.
+// Guesses from its name whether a Helm value or object field may affect which clients can reach a workload.
+// `kubewire diff` ignores changes to the values that users list under `diff.harmlessValues` in kubewire.yaml. It
+// suggests a value for that list only if `mayBeHarmless` accepts it, although users may add any value themselves.
 
 import { annotations, settings } from '@kubewire/nginx-gen'
 
@@ -14,12 +15,13 @@ const accessWords =
 
 /** Reports whether the name of a setting suggests that it controls access. */
 export function suggestsAccess(path: string): boolean {
+  // Split the name into words at camelCase boundaries and punctuation: `ldap.allowedUsers` gives `ldap allowed Users`.
   return accessWords.test(path.replaceAll(/(?<=[a-z])(?=[A-Z])|[\W_]+/g, ' '))
 }
 
 /**
  * Words that hint at access control, but are too common for `suggestsAccess` to rely on. They are enough to keep a path
- * from being suggested as harmless.
+ * from being suggested as harmless. `(?<!pull)polic` matches `networkPolicy`, but not `imagePullPolicy`.
  */
 const suspiciousWords =
   /auth|login|oidc|password|secret|cert|ssl|tls|https|secur|(?<!pull)polic|allow|deny|whitelist|blacklist|cidr|ipblock|middleware|range|cors|redirect|snippet|filter|ingress|route|gateway|host|service|expose|public|patch|components|\b(?:ports?|http\.paths)\b/i

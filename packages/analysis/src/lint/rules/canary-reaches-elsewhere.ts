@@ -33,13 +33,14 @@ export const canaryReachesElsewhere: LintRule = {
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
   check: (snapshot) => {
+    // The nginx backends and `server` blocks that the controller would build from the Ingresses.
     const { backends, servers } = translationOf(snapshot).value
     const hostPaths = servers.flatMap(({ host, locations }) =>
       locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
     )
     const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
-    // A backend is one Service port. That of a canary has `canary` settings, and a main backend lists the names of its
-    // canary backends in `alternatives`.
+    // A backend is one Service port. Only a canary's backend has `canary` set, so the others are grouped under a key
+    // that is never looked up. A main backend lists the names of its canary backends in `alternatives`.
     const canaryBackendsByService = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
     const attachments = backends
       .filter(({ name }) => name !== defaultBackendName)
@@ -66,12 +67,13 @@ export const canaryReachesElsewhere: LintRule = {
 }
 
 /**
- * Reports whether requests for a host and path reach a backend. They do not if nginx responds itself, for example with
- * a redirect.
+ * Simulates a request for a host and path. Returns false if nginx responds itself (the outcome `answer`), for example
+ * with a redirect, because no canary then receives the request.
  */
 function isServed(snapshot: ClusterSnapshot, hostPath: string): boolean {
   const [, host = '', path = '/'] = /^([^/]*)(.*)$/.exec(hostPath) ?? []
   const scheme = Object.hasOwn(translationOf(snapshot).value.tls.hosts, host) ? 'https' : 'http'
+  // The path may be a regular expression and the host a wildcard, but the request needs concrete values.
   const [literalPrefix = '/'] = /^\/[\w/.-]*/.exec(path) ?? []
   return outcomeOf(snapshot, { scheme, host: host.replace(/^\*/, 'any'), path: literalPrefix }).kind !== 'answer'
 }

@@ -30,11 +30,15 @@ spec:
       http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: tea, port: {number: 443}}}}]}
 `,
   check: (snapshot) => {
+    // The model is the nginx configuration that the controller would build. Each location has the Ingress and backend
+    // that it serves (`route`), and the position of its path in that Ingress (`field`).
     const { value: model } = translationOf(snapshot)
     const backends = backendsByName(model)
+    // Keyed by content, because one Ingress path can produce several locations.
     const findings = new Map<string, LintFinding>()
     for (const { route, field } of model.servers.flatMap(({ locations }) => locations)) {
       const ingress = route.ingress && snapshot.ingresses.get(route.ingress.name, route.ingress.namespace)
+      // Any explicit `backend-protocol`, even HTTP, is taken as deliberate.
       if (ingress === undefined || annotationOf(ingress, 'backend-protocol') !== undefined) continue
       if (annotationOf(ingress, 'ssl-passthrough') === 'true') continue
       const main = backends.get(route.backend)

@@ -20,6 +20,8 @@ spec:
   ports: [{port: 80}]
 `,
   check: (snapshot) => {
+    // Build kube-proxy's rules for IPv4 and IPv6, for no particular node, only to collect the problems. The map removes
+    // those that both families report. `fallback` says what kube-proxy does instead of using the value.
     const findings = new Map<string, LintFinding>()
     for (const family of [4, 6] as const) {
       const { problems } = buildRuleset(snapshot, proxyOptions({ family, nodeName: '' }))

@@ -27,6 +27,7 @@ spec:
   tls: [{hosts: [shop.example.org], secretName: two}]
 `,
   check: (snapshot) => {
+    // For each host, the oldest Ingress that names a Secret for it. Ingresses without timestamps are ordered by name.
     const owners = new Map<string, { readonly ingress: Ingress; readonly secret: string }>()
     const findings: LintFinding[] = []
     for (const ingress of oldestFirst(snapshot.ingresses)) {

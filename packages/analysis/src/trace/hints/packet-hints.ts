@@ -1,5 +1,5 @@
-// Hints for `proxy explain` when a packet to a Service does not reach an endpoint: why, and on which other nodes it
-// would.
+// `kubewire proxy explain` traces a packet through the kube-proxy rules of one node. If a packet to a Service reaches
+// no endpoint, this file adds hints: the cause in the Kubernetes objects, and other nodes on which it would reach one.
 
 import { buildRuleset, explainPacket, type Packet, simulatePacket } from '@kubewire/iptables-gen'
 import { type ClusterSnapshot, type Explanation, sortedObjects } from '@kubewire/kube-model'
@@ -33,8 +33,8 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   // The other nodes that have an endpoint.
   const otherNodes = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
   return [
-    // Run the `explain` engine from its `service` step, and report why it fails. Only a failure at the stage `service`
-    // counts, or also at `backend` if the Service has no endpoints.
+    // `follow` checks the connection against the objects, in stages, beginning at the Service. `failureStep` reports
+    // the first problem at the stage `service`, or also at the stage `backend` if the Service has no endpoints.
     ...failureStep(
       follow(context, [next('service', { ...call, node })]),
       'service',
@@ -58,6 +58,7 @@ function serviceCallOf(
   const protocol = packet.protocol.toUpperCase()
   const call = { from: peerAt(context, source), protocol, ip }
   const addressed = servicesAt(context, ip.text)
+  // The order of preference is a Service with this address and port, then a node port, then this address alone.
   const owner = addressed.find((one) => portOf(one, port, protocol))
   if (owner === undefined && isNode(context, { kind: 'address', ip }))
     for (const service of sortedObjects(context.snapshot.services)) {
@@ -78,6 +79,7 @@ function serviceCallOf(
 function outcomeOnNode(snapshot: ClusterSnapshot, settings: ProxySettings, packet: Packet): Explanation[] {
   const { ruleset } = buildRuleset(snapshot, proxyOptionsOf(snapshot, settings, packet.destination.family))
   const trace = simulatePacket(ruleset, packet, { localAddresses: localAddresses(nodeOf(snapshot, settings)) })
+  // A trace has one outcome for each random choice. kube-proxy sends a packet to an endpoint by DNAT.
   if (!trace.outcomes.every(({ verdict, packet: { isDnat } }) => verdict === 'accept' && isDnat)) return []
   return [{ where: `on node ${settings.node}`, what: explainPacket(trace).what }]
 }
