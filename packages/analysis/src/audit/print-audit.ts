@@ -1,5 +1,6 @@
-// Formats the entries of `audit` as a Markdown report for planning a migration, or as JSON. `kubewire audit` prints the
-// result.
+// Formats the report of `kubewire audit` as Markdown or JSON. The report helps to plan a migration from ingress-nginx
+// to ingress-ts (this project's controller) or to Gateway API. Each entry is one object's use of an annotation, a
+// ConfigMap key or an implicit behaviour of ingress-nginx.
 
 import { groupBy, printRef, quoteFound } from '@kubewire/kube-model'
 import { markdownList, markdownRow, printJson } from '../report/escape.ts'
@@ -42,6 +43,7 @@ const maxObjectsPerRow = 5
 /** The values of an entry's `here`, which is the feature's support status in ingress-ts. */
 const statuses: readonly HereStatus[] = ['supported', 'changed', 'refused', 'unavailable', 'unknown']
 
+/** Prints the title and the totals, which count the uses of annotations and ConfigMap keys only. */
 function summary(entries: readonly AuditEntry[]): string {
   const explicit = entries.filter(({ kind }) => kind !== 'behaviour')
   const counts = statuses.map((status) => `${explicit.filter(({ here }) => here === status).length} ${status}`)
@@ -49,6 +51,7 @@ function summary(entries: readonly AuditEntry[]): string {
   return `# ingress-nginx features in use\n\nSupport in ingress-ts: ${counts.join(', ')}. Risky: ${risky}.\n`
 }
 
+/** `risk` is the security risk level that ingress-nginx assigns to the feature. */
 function isRisky({ risk }: AuditEntry): boolean {
   return risk === 'High' || risk === 'Critical'
 }
@@ -76,6 +79,7 @@ function rowOf(group: readonly AuditEntry[]): string {
   const omitted = users.length - maxObjectsPerRow
   const usedBy = users.slice(0, maxObjectsPerRow).join(', ') + (omitted > 0 ? ` and ${omitted} more` : '')
   const name = values.length === 1 ? `${first.name}: ${quoteFound(values[0])}` : first.name
+  // `elsewhere` is the feature's equivalent in Gateway API.
   const cells = [name, first.here, first.risk ?? '', first.detail, first.elsewhere, usedBy]
   return markdownRow(cells)
 }

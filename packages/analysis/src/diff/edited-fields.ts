@@ -1,6 +1,8 @@
-// Lists the fields that differ between two inputs, with digests of their old and new values. A team can record intended
-// changes in a file, so that they do not fail CI. Each entry of that file includes the edited fields, because the line
-// in the `diff` report is less exact: two different snippets, for example, give the same line.
+// Lists the fields that differ between the old and the new manifests, with digests (hashes) of their values.
+//
+// A team can record an intended change in a file, so that `kubewire diff` does not fail CI for it. The record includes
+// these fields, because the text of the report does not identify a change exactly. For example, two different nginx
+// snippets produce the same line in the report.
 
 import { groupBy, type KubeObject } from '@kubewire/kube-model'
 import { podTemplateOf } from '@kubewire/kube-model/infer'
@@ -12,7 +14,10 @@ import { nameOfObject } from '../input/environments.ts'
 import type { Input } from '../input/input.ts'
 import { differingPaths, endsLike, type NamedDigests } from './uncompared/changed-values.ts'
 
-/** A changed field. `before` and `after` are digests, and are `undefined` on the side that lacks the field. */
+/**
+ * A changed field, at `path` in the object or file `name`. `before` and `after` are digests, and are `undefined` on the
+ * side that lacks the field.
+ */
 export interface EditedField {
   readonly name: string
   readonly path: string
@@ -22,27 +27,30 @@ export interface EditedField {
 
 /** The fields that change with every release of an application. */
 const releaseFields = ['labels["app.kubernetes.io/version"]', 'labels["helm.sh/chart"]', 'annotations.checksum/*']
+/** The fields of a workload that do not affect access, that is, which clients can reach which backends. */
 const workloadFields = ['spec.replicas', 'containers[*].image', 'initContainers[*].image', 'containers[*].resources.*']
+/** The ingress-nginx annotations that do not affect access. */
 const tuningAnnotations = annotations
   .flatMap(({ names, access }) => (access === 'harmless' ? names : []))
   .map((name) => `annotations[${JSON.stringify(nginxPrefix + name)}]`)
 
 /**
- * Returns the fields that differ. It omits those that cannot affect access, and those that match
- * `before.harmlessValues`, a list of paths to ignore such as `image.tag`.
+ * Returns the fields that differ, except for those in the three lists above and the paths that the user has chosen to
+ * ignore (`before.harmlessValues`, such as `image.tag`). Which of these exceptions apply depends on the object's kind.
  */
 export function editedFields(before: Input, after: Input): readonly EditedField[] {
   const { harmlessValues = [] } = before
   const harmlessIn = (object: KubeObject): readonly string[] => {
     if (podTemplateOf(object) !== undefined) return [...releaseFields, ...workloadFields, ...harmlessValues]
-    // `harmlessValues` must not hide a change to a kind that Kubewire analyses (`isReadKind`), other than a workload.
+    // `isReadKind` is true for the kinds that Kubewire analyses, such as Service and Ingress. Apart from workloads,
+    // which are handled above, the user's list must not hide changes to them.
     return [...releaseFields, ...(isReadKind(object) ? tuningAnnotations : harmlessValues)]
   }
   const [oldByName, newByName] = [groupBy(before.objects, nameOfObject), groupBy(after.objects, nameOfObject)]
   const objectEdits = [...new Map([...oldByName, ...newByName])].flatMap(([name, definitions]) => {
     const digestsOf = (objects: readonly KubeObject[] = []): readonly NamedDigests[] =>
       objects.map((object) => [name, leafDigests(object)])
-    // All definitions of a name have the same kind, so the first decides which paths are harmless.
+    // The manifests may define an object more than once. `name` includes the kind, so any definition will do here.
     const harmless = definitions.slice(0, 1).flatMap(harmlessIn)
     return editedValues(digestsOf(oldByName.get(name)), digestsOf(newByName.get(name)), harmless)
   })
@@ -50,8 +58,9 @@ export function editedFields(before: Input, after: Input): readonly EditedField[
 }
 
 /**
- * Returns the digests of the charts and files that were not rendered (`skipped`), and how each directory, file and
- * release is deployed (`origins`). Content that cannot be split into values is stored under the empty path.
+ * Returns the digests of what no object shows: the charts and files that were not analysed (`skipped`), and the way in
+ * which each directory, file and Flux or Argo CD release is deployed (`origins`). Content that cannot be split into
+ * fields gets a single digest, under the path `''`. A skipped item without a digest cannot affect networking.
  */
 function nonObjectDigests({ skipped = [], origins = new Map() }: Input): readonly NamedDigests[] {
   return [

@@ -1,6 +1,6 @@
-// Evaluates NetworkPolicy between any workload and any Service port, for callers such as `diff` that need all pairs. It
-// uses the same endpoints and policy decisions as `explain`, but skips the rest of the path, such as DNS and
-// kube-proxy.
+// Evaluates NetworkPolicy between any workload and any Service port, for commands such as `kubewire diff` that need all
+// pairs. It uses the same endpoints and policy decisions as `kubewire explain`, but does not simulate DNS or
+// kube-proxy. A `Peer` is one end of a connection, such as a Pod or an IP address.
 import { printRef, refOf, type Service, type ServicePort, sortedObjects } from '@kubewire/kube-model'
 import { declaredPorts, type KnownPod } from '../input/pod-index.ts'
 import { allMatch, type Peer, typicalDnsPod } from '../policy/network-policy.ts'
@@ -48,7 +48,7 @@ export const commonCallees: ReadonlyMap<string, Callee> = new Map([
   ],
 ])
 
-/** Returns the Pods and workloads of the input, keyed by `printRef`. */
+/** Returns the Pods and workloads being analysed, by keys such as `Deployment shop/web`. */
 export function clientsOf({ pods }: ExplainContext): ReadonlyMap<string, KnownPod> {
   return new Map(pods.all.map((pod) => [printRef(pod.ref), pod]))
 }
@@ -97,6 +97,7 @@ function workloadEndpoints(context: ExplainContext, service: Service, port: Serv
   const endpoints = ready.length > 0 ? ready : expectedEndpoints(context, service, port)
   const keyOf = ({ peer, port: podPort }: Callee['endpoints'][number]): string => {
     if (peer.kind !== 'pod') return ''
+    // `ref` names the workload or, for an actual Pod, the Pod itself. Pods with equal labels count as replicas.
     const { ref, labels } = peer.pod
     return JSON.stringify([ref.kind === 'Pod' ? labels : ref, podPort])
   }
@@ -117,9 +118,10 @@ function expectedEndpoints(
   const ref = refOf(service, 'Service')
   const { namespace = 'default', name } = ref
   const selected = pods.select(namespace, { matchLabels: labels })
+  // The assumed Pod declares the target port. The number of a named port is unknown, so the Service's port is used.
   const number = typeof targetPort === 'number' ? targetPort : port
   const spec = { containers: [{ ports: [{ name: String(targetPort), containerPort: number }] }] }
-  // `typicalDnsPod` only supplies defaults for the remaining fields.
+  // The assumed Pod is unrelated to DNS: `typicalDnsPod` only fills in the other fields of `KnownPod`.
   const assumed: KnownPod = { ...typicalDnsPod, ref, name, namespace, labels, spec }
   return (selected.length > 0 ? selected : [assumed]).flatMap((pod) => {
     const podPort =

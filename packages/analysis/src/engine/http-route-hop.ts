@@ -1,7 +1,9 @@
-// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `explain`. Called from
-// gateway-hop.ts. The result is a list of hops: the reported steps of the connection, each built by `passes`, `fails`
-// or `unknown`. `parent.model` is the nginx model if ingress-ts serves the Gateway, and undefined for any other
-// controller.
+// Follows a request through a Gateway's HTTP or HTTPS listener and its routes, for `kubewire explain`. The result is a
+// list of hops. A hop is one reported step of the connection; `passes`, `fails` and `unknown` build one with that
+// verdict.
+//
+// `parent` is the Gateway with its routes. If this project's controller, ingress-ts, serves the Gateway, `parent.model`
+// describes the nginx configuration, and the request is simulated against it. For other controllers it is undefined.
 
 import { keyOf, type ObjectRef, printRef } from '@kubewire/kube-model'
 import {
@@ -50,19 +52,20 @@ export function throughHttpRoutes(
   if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
   const chosen = chooseRule(listeners, request, model, object)
   if (chosen === undefined) return { hops: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
-  // `isRegex` means that the choice depends on a regular expression. `declaredRule` is the rule as in the manifest.
+  // `isRegex` means that the choice depends on a regular expression, so another rule may be the one that applies.
+  // `rule` has its backends and filters resolved, whereas `declaredRule` is the same rule as written in the manifest.
   const { route, rule, isRegex } = chosen
   const field = `spec.rules[${rule.index}]`
   const declaredRoute = writtenRoute(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
-  // Empty if the client is admitted, and undefined if the access checks cannot be evaluated. In that case the rule's
-  // filters and the controller's authentication are reported as unknown below.
-  const admission = isRegex
+  // The hops of the access checks, such as authentication: empty if the client is admitted, and undefined if the checks
+  // cannot be evaluated. In that case, any filter or authentication that may deny the client is reported as unknown.
+  const accessChecks = isRegex
     ? undefined
-    : admissionHops(context, parent, request, { object: route.ref, field }, declaredRule)
+    : accessCheckHops(context, parent, request, { object: route.ref, field }, declaredRule)
   const unknownHops = [
     ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...(admission ? [] : unevaluatedFilters(declaredRule)),
+    ...(accessChecks ? [] : unevaluatedFilters(declaredRule)),
   ].map((what) =>
     unknown('route', {
       what: `not evaluated: ${what}`,
@@ -77,6 +80,7 @@ export function throughHttpRoutes(
     ...unknownHops,
     ...vendorPolicies(context, [route.ref, object]),
   ]
+  // A resolved rule has at least one target (destination), even without backends. The filters are stored on targets.
   const redirect = rule.targets[0]?.filters.redirect
   if (redirect !== undefined) {
     const { statusCode = 302 } = redirect
@@ -86,16 +90,17 @@ export function throughHttpRoutes(
       location,
     }
   }
-  const references = weighted(declaredRule.backendRefs)
+  const activeRefs = weighted(declaredRule.backendRefs)
   const matched = passes(
     'route',
     `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(declaredRule.backendRefs)}`,
     [object, route.ref],
   )
   return {
-    hops: andThen([matched, ...checks, ...(admission ?? authenticationHops(context, parent))], () =>
-      // A rule without backends may still be answered by a filter that is not evaluated.
-      references.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
+    hops: andThen([matched, ...checks, ...(accessChecks ?? authenticationHops(context, parent))], () =>
+      // `andThen` runs this only if no hop has failed. Missing backends are not reported if there are `unknownHops`,
+      // because a filter that is not evaluated may answer the request itself.
+      activeRefs.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
     // Returns the request as the given backend Service receives it.
     sends: (service) => sentByRule(rule, declaredRule, service, request),
@@ -150,15 +155,15 @@ function noRuleHop(
  * Returns the hops at which the rule denies the client, or an empty list if it admits the client. Returns undefined if
  * the client's credentials or the effect of a filter are not known.
  */
-function admissionHops(
+function accessCheckHops(
   context: ExplainContext,
   { gateway, model }: ParentGateway,
   request: WebRequest,
   origin: { readonly object: ObjectRef; readonly field: string },
   declaredRule: RouteRule,
 ): readonly Hop[] | undefined {
-  // For a controller that is not simulated, only ExternalAuth filters are understood. The client is admitted for
-  // certain only if the rule has no other unevaluated filter.
+  // For a controller other than ingress-ts, only ExternalAuth filters are evaluated. A denial by one of them is final.
+  // Without a denial, the result is known only if the rule has no other filter that might deny the client.
   if (model === undefined) {
     const requirements = (declaredRule.filters ?? []).flatMap((filter) => filterRequirements(filter, origin.object))
     const hops = authHops({ requirements }, request, () => origin)
@@ -170,11 +175,13 @@ function admissionHops(
   // There is one branch for each weighted backend of the rule.
   const paths = simulation.branches.map((branch) => {
     const access = accessOf(model, request, branch, simulation.gateway)
+    // Warn if source ranges are configured, but nginx may see a node's address instead of the client's.
     noteReplacedAddress(context, model, access, gateway.ref)
     const hops = clientHops(access, branch.decision, request, () => origin)
     // nginx denies the request for a reason other than the client's address or credentials, so the result is not known.
     return hops.length === 0 && branch.decision.kind === 'denied' ? undefined : hops
   })
+  // `combineShares` picks the worst result among the backends, and marks a failure as partial if only some fail.
   return request.credentials && paths.every((hops) => hops !== undefined) ? combineShares(paths, 'backends') : undefined
 }
 
@@ -185,6 +192,7 @@ function admissionHops(
 function locationOf(redirect: RequestRedirect, rule: ResolvedRule, request: WebRequest): string {
   const { scheme = request.scheme, hostname = request.host } = redirect
   const defaultPort = scheme === 'https' ? 443 : 80
+  // `publicPort` is the port that the client used, if the controller's Service maps it to a different one.
   const requestPort = request.publicPort ?? request.port
   const { port = redirect.scheme === undefined ? requestPort : defaultPort } = redirect
   return `${scheme}://${hostname}${port === defaultPort ? '' : `:${port}`}${modifiedPath(rule, request, redirect.path)}`

@@ -16,20 +16,24 @@ export function printDiagnosis(
 ): string {
   const line = (text: string): string => `${escapeLine(text)}\n`
   const subject = subjectOf(cause)
+  // Omit the cause's message if the summary already ends with it, unless that would leave the `cause:` line empty.
   const repeatsSummary = summary.endsWith(`: ${cause?.message}`)
   const message = subject !== '' && repeatsSummary ? '' : cause?.message
   return [
     line(`${verdict}: ${summary}`),
     cause === undefined ? '' : line(`cause: ${[subject, message].filter(Boolean).join(': ')}`),
     fix === undefined ? '' : line(`${verdict === 'unknown' ? 'to decide it' : 'fix'}: ${fix}`),
+    // The failures other than the main cause, such as a second NetworkPolicy that also denies the connection.
     ...furtherFailures(hops).flatMap((hop) => [
       line(`also: ${[subjectOf(hop.cause), hop.cause?.message].filter(Boolean).join(': ')}`),
       line(`fix: ${hop.fix}`),
     ]),
     ...hops.flatMap((hop) => [
       line(`  ${marks[hop.verdict].padEnd(7)}${hop.stage.padEnd(8)}${hop.what}`),
+      // An indent of 5 levels, at two spaces each, aligns the details with the `stage` column.
       ...(options.isVerbose ? (hop.steps ?? []).map((step) => printExplanation(step, 5)) : []),
     ]),
+    // An assumption is a condition that the objects cannot confirm. `check` is a command that tests it.
     assumptions.length === 0 ? '' : line('The configuration allows it; nothing was sent. It still fails unless:'),
     ...assumptions.flatMap(({ what, check }) => [line(`  ${what}`), line(`    ${check}`)]),
     ...notes.map((note) => line(`note: ${note}`)),

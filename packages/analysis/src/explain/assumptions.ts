@@ -9,8 +9,12 @@ import type { KnownPod } from '../input/pod-index.ts'
 import { shellArg } from '../report/escape.ts'
 
 /**
- * Returns the assumptions, with the one most likely to be false first. Those about the backend's process lead, because
- * in reports of unreachable Services it is the most common cause that the objects do not show.
+ * Returns the assumptions, led by the one most likely to be false: that the backend's process listens. In reports
+ * of unreachable Services, that is the most common cause that the objects do not show.
+ *
+ * `question` holds the client and destination that the user asked about. `hops` are the simulated steps of the
+ * connection, and `backends` the Pods or workloads that may receive it. Only the first client and backend are used in
+ * the commands.
  */
 export function assumptionsOf(
   context: ExplainContext,
@@ -20,11 +24,12 @@ export function assumptionsOf(
   // `request` is set if the destination is a URL, and `isService` if it is `svc/NAME`.
   const { request, host, ip, port, isService, protocol = 'TCP' } = readTarget(question)
   const clients = readClients(context, question)
-  // `readClients` returns a hop, which has a `stage`, if it cannot find the client's Pods.
+  // If `readClients` cannot find the client's Pods, it returns an error report, recognized by its `stage` property.
   const client = 'stage' in clients ? undefined : clients[0]
   const commandOnClient = (...args: readonly string[]): string =>
     client?.kind === 'pod' ? inPod(client.pod.ref, ...args) : command(...args)
   const { workload, port: podPort } = backends[0] ?? {}
+  // The stage `route` is the step at which an ingress controller or Gateway routes the request.
   const goesThroughController = hops.some(({ stage }) => stage === 'route')
   const headers = (question.headers ?? []).flatMap((line) => ['-H', line])
   const resolve = question.resolve ? ['--resolve', question.resolve] : []
@@ -49,6 +54,7 @@ export function assumptionsOf(
       check: commandOnClient(...connect),
     })
   }
+  // `svc/NAME` is not a host name, so the commands below could not use it.
   if (isService) return assumptions
   if (goesThroughController && ip === undefined)
     assumptions.push({ what: `${host} resolves to the controller`, check: commandOnClient('nslookup', host) })
@@ -58,9 +64,11 @@ export function assumptionsOf(
 }
 
 /**
- * Returns the assumption that the backend passes its readiness probe, if the input is manifests and readiness matters.
- * If the client is a Pod of the backend's own workload, it adds a warning: Pods that must reach each other to become
- * ready never start.
+ * Returns the assumption that the backend passes its readiness probe, if it has one. No assumption is needed for a live
+ * cluster, which reports readiness, or for a Service with `publishNotReadyAddresses`.
+ *
+ * If the client is a Pod of the backend's own workload, the text includes a warning: Pods that must reach each other
+ * through the Service in order to become ready never do.
  */
 function readinessAssumption(
   { input, snapshot, pods }: ExplainContext,

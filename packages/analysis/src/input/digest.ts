@@ -1,4 +1,5 @@
-// Computes short, non-cryptographic digests of content that `diff` cannot evaluate and only checks for changes.
+// Computes short, non-cryptographic digests, with which `kubewire diff` detects changes to content whose effect it
+// cannot evaluate, such as Helm values. Text can be parsed first, so that comments and formatting do not count.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 
 const fnvOffsetBasis = 0x811c9dc5
@@ -11,6 +12,7 @@ export function digestOf(value: unknown): string {
       ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
       : part
   const text = JSON.stringify(value, sortKeys) ?? ''
+  // Hashing the text in both directions gives 64 bits with only 32-bit arithmetic.
   let forward = fnvOffsetBasis
   let backward = fnvOffsetBasis
   for (let index = 0; index < text.length; index++) {
@@ -22,7 +24,8 @@ export function digestOf(value: unknown): string {
 
 /**
  * Returns the digest of each scalar, empty list and empty mapping in a value, keyed by a path such as
- * `ingress.hosts[0]`.
+ * `ingress.hosts[0]`. The root has no path: a string, number or boolean at the root is given the path `content`, and an
+ * empty or null root has no entries.
  */
 export function leafDigests(value: unknown): { readonly [path: string]: string } {
   const leaves = new Map<string, string>()
@@ -42,7 +45,10 @@ function fieldPath(parent: string, key: string): string {
   return parent === '' ? key : `${parent}.${key}`
 }
 
-/** Parses YAML or JSON text. Returns the text unchanged if it does not parse or a document is a scalar. */
+/**
+ * Parses YAML or JSON text. Returns a list for several documents, and `{}` for empty text. Returns the text itself if
+ * a document does not parse, or is a string, number or boolean, as plain text usually is when read as YAML.
+ */
 export function parseOrText(text: string): unknown {
   const documents = decodeDocuments(text)
   const values = documents.flatMap((one) => ('value' in one && typeof one.value === 'object' ? [one.value] : []))

@@ -1,6 +1,8 @@
-// Applies the command line's `-n` and `-l` flags to an input. They filter only Services, Ingresses and routes. Nodes,
-// Pods, EndpointSlices and Secrets are kept as supporting objects, and so are the Services that a selected Ingress or
-// route refers to.
+// Applies the command line's `-n` (namespace) and `-l` (label selector) flags to an input: the objects read from
+// manifests or a cluster. An input has them both as a list (`objects`) and indexed by kind (`snapshot`).
+//
+// Only Services, Ingresses and Gateway API routes are filtered. All other kinds are kept, and so are the Services that
+// a selected Ingress or route refers to.
 
 import {
   emptySnapshot,
@@ -28,9 +30,10 @@ export interface InputSelection {
 }
 
 /**
- * Returns the input without the Services, Ingresses and routes that are filtered out, and without the problems of those
- * Services and Ingresses. `selected.whole` keeps the full input, and `selected.holds` reports whether an object was
- * selected.
+ * Returns the input without the Services, Ingresses and routes that are filtered out. The errors and warnings
+ * (`problems`) about the removed Services and Ingresses are dropped too. In the result, `selected.whole` is the
+ * unfiltered input, and `selected.holds(ref)` reports whether an object matches the selection. An empty selection
+ * returns the input unchanged.
  *
  * @throws ArgumentError when the selector does not parse or nothing is selected
  */
@@ -65,10 +68,9 @@ function narrowed(input: Input, selection: InputSelection, isSelected: IsSelecte
   ])
   const isKept = (object: KubeObject): boolean =>
     !isFilteredKind(object) || isSelected(object) || referencedServices.has(printRef(refOf(object)))
-  // A snapshot has one collection per kind, such as `httpRoutes`. Those of route kinds are optional.
   const kept: GatewaySnapshot = snapshotOf([...services, ...ingresses, ...routes].filter(isKept))
-  // `kept` has no collection for a kind whose routes were all filtered out. An empty collection is the same for every
-  // kind.
+  // A snapshot has one collection per kind, such as `httpRoutes`. If no route of a kind is selected, `kept` lacks
+  // that collection, so the original must be overwritten with an empty one. The empty one of any kind will do.
   const emptyCollection = emptySnapshot.ingresses
   const routeCollections = routeKinds.map((kind) => gatewayKinds[kind]).filter((name) => name in input.snapshot)
   const byRef = new Map([...services, ...ingresses].map((object) => [printRef(refOf(object)), object]))
@@ -119,6 +121,7 @@ function refSelector(
   }
 }
 
+/** Returns the Services that an Ingress refers to, as `Service namespace/name`. */
 function servicesOf({ metadata, spec }: Ingress): readonly string[] {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
   return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((backend) =>

@@ -1,5 +1,5 @@
-// Computes the resolv.conf settings that the kubelet gives a Pod: its name servers, search list and ndots. Used by
-// `explain`, `diff` and `lint` to resolve names as the Pod would.
+// Works out how a Pod resolves names: the search list and ndots that the kubelet writes to its resolv.conf, and whether
+// its queries go to the cluster DNS. The commands `explain`, `diff` and `lint` use this to resolve names as it would.
 //
 // Source: Kubernetes pkg/kubelet/network/dns/dns.go (GetPodDNS); resolv.conf(5).
 
@@ -27,7 +27,7 @@ type PodSpec = NonNullable<Pod['spec']>
 
 /**
  * Returns the resolver settings that the kubelet gives a Pod in `namespace`. The node's own search suffixes are unknown
- * and omitted.
+ * and omitted. `zone` is the cluster domain, with a trailing dot.
  */
 export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.local.'): PodResolver {
   const { dnsConfig: { nameservers = [], searches = [], options = [] } = {} } = spec
@@ -35,6 +35,7 @@ export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.lo
   const isClusterFirst = policy.startsWith('ClusterFirst')
   const clusterSuffixes = isClusterFirst ? [`${namespace}.svc.${zone}`, `svc.${zone}`, zone] : []
   const added = searches.map((suffix) => (suffix.endsWith('.') ? suffix : `${suffix}.`))
+  // The kubelet sets `ndots:5` for the ClusterFirst policies. Otherwise, assume the resolver's default of 1.
   const ndots = Number(options.find(({ name }) => name === 'ndots')?.value ?? (isClusterFirst ? 5 : 1))
   const servers = nameservers.join(' and ')
   const notes = [
@@ -48,8 +49,8 @@ export function podResolver(spec: PodSpec, namespace: string, zone = 'cluster.lo
 }
 
 /**
- * Returns the spec of the named Pod. For a name like `web-0`, it falls back to the template of the workload `web`.
- * Returns an empty spec if neither exists.
+ * Returns the spec of the named Pod. Manifests rarely contain Pods, so for a StatefulSet-style name such as `web-0`, it
+ * falls back to the Pod template of any workload named `web`. Returns an empty spec if neither exists.
  */
 export function podSpecOf(objects: Iterable<KubeObject>, namespace: string, name: string): PodSpec {
   const wanted = [`Pod ${namespace}/${name}`]
@@ -72,7 +73,8 @@ function whyDefault({ dnsPolicy = 'ClusterFirst' }: PodSpec): string {
 
 /**
  * Reports whether a Pod's queries go to the cluster DNS. With `dnsPolicy: None`, its first name server must be
- * NodeLocal DNSCache or the `kube-dns` Service, which is assumed to be 10.96.0.10 if it is not in the input.
+ * the conventional address of NodeLocal DNSCache, or a cluster IP of the `kube-dns` Service. If that Service is not
+ * known, kubeadm's default of 10.96.0.10 is assumed.
  */
 export function usesClusterDns(spec: PodSpec, { services }: ClusterSnapshot): boolean {
   const policy = policyOf(spec)

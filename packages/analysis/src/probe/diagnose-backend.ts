@@ -21,9 +21,9 @@ import { type ClientPath, type ProbeBackend, portField } from './plan-probe.ts'
 import { isConnected, isLoopback, isSuccess, type ListeningSocket, type ProbeReply, printReply } from './read-output.ts'
 import { diagnoseReadiness } from './readiness.ts'
 
-/** Objects from the offline prediction that may be the cause of an observed failure. */
+/** Objects that may cause an observed failure, according to the simulation that `explain` runs before probing. */
 export interface CandidateCauses {
-  /** A policy that may apply to the connection, but that the prediction could not evaluate. */
+  /** A policy that may apply to the connection, but that the simulation could not evaluate. */
   readonly policy: ObjectRef | undefined
   /** The Ingress or route that the request passes through. */
   readonly route: ObjectRef | undefined
@@ -38,10 +38,14 @@ export interface Responder {
   readonly route?: ObjectRef | undefined
   /** The path that the client requested, before any rewrite. */
   readonly requestedPath?: string | undefined
+  /** The ingress controller's limits on responses, such as its read timeout, if they are known. */
   readonly limits?: ResponseLimits | undefined
 }
 
-/** Returns the hop for one backend, or undefined if nothing about it was observed. */
+/**
+ * Returns the hop for one backend, or undefined if the observations allow no conclusion. `clientPath` describes the way
+ * to the backend: the client's request (`destination`), any ingress `controller`, and the Pod that connects (`caller`).
+ */
 export function diagnoseBackend(
   clientPath: ClientPath,
   backend: ProbeBackend,
@@ -62,6 +66,7 @@ export function diagnoseBackend(
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, observations.readiness)
   if (direct !== undefined && !isConnected(direct))
     return notConnectedHop(name, clientPath, backend, direct, observations, candidateCauses)
+  // A refused port-forward alone is not conclusive: the process may listen on the Pod's IP, but not on loopback.
   const hasOnlyPortForward = sockets === undefined && direct === undefined
   if (hasOnlyPortForward && forwarded?.outcome === 'refused')
     return { ...notListening(name, backend, undefined), verdict: 'unknown' }
@@ -105,9 +110,9 @@ function mostInformativeReply(
 }
 
 /**
- * The texts for a request in the wrong protocol, by the protocol that the peer speaks. The fix depends on who sends the
- * request: the client itself, an Ingress (which needs `backendProtocol`) or a Gateway. The finding reads `NAME <speaks>
- * on port N, <but>`.
+ * The texts for a request in the wrong protocol, by the protocol that the peer speaks. `speaks` and `but` form text
+ * such as "Pod shop/web speaks TLS on port 8443, but gets plain HTTP". The fix depends on who sends the request: the
+ * client itself (`clientFix`), an Ingress (`backendProtocol`, the annotation value to set) or a Gateway (`gatewayFix`).
  */
 const protocolMismatches = {
   tls: {
@@ -181,6 +186,7 @@ function diagnoseStatus(
   otherHost: ProbeReply | undefined,
 ): Hop {
   const answers = `${name} answers ${status} for ${check.path}`
+  // The Host header is at fault if the response says so, has status 421 (Misdirected Request), or the retry succeeds.
   if (reply.rejectsHost || status === 421 || isSuccess(otherHost))
     return fails(stage, {
       what: `${answers} with Host ${check.host}${isSuccess(otherHost) ? `, but ${otherHost?.status} with Host localhost` : ', which it does not allow'}`,
@@ -193,6 +199,7 @@ function diagnoseStatus(
       object,
       fix: "pass them with -H 'Authorization: …'",
     })
+  // Method Not Allowed, Not Acceptable, Unsupported Media Type and Upgrade Required.
   if ([405, 406, 415, 426].includes(status))
     return unknown(stage, {
       what: `${answers}, so it expects another kind of request`,
@@ -236,7 +243,7 @@ function noResponseHop(
   check: ProbeCheck,
   otherScheme: ProbeReply | undefined,
 ): Hop {
-  // If the retry with the other scheme got any reaction, the port does serve HTTP or TLS.
+  // If the retry with the other scheme got a status or revealed a protocol, the port does serve HTTP or TLS.
   const isWebServer = otherScheme?.peerProtocol !== undefined || otherScheme?.status !== undefined
   const waits = limits ? `; the controller waits ${limits.readSeconds} s for each attempt (proxy-read-timeout)` : ''
   const fixes = [
@@ -282,6 +289,7 @@ function diagnoseSockets(
  * listed.
  */
 function notListening(name: string, backend: ProbeBackend, sockets: readonly ListeningSocket[] | undefined): Hop {
+  // `call` is the Service and Service port through which the backend is reached, if any.
   const { check, protocol, pod, call } = backend
   const what = `${name} does not listen on ${protocol} port ${check.port}`
   // The object and field that set the port: normally the Service's `targetPort`.
@@ -295,7 +303,7 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
       fix: `use the protocol ${samePort.protocol}`,
     })
   const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
-  // The three lists are text for messages, and empty strings if they have no items.
+  // Joins up to eight distinct items for a message. Without items, the result is an empty string.
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
   const nonLoopbackPorts = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
   const allPorts = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))

@@ -9,6 +9,7 @@ import { printJunitXml } from './junit.ts'
 /** The results of one scenario file. A file that could not be read has one failed probe. */
 export interface CaseResult {
   readonly path: string
+  /** The scenario's description. */
   readonly about?: string
   readonly probes: readonly ProbeResult[]
   readonly durationMs: number
@@ -46,6 +47,7 @@ function printTap(results: readonly CaseResult[]): string {
     lines.push(`# ${path}${about === undefined ? '' : `: ${oneLine(about)}`}`)
     for (const { probe, outcome, detail = '' } of probes) {
       count += 1
+      // `probe` is the probe's name. In TAP, an unescaped `#` would start a directive such as `# SKIP`.
       const name = `${count} - ${path}: ${probe}`.replaceAll('#', '\\#')
       if (outcome === 'passed') lines.push(`ok ${name}`)
       else if (outcome === 'skipped') lines.push(`ok ${name} # SKIP ${oneLine(detail)}`)

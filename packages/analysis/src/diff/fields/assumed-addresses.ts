@@ -1,6 +1,6 @@
-// Keeps assumed addresses stable between the two sides of a diff. Pods and Services without an address get one from a
-// hash of their name, so adding an object can shift another's address. diff.ts uses this file so that such a shift is
-// not reported as a change.
+// Keeps invented IP addresses the same in the old and the new input of `kubewire diff`. Manifests rarely contain Pod
+// IPs or cluster IPs, so an address is assumed from a hash of the object's name. If a new object's hash collides with
+// that of an existing one, the existing object may move to another address. That must not be reported as a change.
 
 import { keyOf, type Service, snapshotOf } from '@kubewire/kube-model'
 import { assumedPods } from '@kubewire/kube-model/infer'
@@ -9,7 +9,8 @@ import type { Input } from '../../input/input.ts'
 
 /**
  * Returns the new input with the addresses in its Services and EndpointSlices remapped, so that each object keeps the
- * address that was assumed for it on the old side.
+ * address that was assumed for it on the old side. Call it as `withOldAddresses(before)(after)`; `oncePer` caches the
+ * result for each pair of inputs.
  */
 export const withOldAddresses: (before: Input) => (after: Input) => Input = oncePer((before: Input) =>
   oncePer((after: Input): Input => {
@@ -37,6 +38,7 @@ type Pool = ReadonlyMap<string, string | undefined>
 /** The IPv4 and IPv6 pools of Pods, then those of Services. */
 type Pools = readonly Pool[]
 
+/** `objects` are the manifests as written. In `snapshot`, the Services also have their assumed cluster IPs. */
 function assumedAddresses({ objects, snapshot }: Input): Pools {
   const pods = assumedPods(objects).filter(({ isAddressAssumed }) => isAddressAssumed)
   const services = objects
@@ -57,7 +59,7 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
 
 /**
  * Returns a map from each address on the new side to its replacement, which gives each shifted object its old address
- * back. If another object has taken that old address, it gets one of the addresses that this frees.
+ * back. For example, if `web` moved from .5 to .6 because the new `api` took .5, then .6 maps to .5 and .5 maps to .6.
  */
 function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> {
   const moves = new Map<string, string>()
@@ -68,9 +70,10 @@ function movesBetween(before: Pools, after: Pools): ReadonlyMap<string, string> 
       if (oldAddress === undefined || newAddress === undefined) continue
       if (oldAddress !== newAddress) oldByNew.set(newAddress, oldAddress)
     }
-    const taken = new Set(oldByNew.values())
-    const freed = [...oldByNew.keys()].filter((address) => !taken.has(address))
-    const displaced = [...taken].filter((address) => !oldByNew.has(address))
+    // An old address may now belong to another object. To keep addresses unique, move that object to a freed address.
+    const restored = new Set(oldByNew.values())
+    const freed = [...oldByNew.keys()].filter((address) => !restored.has(address))
+    const displaced = [...restored].filter((address) => !oldByNew.has(address))
     for (const [newAddress, oldAddress] of oldByNew) moves.set(newAddress, oldAddress)
     for (const [index, address] of displaced.entries()) moves.set(address, freed[index] ?? address)
   }

@@ -1,9 +1,12 @@
-// Formats the result of `diff` as a pull request comment: whether the check passes, up to ten sentences on changes of
-// access, and everything else in a collapsed block. Called by `printDiff`.
+// Formats the result of `kubewire diff` as a pull request comment: whether the CI check passes, up to ten sentences on
+// changes of access (which clients can reach which backends), and everything else in a collapsed block.
 //
 // A change has a `subject` (such as a host), a `question` (the request or setting) and its result `before` and `after`.
 // Its `witness` is an example request that demonstrates it. `isAccepted` means that the team has recorded it as
-// intended.
+// intended. Its `environment`, such as `staging`, is one of those named in the project file kubewire.yaml.
+//
+// The result also lists the input whose effect could not be compared (`notCompared`). Of those entries, the changed
+// ones are in `uncomparedChanges` or, if accepted, in `acceptedUncompared`.
 
 import { groupBy, printProblem } from '@kubewire/kube-model'
 import { escapeMarkdown, markdownCode, markdownList } from '../../report/escape.ts'
@@ -78,6 +81,7 @@ function summarySentences(
   ]
 }
 
+/** Formats the collapsed block. `uncomparedValues` are paths, such as `image.tag`, that the user may want to ignore. */
 function printDetails(
   { changes, notCompared, uncomparedValues = [] }: NetworkDiff,
   entries: readonly LabelledChange[],
@@ -123,8 +127,9 @@ function mergeByRequest(entries: readonly LabelledChange[]): readonly LabelledCh
 }
 
 /**
- * Returns a key that is equal for the entries of one edit. An entry with a URL is identified by its changed fields, if
- * it has any. Their namespaces are ignored: `Ingress shop/web spec.tls` becomes `Ingress web spec.tls`.
+ * Returns a key for grouping the entries that result from the same edit. They must have the same label and question.
+ * Entries with a URL and known changed fields must also share those fields, and others their subject and results.
+ * Namespaces are removed from the fields: `Ingress shop/web spec.tls` becomes `Ingress web spec.tls`.
  */
 function editKeyOf({ label, subject, question, before, after, url, witness }: LabelledChange): string {
   const fields = url && witness?.fields.map((field) => field.replace(/ [^ /]+\//, ' ')).join()
@@ -161,6 +166,7 @@ function printWitness(change: LabelledChange): string {
 
 /** Merges the changes that are the same in several environments into one that names all of them. */
 function acrossEnvironments(changes: readonly EffectChange[]): readonly EffectChange[] {
+  // The example requests are dropped, so that a difference in them does not prevent a merge.
   const withoutWitnesses = changes.map(({ witness: _witness, curl: _curl, ...change }) => change)
   const groups = groupBy(withoutWitnesses, ({ environment: _, ...change }) => JSON.stringify(change))
   return [...groups.values()].map((group) => {

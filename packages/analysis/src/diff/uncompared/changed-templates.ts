@@ -1,6 +1,9 @@
-// Detects changes to templates and manifests that produce no rendered output, so that `diff` can list them as not
-// compared. They may not parse, so they are classified by matching their text. A template's `id` is its path. An input
-// lists a template once for each rendering of its chart, and `hasOutput` says whether that rendering produced anything.
+// Detects changes to templates and manifests that produce no objects, such as a Helm template that the chart's values
+// disable. `kubewire diff` compares objects, so it can only list these changes as "not compared". The files may not be
+// valid YAML, so they are classified with regular expressions.
+//
+// A chart may be rendered several times with different values. Its templates are then listed once for each rendering,
+// with the same `id` (the path), and `hasOutput` says whether the template produced anything in that rendering.
 import { groupBy } from '@kubewire/kube-model'
 import type { Input } from '../../input/input.ts'
 import { hasUnsimulatedEffect } from '../../input/vendor-objects.ts'
@@ -18,11 +21,11 @@ export function networkingKindsIn(text: string): readonly string[] {
 }
 
 /**
- * Returns the document's kind if it is a custom resource, a proxy or a proxy's configuration. `diff` would flag a
- * change to these if they were rendered.
+ * Returns the document's kind if it may affect networking in a way that Kubewire does not simulate. That covers most
+ * custom resources, IngressClasses and GatewayClasses, and the workload or ConfigMap of a proxy such as Envoy.
  */
 function unmodelledKind(text: string): string | undefined {
-  // KYAML puts the whole document in braces.
+  // KYAML, the flow style of `kubectl -o kyaml`, wraps the document in braces. Unindent its top-level keys.
   const document = /^\{\r?$/m.test(text) ? text.replaceAll(/^ {2}/gm, '') : text
   const apiVersion = /^apiVersion: *["']?([\w./-]+)/m.exec(document)?.[1] ?? ''
   const kind = /^kind: *["']?(\w+)/m.exec(document)?.[1]
@@ -34,9 +37,9 @@ function unmodelledKind(text: string): string | undefined {
 }
 
 /**
- * Returns the IDs of the changed templates that produce no output in any rendering of `after` (of `before`, for a
- * removed template). An ID goes into `harmless` if the template has neither networking objects nor a proxy's
- * configuration, or if only comments and images changed. The others go into `differing`.
+ * Classifies the changed templates that have no output in `after` or, if they were removed, in `before`. The result's
+ * `differing` lists the IDs of those that contain networking objects or a proxy's configuration, and changed in more
+ * than comments, blank lines and images. `harmless` lists the rest. `paths`, for changed fields, is always empty.
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
@@ -58,8 +61,9 @@ export function changedTemplates(before: Input['templates'] = [], after: Input['
 type Template = NonNullable<Input['templates']>[number]
 
 /**
- * Returns a function that gives a template's text followed by the named templates that it includes. A named template is
- * omitted if a template in `all` with output includes it too, because its changes show in that output.
+ * Returns a function that gives a template's text, followed by the text of the helpers (Helm's `define` blocks) that it
+ * includes. A helper is left out if any template in `all` includes it and has output, because a change to that helper
+ * is already compared through the output.
  */
 function textWithUnrenderedIncludes(all: readonly Template[]): (template: Template | undefined) => string | undefined {
   const keyOf = ({ id, name }: { readonly id: string; readonly name: string }): string => `${id} ${name}`

@@ -39,18 +39,25 @@ spec: {ports: [{port: 4180}]}
       if (service?.error === undefined) return []
       const { what, fix } = describeAuthError(service)
       const problem = finding(object, path, `${what}: requests return 500; ${fix}`)
-      // With `needsComplete`, the finding is reported only if the input is known to be the whole cluster.
+      // A missing Service may be defined elsewhere. With `needsComplete`, the finding is reported only if the input
+      // is known to be the whole cluster.
       if (service.error === 'absent') return [{ ...problem, needsComplete: true }]
-      // A wrong port affects every controller, but a short Service name affects only ingress-nginx. If the input does
-      // not show which controller runs, `runsIngressNginx` returns `undefined`. The finding is then only a note with
-      // the text of `ifIncomplete`, unless the input is known to be complete.
+      // The error is now a wrong port or a short name, such as `sso.shop.svc`. A wrong port affects every controller. A
+      // short name fails in ingress-nginx, but resolves in ingress-ts, this project's controller.
       const isAffected = service.error === 'port' || runsIngressNginx(objects)
+      // `undefined` means that the input runs neither controller. Unless the input is the whole cluster, the finding
+      // then becomes a note with the text of `ifIncomplete`.
       if (isAffected === undefined) return [{ ...problem, ifIncomplete: `${what}, although ingress-ts does; ${fix}` }]
       return isAffected ? [problem] : []
     }),
 }
 
+/**
+ * Returns the authentication URL of each Ingress and of the controller's ConfigMap, or `''` where none is set. Canary
+ * Ingresses are skipped, because their requests are authenticated as the main Ingress specifies.
+ */
 function authUrlsIn(snapshot: ClusterSnapshot): readonly { object: KubeObject; path: string; url: string }[] {
+  // `options.configMap` is the controller's `--configmap` flag, in the form `namespace/name`.
   const [namespace, name = ''] = (translationOf(snapshot).value.options.configMap ?? '').split('/')
   const settings = snapshot.configMaps.get(name, namespace)
   return [

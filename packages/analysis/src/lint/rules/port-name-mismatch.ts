@@ -33,6 +33,7 @@ endpoints: [{addresses: [10.244.1.11]}]
       if (slices.length === 0 || service.spec?.clusterIP === 'None') return []
       return (service.spec?.ports ?? []).flatMap(({ name = '', port, targetPort, protocol = 'TCP' }, i) => {
         if (names.has(name)) return []
+        // The EndpointSlice controller omits a port whose named `targetPort` no container declares, so report that.
         if (typeof targetPort === 'string') {
           const cause = whyUnresolved(podIndex(objects), service, targetPort, protocol)
           return [finding(service, `spec.ports[${i}].targetPort`, `${cause}: port ${port} has no endpoints`)]

@@ -23,11 +23,14 @@ spec: {selector: {app: tea}, ports: [{port: 80}]}
   check: (snapshot, objects = []) =>
     sortedObjects(snapshot.services).flatMap((service) => {
       const { selector = {}, ports = [], clusterIP } = service.spec ?? {}
+      // A Service without a selector selects no Pods, and kube-proxy does not forward the ports of a headless one.
       if (Object.keys(selector).length === 0 || clusterIP === 'None') return []
       const pods = podIndex(objects).select(service.metadata?.namespace, { matchLabels: selector })
       return ports.flatMap(({ port, targetPort = port }, index) => {
         const [pod] = pods
         if (pod === undefined || typeof targetPort !== 'number') return []
+        // `lacksPort` is true if the Pod declares ports, other than for metrics, health checks and the like, and
+        // none of its ports, probes, arguments or variables contains this number. The message names the first Pod.
         const isUndeclared = pods.every((selected) => lacksPort(selected, targetPort))
         if (!isUndeclared) return []
         const declared = [...new Set(declaredPorts(pod).map((one) => one.port))].join(', ')

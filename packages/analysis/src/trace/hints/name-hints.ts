@@ -1,4 +1,5 @@
-// Hints for `dns explain` when a name does not resolve: why its Service has no records, or which similar names exist.
+// Hints for `kubewire dns explain`, which simulates a DNS query against manifests or a cluster's objects (the "input").
+// They say why a Service has no records, which similar names exist, or that an answer depends on an upstream server.
 
 import type { QueryExplanation } from '@kubewire/dns-core'
 import type { Explanation } from '@kubewire/kube-model'
@@ -18,8 +19,9 @@ const missingKubeDnsHint: Explanation = {
 }
 
 /**
- * Returns at most one hint. If the name belongs to an existing Service, the hint says why it has no records; otherwise
- * it suggests similar Services.
+ * Returns at most one hint for a query that got no records. If the name belongs to an existing Service, the hint says
+ * why it does not resolve; otherwise it suggests similar Services. `explanation` is the result of the simulated query,
+ * and its `zone` is that of the Corefile server block that handled it.
  */
 export async function nameHints(
   context: ExplainContext,
@@ -31,9 +33,11 @@ export async function nameHints(
   const isOtherZone = zone !== '.' && !zone.endsWith(clusterZone)
   if (outcome === 'records' || isOtherZone) return []
   const bare = name.toLowerCase().replace(/\.$/, '')
-  // The name exists, but has no record of this type.
+  // The name exists, but has no record of this type. Only the zone's own name gets a hint: its name server records
+  // depend on the kube-dns Service, which is then presumed to be missing from the input.
   if (outcome === 'no records') return `${bare}.` === clusterZone ? [missingKubeDnsHint] : []
 
+  // Matches `SERVICE.NAMESPACE.svc.cluster.local`, optionally preceded by the hostname of an endpoint.
   const [, service = '', serviceNamespace] = /^(?:[a-z0-9-]+\.)?([^.]+)\.([^.]+)\.svc\.cluster\.local$/.exec(bare) ?? []
   if (context.snapshot.services.get(service, serviceNamespace) !== undefined) return whyNoAddress(context, bare)
   const [label = '', namespace = ''] = bare.split('.')
@@ -47,15 +51,15 @@ export async function nameHints(
   return [{ where: 'hint', what: `did you mean ${names.join(' or ')}?${searchListHint}` }]
 }
 
-/** Runs the DNS step of the `explain` engine for a hypothetical Pod, and returns the cause that it finds. */
+/** Finds out why `name` has no address, by simulating a connection to it from a hypothetical Pod. */
 async function whyNoAddress(context: ExplainContext, name: string): Promise<readonly Explanation[]> {
-  // An `unseen` client is a Pod that is not in the input.
+  // An `unseen` client is a Pod that is not in the input. It gets the search list of the namespace `default`.
   const from = { kind: 'unseen', name: 'a Pod', ip: undefined } as const
   const lookup = await lookUp(context, from, name, 'default')
   if (lookup.addresses.length > 0) return []
   // Any port will do, because the path fails before the port is used.
   const target = readTarget({ to: `${name}:1` })
-  // Run the engine from its step `name`, and report the first `dns` or `backend` hop that does not pass.
+  // Start the simulation at name resolution (the step `name`), and report the first problem with DNS or the backends.
   return failureStep(follow(context, [next('name', { from, target, lookup })]), 'dns', 'backend')
 }
 
