@@ -7,9 +7,9 @@ import type { ConnectClusterOptions } from './cluster.ts'
 import type { Log } from './log.ts'
 
 /**
- * Watch options for large collections, which load the initial objects with a paged list instead of a streamed one. API
- * servers before 1.37 compress only a paged list, so a streamed one is eight times the size. Later versions also
- * compress a stream, but event by event, which costs them more CPU.
+ * Informer options for large collections. They load the initial objects with paged list requests instead of a watch
+ * with `sendInitialEvents`, because pages compress well. API servers before 1.37 do not compress a watch, which makes
+ * it eight times the size. Later versions compress it event by event, which costs them more CPU.
  */
 export const compressedList: WatchResourceOptions = { initialList: 'paged' }
 
@@ -24,21 +24,21 @@ export function clientIdentity(program: string, version: string, log: Pick<Log, 
 }
 
 /**
- * Returns the `host:port` of the API server that `connectCluster` would use with these options. The value is used as
- * the `host` label of the client-go metrics.
+ * Returns the host, and the port if it has one, of the API server that these options select. The daemons use it as the
+ * `host` label of their API request metrics, as client-go does.
  */
 export async function apiServerHost({
   kubeconfig: path,
   context = '',
   server,
 }: ConnectClusterOptions): Promise<string> {
-  // Without a server URL or a usable kubeconfig, the in-cluster address from the environment applies.
   const kubeconfigServer = async (): Promise<string | undefined> => {
     const selected = await readKubeconfig({ ...(path && { path }), context }).catch(() => undefined)
     return selected?.cluster.server
   }
   const url = server ?? (await kubeconfigServer())
   if (url !== undefined) return URL.canParse(url) ? new URL(url).host : url
+  // Without a server URL or a usable kubeconfig, the in-cluster address from the environment applies.
   const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port } = process.env
   return joinHostPort(host, Number(port))
 }

@@ -11,13 +11,15 @@ import type { Metrics } from './metrics.ts'
  */
 const essentialResources = ['services', 'endpointslices', 'ingresses']
 
-/** Wraps a cluster so that its watches update the metric until the cluster is closed. */
+/** Wraps a `Cluster`, an API server connection, so that its watches update the metric until it is closed. */
 export type TrackContact = (cluster: Cluster) => Cluster
 
 /** Registers the gauge `kubewire_apiserver_silence_seconds` and returns the function that connects a cluster to it. */
 export function createContactMetric(metrics: Metrics, nowMs: () => number = () => performance.now()): TrackContact {
   // One map for each open cluster, from resource name to the time of the last contact.
   const clusters = new Set<Map<string, number>>()
+  // A quiet resource gets a bookmark event about once a minute, and by default a watch that is silent for 70 seconds is
+  // reopened. Both count as contact, so values up to 70 are normal.
   metrics.gauge({
     name: 'kubewire_apiserver_silence_seconds',
     help: 'Seconds since the API server last opened a watch or sent an event, for the resource that has waited longest. Up to 70 is normal.',
@@ -36,6 +38,7 @@ export function createContactMetric(metrics: Metrics, nowMs: () => number = () =
         const source = cluster.source(resource, scope)
         if (!essentialResources.includes(resource.plural)) return source
         const recordContact = (): void => void contacts.set(resource.plural, nowMs())
+        // Start counting now, so that the metric also grows if the first watch never opens.
         if (!contacts.has(resource.plural)) recordContact()
         return withContact(source, recordContact)
       },

@@ -1,6 +1,6 @@
 // Turns a daemon's connection flags into an API server connection, using a kubeconfig, the Pod's service account, or a
-// server URL with TLS files. This is the only file of the package that can cause `@kubernetes/client-node` to be
-// loaded. The informer package loads it only if the kubeconfig uses an `auth-provider`.
+// server URL with TLS files. If the kubeconfig uses an `auth-provider`, the connection also loads
+// `@kubernetes/client-node` to obtain the token.
 
 import type { Cluster } from '@kubewire/informer'
 import { connectCluster as connectInformerCluster } from '@kubewire/informer/connect'
@@ -34,7 +34,7 @@ export interface ConnectClusterOptions {
  * Returns a cluster connection, with `source` for lists and watches and `request` for other calls. It only reads the
  * configuration and sends no request.
  *
- * @throws WatchError `INF_CONNECT` if no usable configuration is found
+ * @throws A `WatchError` of `@kubewire/informer`, with the code `INF_CONNECT`, if no usable configuration is found
  */
 export function connectCluster(options: ConnectClusterOptions = {}): Promise<Cluster> {
   const { kubeconfig, context, server, tlsFiles = {}, ...client } = options

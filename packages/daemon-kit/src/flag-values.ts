@@ -1,4 +1,5 @@
-// Parses the value of a command-line flag for `parseFlags`. The syntax and the error messages are modelled on Go's.
+// Parses the value of a command-line flag. The daemons replace Go programs (CoreDNS, kube-proxy, ingress-nginx), so the
+// syntax and the error messages are modelled on Go's `flag` package and on the pflag library that Kubernetes uses.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 
@@ -13,11 +14,11 @@ export interface FlagValue {
   readonly list: readonly string[]
   /** Each use of the flag adds one value, which is not split at commas (pflag `stringArray`). */
   readonly array: readonly string[]
-  /** Written as `a=b,c=d`; a repeated flag adds to the map (component-base `mapStringString`). */
+  /** Written as `a=b,c=d`; a repeated flag adds to the map (`mapStringString` in k8s.io/component-base). */
   readonly map: { readonly [key: string]: string }
 }
 
-/** The parsed value, or an error message worded as in Go's `strconv` and `time` packages. */
+/** Either the parsed value or an error message. */
 export interface ParsedFlagValue {
   readonly value?: unknown
   readonly error?: string
@@ -35,6 +36,7 @@ export const flagParsers: {
     return { error: `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax` }
   },
   int: (text) => {
+    // Decimal, `0x`, `0o` or `0b` notation. Unlike in Go, a leading zero alone does not mean octal: `010` is 10.
     const isNumber = /^[+-]?(?:[0-9]+|0[xX][0-9a-fA-F]+|0[oO][0-7]+|0[bB][01]+)$/.test(text)
     // `Number` rejects a sign before a base prefix.
     const magnitude = Number(text.replace(/^[+-]/, ''))
@@ -44,6 +46,7 @@ export const flagParsers: {
   },
   float: (text) => {
     const value = Number(text)
+    // `Number` ignores surrounding whitespace and reads an empty string as 0, whereas Go rejects both.
     if (text.trim() === text && text !== '' && !Number.isNaN(value)) return { value }
     return { error: `strconv.ParseFloat: parsing ${JSON.stringify(text)}: invalid syntax` }
   },

@@ -1,12 +1,15 @@
 // Parses the daemons' command lines as Go programs do: `--a=b`, `--a b`, `-a b`, `--bool`, `--bool=false`. There are
 // two dialects. In Go's `flag`, used by CoreDNS, `-conf f` and `--conf f` are the same. `pflag`, used by kube-proxy and
-// ingress-nginx, has one-letter shorthands and allows flags after positional arguments. Error messages match those of
-// the two Go packages.
+// ingress-nginx, has one-letter shorthands and allows flags after positional arguments. Error messages are modelled on
+// those of the two Go packages.
 
 import type { Problem } from '@kubewire/kube-model'
 import { type FlagValue, flagParsers } from './flag-values.ts'
 
-/** The definition of one flag: its kind of value, its default and its help text. */
+/**
+ * The definition of one flag: its kind of value, its default and its help text. The type is a union with one member for
+ * each kind, so that `kind: 'int'`, for example, requires a number as the default.
+ */
 export type FlagDefinition = {
   readonly [K in keyof FlagValue]: {
     readonly kind: K
@@ -32,7 +35,7 @@ export type FlagValues<T extends FlagTable> = { readonly [N in keyof T]: FlagVal
 /** The result of `parseFlags`. */
 export interface ParsedFlags<T extends FlagTable> {
   readonly values: FlagValues<T>
-  /** The names of the flags that were set. This distinguishes a default from the same value given explicitly. */
+  /** The names of the flags that were validly set. This tells a default from the same value given explicitly. */
   readonly given: ReadonlySet<string>
   /** The positional arguments. */
   readonly args: readonly string[]
@@ -46,7 +49,7 @@ export interface ParsedFlags<T extends FlagTable> {
 export interface FlagOptions {
   /** The Go package whose syntax to follow. Defaults to `flag`. */
   readonly dialect?: 'flag' | 'pflag'
-  /** Accepts `_` for `-` in flag names (component-base `WordSepNormalizeFunc`). Defaults to false. */
+  /** Accepts `_` for `-` in flag names, like `WordSepNormalizeFunc` in k8s.io/component-base. Defaults to false. */
   readonly hasWordSeparators?: boolean
 }
 
@@ -163,6 +166,7 @@ function needsArgument(parser: ParserState, name: string): string {
 }
 
 function addProblem(parser: ParserState, name: string, code: string, message: string): void {
+  // `Problem` is designed for Kubernetes objects. A flag takes the place of the object, without field path or fallback.
   const object = { kind: 'Flag', name }
   parser.problems.push({ code, severity: 'error', object, path: '', message, fallback: '' })
 }

@@ -1,5 +1,6 @@
 // Signal handlers that a daemon installs first. Without a listener, SIGUSR1 opens Node's debugger, SIGUSR2 terminates
-// the process, and PID 1 of a container never receives SIGTERM. Go programs ignore SIGUSR1 and SIGUSR2.
+// the process, and PID 1 of a container never receives SIGTERM. The Go programs that the daemons replace ignore
+// SIGUSR1 and SIGUSR2.
 
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
@@ -12,7 +13,8 @@ export function guardSignals(): void {
       // A count of 1 means that this is the only listener. 128 plus the signal number is the shell's convention.
       if (process.listenerCount(signal) === 1) process.exit(process.exitCode ?? 128 + constants.signals[signal])
     })
-  // A SIGUSR1 that arrived while Node loaded the program has opened the debugger, or is about to.
+  // A SIGUSR1 that arrived while Node loaded the program has opened the debugger, or is about to. The second call
+  // covers the latter case.
   closeUnwantedDebugger()
   setImmediate(closeUnwantedDebugger)
 }
@@ -21,7 +23,7 @@ export function guardSignals(): void {
 function closeUnwantedDebugger(): void {
   const nodeFlags = [...process.execArgv, process.env['NODE_OPTIONS'] ?? '']
   if (!process.features.inspector || nodeFlags.some((flags) => flags.includes('--inspect'))) return
-  // The module is loaded here because importing it throws if Node was built without the inspector.
+  // The module is loaded only after the check above, because loading it throws if Node was built without the inspector.
   const inspector = createRequire(import.meta.url)('node:inspector') as typeof import('node:inspector')
   if (inspector.url() !== undefined) inspector.close()
 }

@@ -43,13 +43,13 @@ export interface EndpointOptions {
   readonly address: string
   /** The port to listen on. 0 selects a free port. */
   readonly port: number
-  /** Restricts a wildcard address to its own IP family. */
+  /** Makes `::` accept only IPv6. Despite the name, it also makes `0.0.0.0` accept only IPv4. */
   readonly isIpv6Only?: boolean
   readonly routes: { readonly [path: string]: EndpointHandler }
   readonly log?: Pick<Log, 'warn' | 'error'>
   /**
-   * The certificate and key in PEM format. Without them the server uses plain HTTP. Any other secure context options,
-   * here or in `setTls`, are passed on to Node.
+   * The certificate and key in PEM format. Without them the server uses plain HTTP. This object and the argument of
+   * `setTls` are passed to Node whole, so TLS options that their types do not list also take effect.
    */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca?: string }
   /** Connections beyond this number are closed immediately. Defaults to 256. */
@@ -76,6 +76,7 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     requestTimeout: requestTimeoutMs,
     headersTimeout: Math.min(requestTimeoutMs, 5000),
     keepAliveTimeout: 15_000,
+    // How often Node checks the request and header timeouts, in milliseconds.
     connectionsCheckingInterval: 1000,
     maxHeaderSize: 16 * 1024,
   }
@@ -105,9 +106,10 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
 function listenOptionsOf({ address, port, isIpv6Only: ipv6Only = false }: EndpointOptions): ListenOptions {
   // Matches `0.0.0.0` and any spelling of `::`.
   const isWildcard = /^(?:0\.0\.0\.0|[0:]*:[0:]*)$/.test(address)
-  const listensOnBothFamilies = address === '' || (isWildcard && !ipv6Only)
-  // Without a host, Node listens on `::` and falls back to `0.0.0.0`.
-  return listensOnBothFamilies ? { port, ipv6Only } : { port, ipv6Only, host: address }
+  const omitsHost = address === '' || (isWildcard && !ipv6Only)
+  // Without a host, Node listens on `::`, which also accepts IPv4 unless `ipv6Only` is set, or on `0.0.0.0` if IPv6 is
+  // unavailable.
+  return omitsHost ? { port, ipv6Only } : { port, ipv6Only, host: address }
 }
 
 async function handleRequest(

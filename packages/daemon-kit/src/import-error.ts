@@ -1,4 +1,4 @@
-// Formats the error for a user-supplied module, such as an extension file, that failed to load.
+// Formats the error for a user-supplied JavaScript or TypeScript module that failed to load.
 
 import { basename, resolve } from 'node:path'
 import { runCommand } from './run-command.ts'
@@ -10,13 +10,15 @@ export async function describeImportError(file: string, cause: unknown): Promise
   // the file.
   const isSyntax = cause instanceof SyntaxError
   const syntaxCheckOutput = isSyntax ? await checkSyntax(file) : ''
-  const stackLine =
+  const lineNamingFile =
     `${syntaxCheckOutput}\n${cause.stack}`.split('\n').find((line) => line.includes(`/${basename(file)}`)) ?? ''
-  const [, line] = /:(\d+)(?::\d+)?\)?$/.exec(stackLine) ?? []
+  // `node --check` prints `/dir/file.js:12`, and a stack frame ends in `/dir/file.js:12:5` or `(/dir/file.js:12:5)`.
+  const [, line] = /:(\d+)(?::\d+)?\)?$/.exec(lineNamingFile) ?? []
   const position = line === undefined ? '' : `line ${line}: `
   return `${position}${isSyntax ? 'syntax error: ' : ''}${cause.message}`
 }
 
+/** Returns the standard error of `node --check`, or an empty string if it could not be run to completion. */
 function checkSyntax(file: string): Promise<string> {
   return runCommand(process.execPath, ['--check', resolve(file)], { timeoutMs: 10_000 }).then(
     ({ stderr }) => stderr,

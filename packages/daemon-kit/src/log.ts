@@ -1,6 +1,6 @@
 // The daemons' leveled logger. It writes one line per entry in the format of CoreDNS, of klog, or as JSON. Lines are
-// buffered and written once per turn of the event loop, to save system calls. Control characters are escaped, so that
-// network input cannot forge a log line.
+// buffered and written once per turn of the event loop, to save system calls. Newlines in messages and field values are
+// escaped, so that network input cannot forge a log line.
 
 import type { Clock } from './clock.ts'
 import { wallMs } from './clock.ts'
@@ -46,8 +46,11 @@ export interface LogOptions {
    * error for the other formats.
    */
   readonly write?: (lines: string) => void
+  /** The source of the timestamps. Defaults to the system time. */
   readonly clock?: Pick<Clock, 'nowMs'>
+  /** The process ID in the klog header. Defaults to that of this process. */
   readonly processId?: number
+  /** The component name of the returned logger, as in `Log.named`. */
   readonly name?: string
 }
 
@@ -64,6 +67,7 @@ const streamsWithErrorListener = new WeakSet<object>()
  * 2 MiB is pending.
  */
 export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lines: string) => void {
+  // Without a listener, a write error would crash the process.
   if (!streamsWithErrorListener.has(stream)) stream.on('error', () => {})
   streamsWithErrorListener.add(stream)
   return (lines) => {
@@ -73,7 +77,8 @@ export function logWriter(stream: NodeJS.WriteStream, onDrop?: () => void): (lin
 }
 
 /**
- * Creates a logger. Lines are buffered until the next turn of the event loop, so call `flush` before `process.exit`.
+ * Creates a logger. Lines are buffered until the next turn of the event loop or until there are `maxBufferedLines`, so
+ * call `flush` before `process.exit`.
  */
 export function createLog(options: LogOptions): Log {
   const { format, level = 'info', clock, processId = process.pid } = options
@@ -120,11 +125,12 @@ const printLine: { readonly [F in LogOptions['format']]: (line: Line) => string 
     const label = { debug: 'DEBUG', info: 'INFO', warn: 'WARNING', error: 'ERROR' }[level]
     return `[${label}] ${name === '' ? '' : `${name}: `}${oneLine(message)}${printFields(fields)}\n`
   },
-  // klog v2 header: Lmmdd hh:mm:ss.uuuuuu threadid file:line] msg; structured messages are quoted.
+  // The format of klog v2: `Lmmdd hh:mm:ss.uuuuuu pid name] message`, where `L` is the level and the logger's name
+  // replaces klog's `file:line`. As in klog, the message is quoted if the entry has fields.
   klog: ({ level, message, fields, name, nowMs, processId }) => {
     const letter = { debug: 'I', info: 'I', warn: 'W', error: 'E' }[level]
     const [, month, day, time] = /-(\d\d)-(\d\d)T(.*)Z$/.exec(new Date(nowMs).toISOString()) ?? []
-    // klog prints microseconds.
+    // klog prints microseconds, so three zeros follow the milliseconds.
     const stamp = `${month}${day} ${time}000`
     const source = name === '' ? 'main' : name
     const text = fields === undefined ? oneLine(message) : JSON.stringify(message)

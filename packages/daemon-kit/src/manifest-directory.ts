@@ -1,6 +1,6 @@
 // Computes the objects that a directory of manifests declares, and how they changed since the previous scan. It does no
-// I/O; `manifestCluster` passes in the file contents. A file that fails to parse keeps its previous objects, so that a
-// half-saved file deletes nothing.
+// I/O; the caller passes in the file contents. Like an API server, it assigns each object a UID and a resourceVersion.
+// A file with syntax errors keeps its previous objects, so that a half-saved file deletes nothing.
 
 import {
   compareText,
@@ -20,10 +20,11 @@ export interface ManifestDirectory {
   readonly objects: ReadonlyMap<string, KubeObject>
   /** The objects of each file. A file with syntax errors keeps its entry from the previous scan, if it has one. */
   readonly declared: ReadonlyMap<string, readonly KubeObject[]>
+  /** The parse problems and duplicate objects that this scan found. */
   readonly problems: readonly Problem[]
 }
 
-/** An object that was added, changed or removed since the previous scan. */
+/** An object that was added (no `before`), changed or removed (no `after`), with the resourceVersion of the change. */
 export interface ManifestChange {
   readonly before: KubeObject | undefined
   readonly after: KubeObject | undefined
@@ -40,7 +41,7 @@ export const emptyManifestDirectory: ManifestDirectory = {
 
 /**
  * Parses the files of a directory, given as contents by file name, and returns the new state and the changes. If two
- * files declare the same object, the first in name order wins (`KIT_MANIFEST_DUPLICATE`).
+ * files declare the same object, the first in name order wins, and the other is reported in `problems`.
  */
 export function readManifestDirectory(
   previous: ManifestDirectory,
@@ -51,7 +52,7 @@ export function readManifestDirectory(
   for (const [file, text] of [...texts].sort(([a], [b]) => compareText(a, b))) {
     const parsed = parseManifests(text, file)
     problems.push(...parsed.problems)
-    // If the file has parse errors, keep the objects that it declared before.
+    // If the file has syntax errors, keep the objects that it declared before. A new file contributes what did parse.
     const isIntact = isWholeManifest(parsed.problems)
     declared.set(file, isIntact ? parsed.objects : (previous.declared.get(file) ?? parsed.objects))
   }
@@ -67,8 +68,9 @@ export function readManifestDirectory(
   }
   for (const [key, object] of wanted) {
     const before = previous.objects.get(key)
-    // A new object gets a UID made of its key and the version at which it appears.
+    // A new object gets a UID made of its key and the version at which it appears, unless its manifest sets one.
     const uid = before?.metadata?.uid ?? `${key.replaceAll(/[^A-Za-z0-9.-]/g, '-')}-${version + 1}`
+    // Compare with the previous UID and resourceVersion filled in, so that only an edit of the manifest is a change.
     const isUnchanged = before && deepEqual(withIdentity(object, uid, Number(before.metadata?.resourceVersion)), before)
     if (isUnchanged) {
       objects.set(key, before)

@@ -1,6 +1,6 @@
-// Implements the deprecated `manifestCluster`: a read-only `Cluster` backed by a directory of manifests. Informers list
-// and watch it like an API server, and receive file edits as events. Objects are matched to a resource by kind and API
-// group; the version within a group is ignored.
+// Implements the deprecated `manifestCluster`: a read-only substitute for an API server connection, backed by a
+// directory of manifests. Informers list and watch it, and receive file edits as events. Objects are matched to a
+// resource by kind and API group; the version is ignored except in the core group.
 
 import {
   type Cluster,
@@ -20,7 +20,7 @@ import { type WatchFileOptions, watchDirectory } from './watch-file.ts'
 
 /** Options of `manifestCluster`. */
 export interface ManifestClusterOptions extends WatchFileOptions {
-  /** Called with all problems of the directory whenever they change. */
+  /** Called with all problems, such as syntax errors and duplicates, after the first scan and whenever they change. */
   readonly onProblems?: (problems: readonly Problem[]) => void
 }
 
@@ -67,7 +67,7 @@ export async function manifestCluster(directory: string, options: ManifestCluste
   }
 }
 
-// The number of changes kept. A watch from an older version gets a 410 error, and the informer relists.
+// The number of changes kept. A watch that needs an older change gets a 410 error, and the informer relists.
 const historySize = 2000
 
 interface DirectoryState {
@@ -82,7 +82,8 @@ function manifestSource<T extends KubeObject>(
   scope: Scope,
 ): ResourceSource<T> {
   const matches = scopeFilter(resource, scope)
-  // Returns the object as the informer should get it, or `undefined` if it is outside the resource or scope.
+  // Returns the object after the resource's optional `transform` function. Returns `undefined` if the object is absent,
+  // is outside the resource or scope, or is dropped by `transform`.
   const select = (object: KubeObject | undefined): T | undefined => {
     if (object === undefined || !matches(object)) return undefined
     const transform = resource.transform as ((raw: KubeObject) => T | undefined) | undefined
@@ -118,7 +119,8 @@ function cancellable<T>(
 }
 
 /**
- * Yields the events of one watch until it times out or is aborted.
+ * Yields the events of one watch until it times out, is aborted or needs a change that is no longer in the history, or
+ * until the cluster is closed.
  *
  * @param select - Returns an object as the watch delivers it, or `undefined` if it is outside the watch.
  * @param current - Returns all objects of the watch that exist now.
@@ -182,7 +184,9 @@ function nextChange(changed: Subject<void>, signal: AbortSignal, timeoutMs: numb
   })
 }
 
+/** Returns a test for whether an object belongs to the resource and matches the scope's namespace and selectors. */
 function scopeFilter<T extends KubeObject>(resource: Resource<T>, scope: Scope): (object: KubeObject) => boolean {
+  // An invalid label selector is treated as an empty one, which matches every object.
   const labels = parseSelector(scope.labelSelector ?? '') ?? []
   const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
   // The core group has no prefix: its `apiVersion` is just the version.

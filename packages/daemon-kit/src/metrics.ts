@@ -41,8 +41,8 @@ export function createMetrics(): Metrics {
   }
 }
 
-// Registers process metrics under the names of Prometheus's Go client (process_collector.go). Values that vary are read
-// at each scrape.
+// Registers process metrics under the names of Prometheus's Go client (process_collector.go). The start time and the
+// file descriptor limit are read once, and the other values at each scrape.
 function addProcessMetrics(registers: Registry[]): void {
   const startSeconds = Math.round(Date.now() / 1000 - process.uptime())
   new Gauge({
@@ -64,6 +64,7 @@ function addProcessMetrics(registers: Registry[]): void {
     registers,
     collect() {
       const { user, system } = process.cpuUsage()
+      // A counter has no `set`, so it is reset and increased to the total, converted from microseconds to seconds.
       this.reset()
       this.inc((user + system) / 1e6)
     },

@@ -1,4 +1,5 @@
-// Prints the daemons' `--help` text in the layout of Go's `flag` or `pflag` package.
+// Formats the daemons' `--help` text like that of the Go programs they replace: in the layout of Go's `flag` package
+// for CoreDNS, and in that of the `pflag` library for kube-proxy and ingress-nginx.
 
 import { printGoDuration } from '@kubewire/kube-model'
 import type { FlagDefinition, FlagOptions, FlagTable } from './go-flags.ts'
@@ -12,6 +13,7 @@ export function printFlags(table: FlagTable, options: FlagOptions = {}): string 
   return flags.map(([name, flag]) => `  -${name}${typeName(flag)}\n    \t${flag.help}${defaultNote(flag)}\n`).join('')
 }
 
+/** Returns one line for each flag, with the help texts aligned three spaces after the longest label. */
 function printPflags(flags: readonly (readonly [string, FlagDefinition])[]): string {
   const labels = flags.map(([name, flag]) => {
     const short = flag.shorthand === undefined ? '      ' : `  -${flag.shorthand}, `
@@ -21,11 +23,13 @@ function printPflags(flags: readonly (readonly [string, FlagDefinition])[]): str
   return flags.map(([, flag], i) => `${labels[i]?.padEnd(width)}${flag.help}${defaultNote(flag)}\n`).join('')
 }
 
+/** Returns the type that follows the flag's name, as in `--port int`, with a leading space. A boolean flag has none. */
 function typeName(flag: FlagDefinition): string {
   const names = { bool: '', list: ' strings', array: ' stringArray', map: ' mapStringString' } as const
   return flag.kind in names ? names[flag.kind as keyof typeof names] : ` ${flag.kind}`
 }
 
+/** Returns the ` (default x)` suffix. It is omitted for a map and, as in Go, for an empty, zero or false default. */
 function defaultNote(flag: FlagDefinition): string {
   const { kind } = flag
   if (kind === 'string') return flag.default === '' ? '' : ` (default ${JSON.stringify(flag.default)})`

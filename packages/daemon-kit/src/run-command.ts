@@ -1,5 +1,5 @@
 // Runs child processes for the daemons, such as `iptables-restore`, with a timeout and an output limit. A non-zero exit
-// code is returned, not thrown. An error is thrown only if the program could not be started or had to be killed.
+// code is returned, not thrown. An error is thrown if the program was not started or had to be killed.
 
 import { type ChildProcess, type ChildProcessWithoutNullStreams, type SpawnOptions, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -45,6 +45,7 @@ export interface CommandResult {
 /** Thrown when a program could not be started, exceeded a limit or was cancelled. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
+  /** `MISSING` covers every failure to start, not only a missing program. `OUTPUT` means too much output. */
   readonly code: 'KIT_COMMAND_MISSING' | 'KIT_COMMAND_TIMEOUT' | 'KIT_COMMAND_OUTPUT' | 'KIT_COMMAND_ABORTED'
   readonly command: readonly string[]
   /** The program's standard error up to the failure. */
@@ -69,8 +70,9 @@ function errnoOf(cause: unknown): string {
 }
 
 /**
- * Spawns a program. On failure it returns `undefined` and calls `onFailure`. This unifies the failure modes of Node's
- * `spawn`, which throws some errors, emits others later, and omits the pipes when it runs out of file descriptors.
+ * Spawns a program. If it cannot be started, returns `undefined` and calls `onFailure`, possibly after returning. This
+ * unifies the failure modes of Node's `spawn`, which throws some errors, emits others later, and omits the pipes when
+ * it runs out of file descriptors.
  */
 export function startProgram<O extends SpawnOptions>(
   program: string,
@@ -97,6 +99,7 @@ export function startProgram<O extends SpawnOptions>(
  * Runs `program` and resolves with its exit code and output. A non-zero exit code does not cause a rejection.
  *
  * @throws CommandError `KIT_COMMAND_MISSING`, `KIT_COMMAND_TIMEOUT`, `KIT_COMMAND_OUTPUT`, `KIT_COMMAND_ABORTED`
+ * @throws The original error if `input` throws or `inputAfter` rejects
  * @example
  * const { exitCode, stderr } = await runCommand('iptables-restore', ['--test'], { input: text, timeoutMs: 10_000 })
  */
@@ -177,6 +180,7 @@ async function writeInput(
   stdin.end()
 }
 
+/** Calls `onMatch` when the stream contains `line` as a whole line. UTF-8 is not decoded, so `line` must be ASCII. */
 function onLine(stream: NodeJS.ReadableStream, line: string, onMatch: () => void): void {
   let partialLine = ''
   stream.on('data', (chunk: Buffer) => {
@@ -192,6 +196,7 @@ function passLines(input: NodeJS.ReadableStream, onOutputLine: (line: string) =>
   return { text: () => '' }
 }
 
+/** Keeps the stream's output for `text`. A chunk that goes beyond `maxBytes` is dropped and triggers `overflow`. */
 function collect(stream: NodeJS.ReadableStream, maxBytes: number, overflow: () => void): { text(): string } {
   const chunks: Buffer[] = []
   let bytes = 0

@@ -8,8 +8,8 @@ export interface Shutdown {
   /** Aborts when the first signal arrives or `begin` is called. */
   readonly signal: AbortSignal
   /**
-   * Registers a close function. They run in reverse order of registration. One that is registered after the shutdown
-   * has finished runs immediately.
+   * Registers a close function, with a name for log messages. Close functions run in reverse order of registration. One
+   * that is registered after the shutdown has finished runs immediately.
    */
   defer(name: string, close: () => Promise<void> | void): void
   /** Starts the shutdown. Further calls have no effect, nor do signals while the shutdown is in progress. */
@@ -73,7 +73,7 @@ export function createShutdown(options: ShutdownOptions = {}): Shutdown {
   }
 }
 
-/** Runs a close function for at most `limitMs`. A timeout or an error is logged, not thrown. */
+/** Waits up to `limitMs` for a close function, without cancelling it. A timeout or an error is logged, not thrown. */
 async function closeWithin(
   name: string,
   close: () => Promise<void> | void,

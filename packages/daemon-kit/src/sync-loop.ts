@@ -1,7 +1,7 @@
-// A rate-limited sync loop for daemons. After `markDirty`, a run takes a snapshot of the input, plans the changes,
-// applies them, and calls `accept`. Runs never overlap, and a failed run is retried. Callers record the installed state
-// only in `accept`, so a retry plans from the last state that was applied successfully. sync-machine.ts decides when to
-// run.
+// A rate-limited loop that keeps a target, such as iptables rules, in sync with its input, such as Services. After
+// `markDirty`, a run takes a snapshot of the input, plans the changes, applies them, and calls `accept`. Runs never
+// overlap, and a failed run is retried. Callers record the installed state only in `accept`, so a retry plans from the
+// last state that was applied successfully. The state machine `syncStep` decides when to run.
 
 import { type Clock, systemClock } from './clock.ts'
 import { initialSyncState, type SyncEvent, type SyncLimits, type SyncState, syncStep } from './sync-machine.ts'
@@ -27,7 +27,7 @@ export interface SyncLoopOptions<Snapshot, Plan> extends SyncLimits {
 export interface SyncLoop {
   /** Requests a run because the input has changed. It is cheap enough to call for every event. */
   markDirty(): void
-  /** Resolves when no run is in progress or pending. */
+  /** Resolves when no run is in progress, requested or due to be retried. Future periodic runs do not count. */
   idle(): Promise<void>
   /** Stops the loop permanently. Aborts the signal passed to `apply` and waits for the current run to finish. */
   close(): Promise<void>
@@ -40,7 +40,7 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
   let state: SyncState = initialSyncState
   // Cancels the timer for the next run, if one is set.
   let sleeping: AbortController | undefined
-  // Resolve the promises that `idle` has returned.
+  // The `resolve` functions of the pending promises that `idle` has returned.
   let idleWaiters: (() => void)[] = []
   let running: Promise<void> | undefined
 
@@ -92,6 +92,7 @@ export function createSyncLoop<Snapshot, Plan>(options: SyncLoopOptions<Snapshot
   }
 }
 
+/** Performs one run and returns its outcome as an event. `failures` counts the consecutive failures before it. */
 async function runOnce<Snapshot, Plan>(
   options: SyncLoopOptions<Snapshot, Plan>,
   clock: Clock,

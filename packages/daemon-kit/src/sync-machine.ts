@@ -1,12 +1,12 @@
-// The pure state machine that decides when `createSyncLoop` runs. It follows kube-proxy's BoundedFrequencyRunner
-// (pkg/proxy/runner): run immediately after a change but at most once per `minIntervalMs`, run every `maxIntervalMs`
-// without a change, and retry with backoff after a failure.
+// The pure state machine that decides when a daemon runs its sync, such as rewriting the iptables rules. It follows
+// kube-proxy's BoundedFrequencyRunner (pkg/proxy/runner): run immediately after a change but at most once per
+// `minIntervalMs`, run every `maxIntervalMs` without a change, and retry with backoff after a failure.
 
 /** The timing of a sync loop. Durations are in milliseconds. */
 export interface SyncLimits {
   /** The minimum time between the starts of two runs. Defaults to 0. */
   readonly minIntervalMs?: number
-  /** The time after which the loop runs even without a change. By default there are no periodic runs. */
+  /** The time after a run at which the loop runs again even without a change. By default there are no periodic runs. */
   readonly maxIntervalMs?: number
   /** The delay after the first failure. It doubles with each further failure. Defaults to 1 second. */
   readonly retryMs?: number
@@ -14,12 +14,13 @@ export interface SyncLimits {
   readonly maxRetryMs?: number
   /** Measures `minIntervalMs` and `maxIntervalMs` from the end of the previous run instead of its start. */
   readonly countsFromEnd?: boolean
-  /** Lets a change cancel the delay after a failure. */
+  /** Lets a change cancel the delay after a failure. `minIntervalMs` still applies. */
   readonly retriesOnChange?: boolean
 }
 
 /** The state of a sync loop, which `syncStep` advances. */
 export interface SyncState {
+  /** A run is needed, because the last one failed or the data has changed since it started. */
   readonly isDirty: boolean
   readonly isRunning: boolean
   readonly lastStartMs: number | undefined

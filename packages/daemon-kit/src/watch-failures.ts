@@ -1,5 +1,5 @@
-// Logs the list and watch errors of a daemon's informers. Each distinct error is logged once per outage, however often
-// the informer retries, with a hint on how to fix it.
+// Logs the list and watch errors of a daemon's informers. Repeats of an error message are suppressed until a watch
+// reopens, so that retries do not flood the log. Common errors come with a hint on how to fix them.
 
 import type { ResourceSource, WatchError } from '@kubewire/informer'
 import type { KubeObject } from '@kubewire/kube-model'
@@ -20,12 +20,13 @@ const fixes: { readonly [code in WatchError['code']]?: string } = {
   INF_NOT_FOUND: "check that the cluster's version or CRDs provide this resource",
 }
 
-// Limits memory use if every error message is different.
+// After this many distinct messages, all are forgotten and may be logged again. This limits memory use.
 const maxRemembered = 100
 
 /**
- * Wraps a source to report its failures and recoveries to `log`. Create the informer with the returned `source`, and
- * pass its errors to `onError`.
+ * Reports the failures and recoveries of `source`, the list and watch client of one resource, to `log`. The caller must
+ * use both results: create the informer with the returned `source`, which detects recoveries, and pass the informer's
+ * errors to `onError`, which reports failures.
  */
 export function reportWatchFailures<T extends KubeObject>(
   source: ResourceSource<T>,

@@ -17,7 +17,7 @@ export type FileState =
 export interface WatchFileOptions {
   /** The interval at which the content is read even without a file system event. Defaults to 2 seconds. */
   readonly pollMs?: number
-  /** The delay between a file system event and the read, to avoid reading a half-written file. Defaults to 50 ms. */
+  /** The delay between a file system event and the read, to give the writer time to finish. Defaults to 50 ms. */
   readonly settleMs?: number
 }
 
@@ -30,7 +30,9 @@ export function watchFile(path: string, options: WatchFileOptions = {}): Observa
     const state = await readState(path)
     return {
       value: state,
+      // Latin-1 maps each byte to one character, so different bytes give different strings.
       fingerprint: state.kind === 'missing' ? 'missing' : state.bytes.toString('latin1'),
+      // If the path is a symlink, either the link or its target can change, so both directories are watched.
       directories: [dirname(path), await realDirectory(path)],
     }
   })
@@ -116,12 +118,15 @@ async function readState(path: string): Promise<FileState> {
   }
 }
 
-/** Returns the directory that contains the file once symlinks are resolved. */
+/** Returns the file's directory once symlinks are resolved, or the directory of `path` if they cannot be resolved. */
 async function realDirectory(path: string): Promise<string> {
   return realpath(path).then(dirname, () => dirname(path))
 }
 
-/** Lists the files below a directory recursively, and appends each directory visited to `directories`. */
+/**
+ * Lists the files below a directory recursively, following symlinks, and appends each directory visited to
+ * `directories`. Names that start with a dot, such as the kubelet's `..data`, and inaccessible entries are skipped.
+ */
 async function listFiles(directoryPath: string, directories: string[]): Promise<string[]> {
   directories.push(directoryPath)
   const entries = await readdir(directoryPath).catch(() => [])

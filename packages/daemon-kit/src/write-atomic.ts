@@ -7,13 +7,14 @@ import { basename, dirname, join } from 'node:path'
  * Writes `data` to a temporary file in the same directory, syncs it to disk and renames it to `path`. On an error, the
  * old file is unchanged and the temporary file is removed.
  *
- * @param options.mode - permission bits of the new file; default 0o644
+ * @param options.mode - permission bits of the new file, before the umask is applied; default 0o644
  */
 export async function writeAtomic(
   path: string,
   data: string | Uint8Array,
   options: { readonly mode?: number } = {},
 ): Promise<void> {
+  // The process ID and the counter give concurrent writes different temporary files.
   counter += 1
   const tempPath = join(dirname(path), `.${basename(path)}.${process.pid}.${counter}`)
   try {
@@ -31,5 +32,5 @@ export async function writeAtomic(
   }
 }
 
-// Makes temporary file names unique among concurrent writes in this process.
+// The number of writes that this process has started.
 let counter = 0
