@@ -61,7 +61,7 @@ function qualifiedKind({ group, kind }: ResourceName): string {
   return group === '' ? kind : `${kind}.${group}`
 }
 
-/** Returns the `details` for an object. As in kube-apiserver, `kind` contains the plural resource name. */
+/** Returns the `Status.details` for an object. As in kube-apiserver, its `kind` is the plural, such as `services`. */
 export function resourceDetails(resource: ResourceName, name: string): JsonObject {
   return {
     ...(name === '' ? {} : { name }),
@@ -147,8 +147,8 @@ export function invalid(
 }
 
 /**
- * Creates the 422 error for an update without a resourceVersion. COMPAT: it names the resource, whereas other 422
- * errors name the kind.
+ * Creates the 422 error for an update without a resourceVersion. COMPAT: as in kube-apiserver, it names the resource
+ * (`leases`), whereas other 422 errors name the kind (`Lease`).
  */
 export function missingVersion(resource: ResourceName, name: string): ApiStatusError {
   const message = 'Invalid value: 0: must be specified for an update'
@@ -187,7 +187,7 @@ export function notAcceptable(message: string): ApiStatusError {
   return new ApiStatusError({ code: 406, reason: 'NotAcceptable', message, details: {} })
 }
 
-/** Creates a 500 error without a reason, which kube-apiserver returns for some client mistakes. */
+/** Creates a 500 error without a `reason`, as kube-apiserver returns for a non-numeric resourceVersion, for example. */
 export function internalError(message: string): ApiStatusError {
   return new ApiStatusError({ code: 500, message })
 }

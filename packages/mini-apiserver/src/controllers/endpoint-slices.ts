@@ -1,6 +1,6 @@
-// The EndpointSlice controller, which the server runs in place of kube-controller-manager's. It keeps the slices of
-// each Service in sync with the Pods that the Service selects. It ignores slices that it does not manage, and creates
-// none for a Service that never had a Pod, so manifests with hand-written slices work unchanged.
+// The EndpointSlice controller, which mini-apiserver runs in place of kube-controller-manager's. It updates the slices
+// of a Service when the Service or a Pod that it selects changes. It ignores slices that it does not manage, and
+// creates none for a Service that selects no Pods and has no slices yet, so hand-written slices work unchanged.
 
 import { deepEqual, zoneLabel } from '@kubewire/kube-model'
 import { type ApiObject, type JsonObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
@@ -30,7 +30,7 @@ export function runEndpointSliceController(state: ServerState): () => void {
   const pods = storage.collection('pods')
   const slices = storage.collection('endpointslices.discovery.k8s.io')
   const indexes: Indexes = { selectors: createSelectorIndex(), pods: createLabelIndex(), slices: createLabelIndex() }
-  // The keys of the Services that need reconciling.
+  // The keys (`namespace/name`) of the Services that need reconciling.
   const dirty = new Set<string>()
   let cancelTimer: (() => void) | undefined
   const schedule = (): void => {
@@ -95,6 +95,7 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
   const remove = (removed: readonly ApiObject[]): void => {
     for (const slice of removed) storage.remove('endpointslices.discovery.k8s.io', keyOfObject(slice))
   }
+  // A Service that is deleted, has no selector or is of type ExternalName must not have managed slices.
   if (!service || !isSelecting(service)) {
     remove(existing)
     return 0
@@ -108,7 +109,7 @@ function reconcile(state: ServerState, { pods, slices }: Indexes, key: string): 
   return selected.length
 }
 
-// Reports whether the stored slice is already up to date. This is much cheaper than an update that changes nothing.
+// Reports whether the stored slice (`old`) is up to date. This is much cheaper than an update that changes nothing.
 function isUpToDate(service: ApiObject, { ports, endpoints, old }: WantedSlice): boolean {
   return (
     old !== undefined &&
@@ -119,6 +120,7 @@ function isUpToDate(service: ApiObject, { ports, endpoints, old }: WantedSlice):
   )
 }
 
+/** Creates or updates a slice through the same code as an API request, so that it is defaulted and validated. */
 function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice): void {
   if (isUpToDate(service, wanted)) return
   const { old } = wanted
@@ -147,7 +149,7 @@ function writeSlice(state: ServerState, service: ApiObject, wanted: WantedSlice)
     ports: [...wanted.ports],
   }
   const object = { kind: kind.kind, apiVersion: 'discovery.k8s.io/v1', ...kind.decode(raw).object }
-  // As a patch, the update needs no resourceVersion.
+  // `object` has no resourceVersion. `isPatch` marks the update as one that may omit it.
   if (old) updateObject(state, kind, old, object, request, { subresource: '', isPatch: true })
   else if (isNamespaceActive(state, namespace)) createObject(state, kind, object, request)
 }

@@ -1,24 +1,24 @@
 // Finds the Services that select a Pod, for the EndpointSlice controller, without testing every Service in the
-// namespace. Each Service is indexed under the first label of its selector. A lookup tries each of the Pod's labels,
-// and checks the full selector of each candidate.
+// namespace. A Pod must have every label of a selector, so it is enough to index each Service under the first one. A
+// lookup tries each of the Pod's labels, and then checks the full selector of each Service that it finds.
 
 import { type ApiObject, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
 import { createLabelIndex } from './label-index.ts'
 import { isSelecting } from './plan-slices.ts'
 
-/** An index of Services by their selectors. */
+/** An index of Services by their selectors. It omits ExternalName Services and those without a selector. */
 export interface SelectorIndex {
   /** Updates the index for an added, changed or deleted Service. */
   replace(before: ApiObject | undefined, after: ApiObject | undefined): void
-  /** Returns the keys of the Services that select the Pod. */
+  /** Returns the keys (`namespace/name`) of the Services that select the Pod. */
   selecting(pod: ApiObject): string[]
   clear(): void
 }
 
 export function createSelectorIndex(): SelectorIndex {
   const index = createLabelIndex()
-  // The label index files objects under `metadata.labels`. It is therefore given a copy of the Service whose only label
-  // is the first one of its selector.
+  // `index` finds objects by their `metadata.labels`, not by their selector. So it is given a copy of the Service
+  // whose labels are replaced with the first label of the selector.
   const entryOf = (service: ApiObject | undefined): ApiObject | undefined => {
     if (!service || !isSelecting(service)) return undefined
     const labels = Object.fromEntries(Object.entries(serviceSelector(service)).slice(0, 1))

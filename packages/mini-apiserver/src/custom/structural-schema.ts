@@ -1,6 +1,6 @@
-// Applies a CRD's schema to a custom object: prunes unknown fields and fills in defaults. define-custom-kinds.ts calls
-// it on each write. Source: apiextensions-apiserver 1.37 `pkg/apiserver/schema` (pruning, defaulting). CEL rules are
-// not evaluated.
+// Applies a CRD's schema to a custom object that is being written: prunes unknown fields and fills in defaults. This
+// file does not validate values or evaluate CEL rules.
+// Source: apiextensions-apiserver 1.37 `pkg/apiserver/schema` (pruning, defaulting).
 
 import { copyJson, isObject, type Json, type JsonObject, objectAt, setKey } from '@kubewire/kube-model/internal/api'
 
@@ -10,9 +10,13 @@ export type Schema = JsonObject
 const preserveUnknownKey = 'x-kubernetes-preserve-unknown-fields'
 
 /**
- * Returns a copy of `value` with sorted keys and without the fields that the schema does not allow. The paths of those
- * fields are appended to `prunedPaths`. `parentPreserves` says that the parent preserves unknown fields, which a schema
- * without `properties` inherits.
+ * Returns a copy of `value` without the fields that the schema does not allow. Keys are sorted, except inside values
+ * that are kept without pruning.
+ *
+ * @param path - the position of `value`, such as `spec.ports[0]`, or `''` for the whole object
+ * @param prunedPaths - receives the path of each removed field
+ * @param parentPreserves - whether the enclosing object or array preserves unknown fields. If so, `value` preserves
+ *   them too, unless its schema declares `properties`.
  */
 export function prune(value: Json, schema: Schema, path: string, prunedPaths: string[], parentPreserves = false): Json {
   const preservesUnknown =
@@ -31,7 +35,7 @@ export function prune(value: Json, schema: Schema, path: string, prunedPaths: st
     const fieldPath = path === '' ? key : `${path}.${key}`
     const declaredSchema = Object.hasOwn(properties, key) ? properties[key] : undefined
     const fieldSchema = declaredSchema ?? additional
-    if (isEmbedded(schema, key)) setKey(result, key, copyJson(item))
+    if (isEmbeddedMetaField(schema, key)) setKey(result, key, copyJson(item))
     else if (isObject(fieldSchema))
       setKey(result, key, prune(item, fieldSchema, fieldPath, prunedPaths, preservesUnknown))
     else if (preservesUnknown || additional === true) setKey(result, key, copyJson(item))
@@ -44,11 +48,14 @@ export function prune(value: Json, schema: Schema, path: string, prunedPaths: st
  * Reports whether `key` is the `apiVersion`, `kind` or `metadata` of an embedded Kubernetes object, which are never
  * pruned.
  */
-function isEmbedded(schema: Schema, key: string): boolean {
+function isEmbeddedMetaField(schema: Schema, key: string): boolean {
   return schema['x-kubernetes-embedded-resource'] === true && ['apiVersion', 'kind', 'metadata'].includes(key)
 }
 
-/** Fills in defaults in place, parents before children. */
+/**
+ * Fills in defaults in place. A field gets its default if it is missing, or if it is `null` and not `nullable`. Parents
+ * are filled in first, so that the fields of a defaulted object get their own defaults.
+ */
 export function fillDefaults(value: Json, schema: Schema): void {
   if (Array.isArray(value)) {
     for (const item of value) fillDefaults(item, objectAt(schema, 'items'))

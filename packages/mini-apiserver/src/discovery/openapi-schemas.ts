@@ -1,5 +1,6 @@
-// Builds the schemas of the OpenAPI documents, from CRD schemas and from kube-model's field tables, which describe the
-// built-in types. Descriptions are omitted, because their text belongs to Kubernetes.
+// Builds the schemas of the OpenAPI v2 and v3 documents. A custom kind uses the schema of its CRD. A built-in kind uses
+// the field tables of the kube-model package, which list the fields of each Kubernetes Go struct and, like protobuf,
+// call a struct a message. Built-in schemas have no descriptions, because that text belongs to Kubernetes.
 
 import {
   copyJson,
@@ -13,10 +14,10 @@ import {
 import type { ApiKind } from '../kinds/define-kind.ts'
 
 /**
- * The schema name prefixes that do not follow the pattern `io.k8s.api.<group>.v1`, by the group's name in the field
- * tables.
+ * The schema name prefixes that do not follow the pattern `io.k8s.api.<group>.v1`. The key is the first part of a type
+ * name, such as `meta` in `meta.ObjectMeta`.
  */
-const packages: { readonly [group: string]: string } = {
+const irregularPrefixes: { readonly [group: string]: string } = {
   admission: 'io.k8s.api.admissionregistration.v1',
   apiext: 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1',
   autoscaling2: 'io.k8s.api.autoscaling.v2',
@@ -26,7 +27,7 @@ const packages: { readonly [group: string]: string } = {
 /** Converts a type name such as `core.Service` to its schema name, `io.k8s.api.core.v1.Service`. */
 function schemaName(typeName: string): string {
   const [group = '', name = ''] = typeName.split('.')
-  return `${packages[group] ?? `io.k8s.api.${group}.v1`}.${name}`
+  return `${irregularPrefixes[group] ?? `io.k8s.api.${group}.v1`}.${name}`
 }
 
 /** Returns the schema name of a kind. For a custom kind the group is reversed, as in `org.example.v1.Widget`. */
@@ -69,10 +70,11 @@ export function schemasOf(kinds: readonly ApiKind[], refPrefix: string): JsonObj
 /** The extension that ties a schema or an operation to a kind. */
 export const gvkKey = 'x-kubernetes-group-version-kind'
 
-/** Returns the schema of a struct, which the field tables call a message, as protobuf does. */
+/** Returns the schema of a struct. */
 function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject {
   const properties = Object.fromEntries(fields.map((field) => [field.name, fieldSchema(field, refPrefix)]))
-  // `isAlwaysWritten` means that the Go field has no `omitempty`.
+  // A field is required if it has no `omitempty` in Go (`isAlwaysWritten`), is a plain scalar or a list, and is not a
+  // pointer. A struct is not required, because the server fills in a missing one.
   const required = fields
     .filter((field) => field.isAlwaysWritten && isScalarOrList(field.type) && !field.isPointer)
     .map(({ name }) => name)
@@ -83,13 +85,13 @@ function messageSchema({ fields }: MessageSchema, refPrefix: string): JsonObject
   }
 }
 
-// Reports whether a type is a scalar or a list. A field of such a type without `omitempty` is required, whereas the
-// server fills in a missing struct.
 function isScalarOrList(type: FieldType): boolean {
   return ['string', 'int', 'long', 'bool', 'list'].includes(type.kind)
 }
 
-// An empty `mergeKey` or `listKeys` marks a list that is merged as a set, and `undefined` one that is replaced.
+// Returns the schema of a field, with the extensions that say how it is merged. `mergeKey` identifies the elements of a
+// list in a strategic merge patch, and `listKeys` in server-side apply. For both, an empty value means that the list is
+// merged as a set, and `undefined` that it is replaced.
 function fieldSchema({ type, mergeKey, retainsKeys, listKeys, isAtomic }: FieldSchema, refPrefix: string): JsonObject {
   const schema = typeSchema(type, refPrefix)
   const strategies = [...(mergeKey === undefined ? [] : ['merge']), ...(retainsKeys ? ['retainKeys'] : [])]
@@ -127,6 +129,7 @@ function typeSchema(type: FieldType, refPrefix: string): JsonObject {
       return { type: 'string', format: 'date-time' }
     case 'IntOrString':
       return { type: 'string', format: 'int-or-string' }
+    // `Raw` is arbitrary JSON, and `Fields` is the `fieldsV1` of `metadata.managedFields`.
     case 'Raw':
     case 'Fields':
       return { type: 'object' }
@@ -135,6 +138,7 @@ function typeSchema(type: FieldType, refPrefix: string): JsonObject {
   }
 }
 
+/** Returns the name of the struct that a type refers to, directly or through lists and maps, if there is one. */
 function typesIn(type: FieldType): string[] {
   if (type.kind === 'message') return [type.name]
   return type.kind === 'list' || type.kind === 'map' ? typesIn(type.of) : []

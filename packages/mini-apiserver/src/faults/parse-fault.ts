@@ -1,17 +1,19 @@
-// Parses fault injection rules for `--fault` and `POST /__faults`, from text such as
-// `stall,verb=watch,resource=services,after=5s` or from JSON.
+// Parses the rules that make the API server misbehave on purpose, for testing clients. A rule comes from the `--fault`
+// flag or from `POST /__faults`, as JSON or as text. For example, `stall,verb=watch,resource=services,after=5s` names
+// the fault (`stall`), the requests that it affects (watches of Services) and when it starts.
 
 import { parseGoDuration } from '@kubewire/kube-model'
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { type FaultKind, isFaultKind } from './fault-kinds.ts'
 import type { FaultRule } from './faults.ts'
 
+// These options set the `FaultRule` field of the same name, where their meaning is documented.
 const stringOptions = ['verb', 'resource', 'name', 'userAgent', 'body']
 const numberOptions = ['skip', 'times', 'frames', 'status', 'retryAfter', 'chunk']
-/** Maps each duration option of the text form to its `FaultRule` field, which is in milliseconds. */
+/** Maps each option that takes a Go duration, such as `5s`, to its `FaultRule` field, which is in milliseconds. */
 const durations: { readonly [key: string]: string } = { after: 'afterMs', every: 'everyMs', down: 'downMs' }
 
-/** Parses a rule such as `stall,verb=watch,after=5s`. The error names the first invalid part. */
+/** Parses a rule such as `stall,verb=watch,after=5s`. The error names one invalid part. */
 export function parseFault(text: string): { readonly rule: FaultRule } | { readonly error: string } {
   const [kind = '', ...pairs] = text.split(',').map((part) => part.trim())
   const fields: JsonObject = {}
@@ -23,7 +25,7 @@ export function parseFault(text: string): { readonly rule: FaultRule } | { reado
   return faultOf({ kind, ...fields })
 }
 
-/** Parses a rule from an object whose values are strings or numbers. */
+/** Parses a rule from an object such as `{ kind: 'stall', after: '5s' }`. Option values are converted to text first. */
 export function faultOf(given: JsonObject): { readonly rule: FaultRule } | { readonly error: string } {
   const { kind, ...rest } = given
   if (typeof kind !== 'string' || !isFaultKind(kind)) return { error: `unknown fault ${JSON.stringify(kind)}` }
@@ -43,8 +45,8 @@ function parseOption(
   kind: FaultKind,
 ): { readonly field: string; readonly value: string | number } | undefined {
   if (stringOptions.includes(key)) return { field: key, value }
-  // `by` is a number of versions for `rollback`, and otherwise a duration. Keys such as `afterMs` take plain
-  // milliseconds.
+  // For the `rollback` fault, `by` is the number of resourceVersions to go back. Otherwise it is a duration, as in
+  // `clockSkew,by=5s`. Any key that ends in `Ms` takes plain milliseconds, so `afterMs=5000` equals `after=5s`.
   const isNumber = numberOptions.includes(key) || (key === 'by' && kind === 'rollback') || key.endsWith('Ms')
   if (isNumber) return /^[0-9]+$/.test(value) ? { field: key, value: Number(value) } : undefined
   const field = key === 'by' ? 'by' : durations[key]

@@ -1,5 +1,5 @@
-// Handles resource requests for `handleRequest`. It finds the kind, checks that the verb is allowed, and calls the
-// implementation in verbs/ or subresources/.
+// Handles requests for API resources, such as `GET /api/v1/namespaces/default/pods`. It finds the kind, checks that the
+// verb is allowed, and calls the implementation in verbs/ or subresources/.
 
 import { type ApiObject, forbiddenField, storageKey } from '@kubewire/kube-model/internal/api'
 import { internalError, invalid, methodNotAllowed, notFound, resourceNotFound } from '../api-status.ts'
@@ -28,6 +28,7 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
   const isCollection = route.name === ''
   switch (method) {
     case 'GET': {
+      // The deprecated form of a watch has `/watch/` in its path, as in `/api/v1/watch/pods`.
       if (route.isLegacyWatch) return 'watch'
       if (!isCollection) return 'get'
       return isTrue(query.get('watch')) ? 'watch' : 'list'
@@ -47,7 +48,7 @@ export function verbOf(method: string, route: ResourceRoute, query: URLSearchPar
 
 /**
  * Handles a request for an object, a collection or a subresource. Failures are thrown as `ApiStatusError`. In the
- * response, `kind` is the type of response, and `of` is the Kubernetes kind.
+ * returned value, `kind` is the form of the response, such as `object` or `list`, and `of` is the Kubernetes kind.
  */
 export async function handleResource(
   state: ServerState,
@@ -76,12 +77,13 @@ export async function handleResource(
     case 'delete':
       return remove(state, request, route, kind)
     default:
+      // The only remaining verb is `deletecollection`.
       return removeCollection(state, request, route, kind)
   }
 }
 
-// Validates the resourceVersion of a GET, which means "not older than". If the server has not reached that version,
-// waits for it.
+// Checks the `resourceVersion` parameter of a GET, which asks for a state that is not older than that version. If the
+// server has not reached the version, this waits for it, and throws a 504 error on timeout.
 async function checkGetVersion(state: ServerState, version: string): Promise<void> {
   if (!/^[0-9]*$/.test(version)) {
     const found = JSON.stringify(version)
@@ -122,9 +124,9 @@ async function handleSubresource(
   if (!subresource) throw resourceNotFound()
   const verb = verbOf(request.method, route, request.query)
   if (!subresource.verbs.includes(verb)) throw methodNotAllowed()
-  // A subresource without a handler of its own, such as `status`, is part of the object.
   const handler = findSubresource(kind, route.subresource)
   if (handler) return handler(state, request, route, kind)
+  // A subresource without a handler of its own, such as `status`, is read and written as part of the object.
   if (verb === 'get') return objectResponse(200, kind, requireObject(state, kind, route))
   return verb === 'update' ? update(state, request, route, kind) : patch(state, request, route, kind)
 }
@@ -136,6 +138,7 @@ async function listOrWatch(
   kind: ApiKind,
 ): Promise<ApiResponse> {
   const options = parseListOptions(request.query, route.isLegacyWatch)
+  // A server without the WatchList feature rejects the `sendInitialEvents` parameter, even if it is false.
   if (!state.hasWatchList && options.sendsInitialEvents !== undefined) throw watchListDisabled()
   const selection = parseSelection(kind, route, options.labelSelector, options.fieldSelector)
   if (!options.isWatch) return { kind: 'list', list: await listObjects(state, kind, selection, options) }
@@ -193,6 +196,7 @@ async function patch(
   const options = parseWriteOptions(request.query, 'PatchOptions', request.userAgent, type === applyType)
   const body = await request.body()
   const write = writeRequest(request, route, options)
+  // Server-side apply is the only type of patch that can create the object.
   if (type === applyType) {
     const applied = applyObject(state, kind, body, write, { ...options, subresource })
     return objectResponse(applied.isCreated ? 201 : 200, kind, applied.object, applied.warnings)

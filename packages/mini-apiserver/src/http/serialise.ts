@@ -5,7 +5,7 @@ import type { JsonObject } from '@kubewire/kube-model/internal/api'
 
 const texts = new WeakMap<JsonObject, string>()
 
-/** Returns the JSON of an object. Only frozen objects are cached, since they cannot change. */
+/** Returns the JSON of an object. It is cached only for frozen objects, such as stored ones, which cannot change. */
 export function serialise(object: JsonObject): string {
   const known = texts.get(object)
   if (known !== undefined) return known
@@ -14,11 +14,12 @@ export function serialise(object: JsonObject): string {
   return text
 }
 
-/** Like `serialise`, but omits `kind` and `apiVersion`, as in the items of a built-in list. */
+/** Like `serialise`, but omits `kind` and `apiVersion`, as Kubernetes does for list items of a built-in kind. */
 export function serialiseItem(object: JsonObject): string {
   const { kind, apiVersion } = object
   const prefix = `{"kind":${JSON.stringify(kind)},"apiVersion":${JSON.stringify(apiVersion)},`
   const text = serialise(object)
+  // If the two fields come first, cut them from the cached JSON instead of serializing the object again.
   if (text.startsWith(prefix)) return `{${text.slice(prefix.length)}`
   const { kind: _kind, apiVersion: _version, ...rest } = object
   return JSON.stringify(rest)

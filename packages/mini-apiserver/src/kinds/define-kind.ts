@@ -1,6 +1,6 @@
 // `ApiKind` describes a kind to the request handlers: its names and verbs, and how its objects are decoded, defaulted,
 // validated and printed. Built-in kinds are created with `defineKind` and listed in `registry.ts`. Custom kinds are
-// created from CRDs at run time in `custom/`.
+// created from CRDs at run time in `custom/`. The file also has the `NAME` and `AGE` columns that most kinds share.
 
 import type { ApiObject, Json, JsonObject } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
@@ -21,11 +21,11 @@ export interface ApiKind {
   readonly isNamespaced: boolean
   readonly verbs: readonly string[]
   readonly subresources: readonly Subresource[]
-  /** The name of the storage collection. Kinds can share one, as the two Event kinds do. */
+  /** The name of the storage collection. Kinds can share one, as the core and events.k8s.io Events do. */
   readonly storage: string
   /**
-   * The type's name, such as `core.Service`, in kube-model's field tables, which describe the Go types of the built-in
-   * kinds. `undefined` for custom kinds.
+   * The name of the kind's Go type, such as `core.Service`. The kube-model package has a table of fields for each such
+   * name, which is used to decode objects. `undefined` for custom kinds.
    */
   readonly typeName: string | undefined
   /** Decodes raw JSON as this kind, and reports the unknown fields. */
@@ -38,9 +38,9 @@ export interface ApiKind {
   /** The fields that a field selector can use, besides `metadata.name` and `metadata.namespace`. */
   readonly selectable: { readonly [field: string]: (object: ApiObject) => string }
   /**
-   * Selects the error message for an unsupported selector field. `names` gives "… is not a known field selector", for
-   * built-in kinds without selectable fields of their own. `own` gives "field label not supported", for all other
-   * kinds.
+   * Selects which of kube-apiserver's two error messages an unsupported field selector gets:
+   * - `own`: "field label not supported". For custom kinds, and built-in kinds with their own `selectable` fields.
+   * - `names`: "… is not a known field selector". For built-in kinds that are selected only by name and namespace.
    */
   readonly selectorStyle: 'own' | 'names'
   /** Whether a field selector can use `metadata.namespace`. */
@@ -52,16 +52,20 @@ export interface ApiKind {
   readonly requiresResourceVersion: boolean
   /** Whether a DELETE responds with the object instead of a `Status`. */
   readonly deleteReturnsObject: boolean
+  /** Whether the server maintains `metadata.generation`, which counts changes outside `metadata` and `status`. */
   readonly hasGeneration: boolean
   /** The metadata field whose changes also increment the generation. */
   readonly generationAlsoTracks?: 'annotations' | 'labels'
-  /** The fields of an empty object, which bookmarks contain besides `metadata`. */
+  /**
+   * The result of decoding `{}` as this kind, without `metadata`, such as an empty `spec` and `status`. It supplies the
+   * body of a watch's BOOKMARK events and the initial status of a new object.
+   */
   readonly emptyBody: JsonObject
   readonly isCustom: boolean
   /** Schema of a custom kind. */
   readonly schema?: JsonObject
   readonly rules: KindRules
-  /** The kind that 422 errors name, if it differs from this one. */
+  /** The kind that validation errors name, if not this one. For an events.k8s.io Event, they name the core Event. */
   readonly kindInErrors?: { readonly group: string; readonly kind: string }
   /** Set for review kinds, such as TokenReview. It computes the response to a create, and nothing is stored. */
   readonly review?: (object: ApiObject, user: User, state: ReviewContext) => ApiObject
@@ -84,7 +88,10 @@ export interface Subresource {
 export interface KindRules {
   /** Clears the fields that clients cannot set and initializes a new object. Runs after `setDefaults`. */
   readonly prepareCreate?: (object: ApiObject, context: WriteContext) => void
-  /** Copies the fields that clients cannot change from the old object. `setDefaults` runs both before and after it. */
+  /**
+   * Adjusts an update, for example by copying omitted fields from the old object or dropping fields that no longer
+   * apply. `setDefaults` runs both before and after it.
+   */
   readonly prepareUpdate?: (object: ApiObject, old: ApiObject, context: WriteContext) => void
   /**
    * Prepares a write to the status subresource, in place of `prepareUpdate`. `sent` is the object in the request body.
@@ -116,8 +123,9 @@ export interface TableColumn {
 export interface KindDefinition extends Partial<Omit<ApiKind, 'typeName' | 'decode' | 'rules'>> {
   readonly kind: string
   readonly plural: string
-  /** The type's name in kube-model's field tables, such as `core.Service`. */
+  /** Becomes `ApiKind.typeName`. */
   readonly type: string
+  /** Whether the default `subresources` include `status`. */
   readonly hasStatus?: boolean
   readonly rules?: KindRules
 }

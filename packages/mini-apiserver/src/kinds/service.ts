@@ -1,6 +1,6 @@
-// Defines the Service kind and its `kubectl get` columns. Validation comes from kube-model's `api/`, and the allocation
-// of addresses and ports from `service-allocation.ts`. Source: kube-apiserver 1.37 `pkg/registry/core/service`,
-// `pkg/apis/core/validation` (Service).
+// Defines the Service kind and its `kubectl get` columns. Defaults and validation come from the kube-model package, and
+// the allocation of cluster IPs and node ports from `service-allocation.ts`.
+// Source: kube-apiserver 1.37 `pkg/registry/core/service`, `pkg/apis/core/validation` (Service).
 
 import {
   type ApiObject,
@@ -18,8 +18,8 @@ import {
 import { type ApiKind, ageColumn, defineKind, nameColumn, type TableColumn } from './define-kind.ts'
 import { allocateService, prepareServiceUpdate } from './service-allocation.ts'
 
-// Defaults `ipMode` in the status. COMPAT: kube-apiserver checks the Service type in the request body (`sent`), not in
-// the stored object.
+// On a status write to a LoadBalancer Service, defaults `ipMode` to `VIP` for each load balancer address with an IP.
+// COMPAT: kube-apiserver takes the Service type from the request body (`sent`), not from the stored object.
 function prepareServiceStatus(service: ApiObject, _old: ApiObject, _context: unknown, sent: ApiObject): void {
   const balancer = objectAt(objectAt(service, 'status'), 'loadBalancer')
   if (textAt(objectAt(sent, 'spec'), 'type') !== 'LoadBalancer') return
@@ -31,9 +31,9 @@ function externalAddress(service: ApiObject): string {
   const spec = objectAt(service, 'spec')
   const external = textsAt(spec, 'externalIPs')
   const balancer = objectsAt(objectAt(objectAt(service, 'status'), 'loadBalancer'), 'ingress')
-  const status = balancer.map((entry) => textAt(entry, 'ip') || textAt(entry, 'hostname'))
+  const balancerAddresses = balancer.map((entry) => textAt(entry, 'ip') || textAt(entry, 'hostname'))
   if (textAt(spec, 'type') === 'ExternalName') return textAt(spec, 'externalName')
-  const all = [...status, ...external]
+  const all = [...balancerAddresses, ...external]
   if (all.length > 0) return all.join(',')
   return textAt(spec, 'type') === 'LoadBalancer' ? '<pending>' : '<none>'
 }
@@ -89,6 +89,7 @@ export const service: ApiKind = defineKind({
     validateStatus: validateServiceStatus,
     allocate: allocateService,
     warn: serviceWarnings,
+    // `dnsLabelProblem` checks the length too, but its message says "bytes" instead of "characters".
     validateName: (name) => (name.length > 63 ? 'must be no more than 63 characters' : dnsLabelProblem(name)),
   },
 })

@@ -1,5 +1,5 @@
-// Parses manifest files and merges them into one list of objects, for follow-directory.ts. It does no I/O. If an object
-// is declared twice, the first declaration in file name order wins.
+// Parses the files of a manifest directory and merges them into one list of objects for the API server to load. It does
+// no I/O. If an object is declared twice, the first declaration wins, in the order in which the files are given.
 
 import type { KubeObject, Position, Problem } from '@kubewire/kube-model'
 import { firstDeclarations, isWholeManifest, parseManifests } from '@kubewire/kube-model/manifest'
@@ -9,7 +9,7 @@ export type ScannedFile =
   | { readonly name: string; readonly kind: 'text'; readonly text: string }
   | { readonly name: string; readonly kind: 'unreadable'; readonly reason: string }
 
-/** An object from a manifest, with its identity key and its position in the file. */
+/** An object from a manifest, with its position in the file. `key` identifies it by group, kind, namespace and name. */
 export interface Declared {
   readonly key: string
   readonly object: KubeObject
@@ -23,8 +23,8 @@ export interface FileContent {
 }
 
 /**
- * Parses one file. `isWhole` is false if the file is unreadable or any document in it fails to parse, as when it is
- * half-written.
+ * Parses one file. `isWhole` is false if the file is unreadable or has a YAML syntax error. Such a file may be
+ * half-written, so the caller keeps the objects that it declared before.
  */
 export function readManifestFile(file: ScannedFile): FileContent & { readonly isWhole: boolean } {
   if (file.kind === 'unreadable') {
@@ -64,7 +64,7 @@ function rank({ object }: Declared): number {
   return at < 0 ? order.length : at
 }
 
-/** Creates the problem for an unreadable file. */
+/** Creates the problem for an unreadable file. A problem must name an object, so the made-up kind `File` is used. */
 function fileProblem(name: string, message: string): Problem {
   const object = { kind: 'File', name }
   const position = { file: name, line: 1 }

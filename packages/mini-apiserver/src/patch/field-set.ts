@@ -1,5 +1,7 @@
-// Converts between a set of field paths and the `fieldsV1` JSON of `metadata.managedFields`, for managed-fields.ts.
-// `fieldsV1` is a tree of objects, in which a `.` key means that the node itself is in the set.
+// Converts between a set of field paths and the `fieldsV1` JSON of `metadata.managedFields`. A path is a string of
+// joined `fieldsV1` keys, such as `f:spec` and `f:type`. `fieldsV1` is a tree of those keys. A leaf, `{}`, is in the
+// set, and an inner node is in the set only if it has a `.` key. For example, the set of `spec` and `spec.type` is
+// `{"f:spec":{".":{},"f:type":{}}}`.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { childPath, type ManagedFieldPath, pathElements } from './field-paths.ts'
@@ -7,8 +9,8 @@ import { childPath, type ManagedFieldPath, pathElements } from './field-paths.ts
 /** Returns the `fieldsV1` form of a set of paths, with sorted keys. */
 export function printFieldSet(paths: Iterable<ManagedFieldPath>): JsonObject {
   const root: JsonObject = {}
-  // Sorting puts a path before its descendants, so the node of a path's last element is always new and gets its `.`
-  // key.
+  // The `.` key is added only when a node is created. That is enough, because sorting puts a path before its
+  // descendants, so the node at the end of a path never exists yet.
   for (const path of [...paths].sort()) {
     let node = root
     const elements = pathElements(path)

@@ -1,5 +1,6 @@
 // Decodes the JSON, YAML or protobuf body of a write request into an object of the expected kind. Unknown and duplicate
-// fields are handled as the `fieldValidation` parameter specifies.
+// fields are ignored, reported as warnings or rejected, as the `fieldValidation` query parameter specifies. Of the
+// three formats, only JSON is searched for duplicates.
 
 import { isObject, type JsonObject, textAt } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
@@ -25,6 +26,7 @@ const bodyTypes = 'application/json, application/yaml, application/vnd.kubernete
  * Decodes the body of a create or update.
  *
  * @throws ApiStatusError 400 (invalid syntax, wrong kind or field type, or a strict validation error) or 415
+ *   (unsupported media type, or protobuf that cannot be decoded)
  */
 export function decodeBody(
   body: Uint8Array,
@@ -50,8 +52,9 @@ export function decodeBody(
 }
 
 /**
- * Checks the `kind` and `apiVersion` of a parsed object, and decodes it as `kind`. `duplicates` lists the paths of its
- * duplicate fields.
+ * Checks the `kind` and `apiVersion` of a parsed object, and decodes it as `kind`.
+ *
+ * @param duplicates - the paths of the fields that appeared twice in the request, which parsing has since collapsed
  */
 export function decodeRaw(
   raw: JsonObject,
@@ -77,7 +80,8 @@ export function decodeRaw(
   }
   const { group, version } = kind
   const apiVersion = group === '' ? version : `${group}/${version}`
-  // COMPAT: kube-apiserver prints custom objects with sorted keys, and built-in ones with `kind` first.
+  // COMPAT: the key order follows kube-apiserver, which puts `apiVersion` first in custom objects and `kind` first in
+  // built-in ones.
   const identity = kind.isCustom ? { apiVersion, kind: kind.kind } : { kind: kind.kind, apiVersion }
   const object = { ...identity, ...decoded.object }
   return { object, warnings: validation === 'Warn' ? messages : [] }
@@ -97,6 +101,7 @@ export function decodeText(body: Uint8Array): string {
   }
 }
 
+/** Throws if the body's `kind` or `apiVersion` is not the expected one. Only a built-in object may omit them. */
 function checkKind(raw: JsonObject, kind: ApiKind): void {
   const foundKind = textAt(raw, 'kind')
   const foundVersion = textAt(raw, 'apiVersion')
@@ -114,7 +119,7 @@ function checkKind(raw: JsonObject, kind: ApiKind): void {
   throw cannotHandle(kind, reason, found)
 }
 
-/** Creates the 400 error for a body that cannot be decoded. `found` is the body's type, if it is not that of `kind`. */
+/** Creates the 400 error for a body that cannot be decoded. `found` is the kind and version that the body declares. */
 function cannotHandle(
   kind: ApiKind,
   reason: string,
@@ -133,6 +138,7 @@ function parseJsonBody(text: string, kind: ApiKind): JsonObject {
   try {
     value = JSON.parse(text)
   } catch (error) {
+    // For a truncated body, Go's message is the same as Node's, but starts in lower case.
     throw unrecognized(kind, (error as Error).message.replace(/^Unexpected end/, 'unexpected end'), text)
   }
   if (value === null) return {}
@@ -155,6 +161,7 @@ function decodeProtobufBody(body: Uint8Array, kind: ApiKind): JsonObject {
   )
 }
 
+/** Creates the 400 error for a body that does not parse as an object. The message says "json" for YAML too. */
 function unrecognized(kind: ApiKind, errorText: string, text: string): ApiStatusError {
   // Like kube-apiserver's, the message ends with the start of the body in hexadecimal.
   const hex = text === '' ? '<empty>' : `${Buffer.from(text.slice(0, 60)).toString('hex')} ...`

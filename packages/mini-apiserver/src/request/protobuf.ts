@@ -1,5 +1,8 @@
 // Decodes the protobuf request bodies that client-go sends: four magic bytes, then a `runtime.Unknown` envelope that
-// contains the object. The field numbers come from kube-model's field tables. Responses are never encoded as protobuf.
+// contains the object. Responses are never encoded as protobuf.
+//
+// No .proto files are used. For a built-in type such as `core.Service`, `messageOf` returns the name, type and protobuf
+// number of each field. Custom kinds have no such description.
 
 import {
   type FieldSchema,
@@ -21,7 +24,7 @@ const magic = [0x6b, 0x38, 0x73, 0x00] // "k8s\0"
 const fieldNumber = (tag: number): number => tag >>> 3
 const wireType = (tag: number): number => tag & 7
 
-/** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind has no field table. */
+/** Decodes a body to its JSON form. Returns `undefined` if it is not valid protobuf or the kind is a custom one. */
 export function decodeProtobuf(body: Uint8Array, kind: ApiKind): JsonObject | undefined {
   return kind.typeName === undefined ? undefined : decodeProtobufType(body, kind.typeName)
 }
@@ -67,8 +70,8 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
     const field = message.fields.find(
       (candidate) => candidate.inlineNumber === undefined && candidate.number === fieldNumber(tag),
     )
-    // A struct that Go inlines in JSON is a nested message in protobuf. Its fields have that message's number as
-    // `inlineNumber`.
+    // The fields of a Go struct tagged `json:",inline"` belong to the parent in JSON, but form a nested message in
+    // protobuf. `message.fields` lists them with the parent's fields, with that message's number as `inlineNumber`.
     const inlined = message.fields.filter((candidate) => candidate.inlineNumber === fieldNumber(tag))
     if (field) readField(reader, field, result)
     else if (inlined.length > 0) Object.assign(result, readInlined(reader, inlined, message))
@@ -77,11 +80,13 @@ function readMessage(reader: Reader, message: MessageSchema): JsonObject {
   return result
 }
 
+/** Reads the nested message of an inlined struct. Inside it the fields are ordinary, so `inlineNumber` is removed. */
 function readInlined(reader: Reader, fields: readonly FieldSchema[], message: MessageSchema): JsonObject {
   const plain = fields.map(({ inlineNumber: _, ...field }) => field)
   return readMessage(protobuf.Reader.create(reader.bytes()), { ...message, fields: plain })
 }
 
+/** Reads one occurrence of a field. A list or map field occurs once per element, so the element is added to `into`. */
 function readField(reader: Reader, { name, type }: FieldSchema, into: JsonObject): void {
   if (type.kind === 'list') {
     const list = into[name]
@@ -176,6 +181,7 @@ function readTime(reader: Reader, kind: 'Time' | 'MicroTime'): Json {
     else reader.skipType(wireType(tag))
   }
   if (!isSet) return null
+  // Keep `YYYY-MM-DDTHH:MM:SS`, without the milliseconds and the `Z`.
   const text = new Date(seconds * 1000).toISOString().slice(0, 19)
   return kind === 'MicroTime' ? `${text}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}Z` : `${text}Z`
 }

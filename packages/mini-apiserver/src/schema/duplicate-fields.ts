@@ -1,10 +1,12 @@
-// Finds duplicate keys in the JSON of a request, for field validation. `JSON.parse` silently keeps the last one.
+// Finds duplicate keys in the JSON of a request, so that the API server can warn about them or reject them
+// (`fieldValidation`). It scans the text, because `JSON.parse` silently keeps the last of the duplicates.
 
+/** Matches one JSON token: a quoted string, a punctuation character, or a bare value such as `12` or `true`. */
 const token = /"(?:[^"\\]|\\.)*"|[{}[\],:]|[^\s"{}[\],:]+/g
 
 /**
- * An open object or array. For an object, `keys` has the keys so far and `key` is the current one. For an array, `keys`
- * is `undefined` and `index` is the current position.
+ * An object or array whose end has not been reached yet. For an object, `keys` has the keys so far and `key` is the
+ * current one. For an array, `keys` is `undefined` and `index` is the current position.
  */
 interface Level {
   readonly path: string
@@ -45,6 +47,7 @@ export function duplicateFields(text: string): string[] {
   return [...new Set(found)]
 }
 
+/** Returns the path of the level's current key or array element. */
 function childPath({ path, keys, index, key }: Level): string {
   if (keys === undefined) return `${path}[${index}]`
   return path === '' ? key : `${path}.${key}`

@@ -11,8 +11,11 @@ export interface ResponseHeaders {
 }
 
 /**
- * A handler's result. An `object`, `list` or `watch` is converted to the format that the client accepts, whereas a
- * `document`, such as a `Status`, is always JSON.
+ * A handler's result. `kind` is the form of the response, `of` the Kubernetes kind, and `status` the HTTP status code.
+ *
+ * The client can ask for an `object`, `list` or `watch` in another representation, such as a Table. A `document`, such
+ * as a `Status`, is sent as it is, in JSON or YAML. For a `watch`, `start` begins sending events to `sink` and returns
+ * a function that stops the watch.
  */
 export type ApiResponse =
   | {
@@ -33,7 +36,7 @@ export type ApiResponse =
   | { readonly kind: 'empty'; readonly status: number; readonly headers?: ResponseHeaders }
   | { readonly kind: 'watch'; readonly of: ApiKind; readonly start: (sink: WatchSink) => () => void }
 
-/** Returns a `Warning` header for each message. */
+/** Returns a `Warning` header for each message, with code 299 (miscellaneous) and `-` for no agent (RFC 7234, 5.5). */
 export function warningHeaders(warnings: readonly string[]): ResponseHeaders {
   if (warnings.length === 0) return {}
   return { warning: warnings.map((text) => `299 - ${JSON.stringify(text)}`) }

@@ -4,9 +4,14 @@
 import { isObject } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
 
-/** The resourceVersion of the list and the key at which the next page starts. Version −1 means the current state. */
+/** The position from which a paged list continues. */
 export interface PageToken {
+  /** The resourceVersion of the list. It is -1 in the replacement for an expired token, and then means the latest. */
   readonly version: number
+  /**
+   * The smallest key that the next page can contain: the last key returned, with NUL appended. A key is `name`, or
+   * `namespace/name` in a list across namespaces. The encoded token adds a leading `/`.
+   */
   readonly start: string
 }
 
@@ -33,6 +38,7 @@ export function parsePageToken(text: string): PageToken {
     throw invalidToken('encoded start key empty (version meta.k8s.io/v1)')
   }
   const key = start.replace(/^\//, '')
+  // kube-apiserver appends the key to an etcd path, and therefore rejects a key that could point outside that path.
   if (key.startsWith('/') || key.split('/').includes('..')) throw invalidToken(`continue key is not valid: ${start}`)
   return { version: rv, start: key }
 }
