@@ -8,12 +8,15 @@ import * as v from 'valibot'
 import { readFileText } from './read-file.ts'
 import { escapeCommas } from './release.ts'
 
+/** A Helm parameter that sets an image or a part of one, such as `image.tag` or `api.image.repository`. */
 const imageParameter = v.strictObject({
   name: v.pipe(v.string(), v.regex(/^(?:[\w.-]+\.)?\w*image(?:\.?(?:tag|name|repository|registry|digest))?$/i)),
   value: v.pipe(v.union([v.string(), v.number()]), v.transform(String), v.regex(/^[\w.:/@+-]*$/)),
+  // Both spellings are accepted and ignored: start-release.ts passes every image parameter with `--set-string`.
   forceString: v.optional(v.boolean()),
   forcestring: v.optional(v.boolean()),
 })
+/** An override file that sets nothing but images. */
 const onlyImages = v.strictObject({
   kustomize: v.optional(v.strictObject({ images: v.array(v.string()) })),
   helm: v.optional(v.strictObject({ parameters: v.array(imageParameter) })),

@@ -23,6 +23,7 @@ const metadataOf = (chart: string): Fields => fieldsOf(parseOrText(readFileText(
 export function absentDependencies(chart: string, root: string): readonly Dependency[] {
   if (!isChart(chart)) return []
   const chartsDirectory = join(chart, 'charts')
+  // A dependency is either an unpacked chart, or an archive such as `redis-1.2.3.tgz` for the chart `redis`.
   const present = (isDirectory(chartsDirectory) ? readdirSync(chartsDirectory) : []).map((entry) =>
     isChart(join(chartsDirectory, entry))
       ? metadataOf(join(chartsDirectory, entry))['name']
@@ -58,8 +59,11 @@ export function offlineChart(workspace: Workspace, chart: string, absent: readon
 }
 
 /**
- * Returns digests of the values that an unrendered dependency would receive, so that a diff can detect their changes.
- * Returns `undefined` if its `condition` is false in `values` and no `--set` argument (`set`) mentions that condition.
+ * Returns a hash of each input of a dependency that is not rendered: its entry in Chart.yaml, and the values that it
+ * would receive. `kubewire diff` compares these hashes between two revisions, to name the inputs that changed.
+ *
+ * Returns `undefined` if the dependency is disabled: its `condition`, such as `redis.enabled`, is false in the parent
+ * chart's `values`, and no `--set` argument (`set`) mentions that condition.
  */
 export function dependencyValues(
   { fields, name }: Dependency,

@@ -37,7 +37,8 @@ export interface FileIndex {
 /** Creates the index. Files are read on demand. */
 export function indexFiles(config: Config): FileIndex {
   const { root } = config
-  // This kustomizer only parses kustomizations, so its workspace never needs to be closed.
+  // The kustomizer only parses kustomizations here. It runs no program and creates no temporary files, so its workspace
+  // does not need to be closed.
   const allowsDownloads = false
   const kustomizer = createKustomizer(createWorkspace(), root, allowsDownloads)
   // Latin-1 maps each byte to one character, so the hash is that of the file's bytes even if the file is binary.
@@ -88,6 +89,7 @@ export function indexFiles(config: Config): FileIndex {
     filesOf,
     hashOf: (pathFromRoot) => (existsSync(join(root, pathFromRoot)) ? hashAt(join(root, pathFromRoot)) : undefined),
     digestOf: (environment) => {
+      // `config` has the checkout's location and the other environments, which must not affect the digest.
       const { config: _, ...declared } = environment
       const files = [...filesOf(environment)].sort().map((file) => [relative(root, file), hashAt(file)])
       return createHash('sha256')
@@ -97,6 +99,7 @@ export function indexFiles(config: Config): FileIndex {
     unread: (readPaths, isWanted) => {
       const absolutePaths = new Set(readPaths.map((path) => resolve(root, path)))
       const readFiles = new Set([...absolutePaths].flatMap(filesAtOrBelow))
+      // In `used`, each directory of `named` is expanded to the files below it.
       return unreadFiles(config, { used: readFiles, named: absolutePaths }, textAt, isWanted)
     },
   }
@@ -134,7 +137,7 @@ function resolveNamedPaths(named: readonly NamedPaths[], root: string): readonly
   return [...sources, ...inSources].filter((path) => isInside(path, root)).map((path) => resolve(path))
 }
 
-/** Finds the paths that a file names, whether it has a release or a patch for one. */
+/** Finds the paths that a file may name for a release, either by declaring the release or by patching it. */
 function namedPaths(text: string, file: string): NamedPaths {
   // The CRDs of Flux and Argo CD mention the same names, but deploy nothing.
   const isCrd = /^kind: CustomResourceDefinition/m.test(text)
@@ -142,6 +145,7 @@ function namedPaths(text: string, file: string): NamedPaths {
   // A patch or replacement names the field that it changes, as in `/spec/path` or `spec.chart`.
   const isPatch = !isCrd && /spec[/.](?:path|chart|sources?|components)\b/.test(text)
   const releases = isRelease ? releasesIn(text, file) : []
+  // `helm.files` are a release's values files, and `edits` are the fields that it sets in its kustomization.yaml.
   const releasePaths = releases.flatMap(({ path, helm }) => [path ?? [], helm?.files ?? []].flat())
   const components = releases.flatMap(({ edits }) => stringsOf(edits?.['components']))
 
@@ -163,7 +167,10 @@ function namedPaths(text: string, file: string): NamedPaths {
   }
 }
 
-/** Captures either the value of a key `path`, `chart` or `value`, or any name of a YAML file. */
+/**
+ * Captures either the value of a key `path`, `chart` or `value` (`./apps` in `path: ./apps`), or the path of any YAML
+ * file, without a leading reference to an Argo CD source (`prod.yaml` in `$values/prod.yaml`).
+ */
 const possiblePath =
   /\b(?:path|chart|value)[\\"]*: *[\\"']*([\w./-]*\w[\w./-]*)|(?:\$\w+\/)?((?<![\w./-])[\w./-]+\.ya?ml)/g
 

@@ -4,6 +4,8 @@
 // A file's `name` is the path shown to the user. Its `id` is its path below the directory that was given, by which a
 // diff pairs the files of two checkouts. Input that cannot be read as manifests is listed as `skipped`, with hashes of
 // its content, so that a diff can still report that it changed.
+//
+// A "release" is a directory or chart that a Flux Kustomization, a HelmRelease or an Argo CD Application deploys.
 
 import { type Dirent, readdirSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
@@ -52,9 +54,12 @@ export interface FoundFiles {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
-  /** The Flux and Argo CD objects that were rendered or are already in `skipped`, by `printRef`. */
+  /** The Flux and Argo CD objects, such as `HelmRelease shop/web`, that were rendered or are already in `skipped`. */
   readonly followed: Set<string>
-  /** How each directory, file and Flux or Argo CD release is deployed, by its ID. */
+  /**
+   * How each directory, file and release is deployed, by its ID, so that a diff can report a change. Examples are
+   * `included by nothing` for a file, and `./apps of GitRepository main` for a release.
+   */
   readonly origins: Map<string, string>
   /** The templates of the Helm charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
@@ -64,7 +69,7 @@ export interface FoundFiles {
 
 /**
  * Reads the named files, and renders the named charts and kustomizations. With `recursive`, it also renders those found
- * in directories. Closes `workspace` before it returns.
+ * in directories. `workspace` runs helm and kubectl and holds their temporary files. It is closed before this returns.
  */
 export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Workspace = createWorkspace()): FoundFiles {
   const found: FoundFiles = {
@@ -80,7 +85,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     const isSlow = true
     hooks.progress?.(`rendering ${path}`, isSlow)
   }
-  // Adds a file with the user's `${name}` variables replaced. No Flux Kustomization supplies variables here.
+  // Adds a file with the user's `${name}` variables replaced. The `undefined` means that there are no Flux variables.
   const addFile = (file: ManifestFile): void => {
     found.files.push({ ...file, text: substituted(file.text, undefined, values.variables) })
   }
@@ -102,6 +107,7 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
     const { text: waitForOutput, omitted, resources } = kustomizer.start(directory)
     const text = waitForOutput()
     addFile({ name: join(directory, '(rendered)'), text, ...sourcePositionsOf({ resources }, directory) })
+    // Each `part` is a remote resource or chart that was not downloaded.
     for (const { part, digest } of omitted)
       found.skipped.push({ name: `${part} in ${directory}`, id: part, reason: 'remote', digest })
   }
@@ -123,7 +129,8 @@ export function findFiles(values: FileValues, hooks: ReadHooks, workspace: Works
 /**
  * Rejects Helm options that would have no effect.
  *
- * @throws ArgumentError when `values`, `set` or `release` is given, and none of the paths is a chart
+ * @throws ArgumentError when `values`, `set` or a `release` other than Helm's default `release-name` is given, and none
+ * of the paths is a chart
  */
 export function checkChartValues(
   { values = [], set = [], release = 'release-name' }: ChartValues,
@@ -235,7 +242,7 @@ function exclusionsOf(root: string, patterns: readonly string[]): ReturnType<typ
   return excluded
 }
 
-/** Returns the files next to a `Chart.yaml` that contain Flux or Argo CD objects. Helm does not read them. */
+/** Returns the YAML files next to a `Chart.yaml` that declare releases. Helm does not render them. */
 function releaseFiles(chart: string, root: string): readonly ManifestFile[] {
   return entriesOf(chart)
     .filter((entry) => entry.isFile() && /\.ya?ml$/.test(entry.name))

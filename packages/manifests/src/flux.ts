@@ -27,7 +27,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
     path: mayBeOtherRepository ? undefined : path,
     origin: `${path} of ${kind} ${name}`,
     isRecursive: true,
-    // The empty string means that the repository's .sourceignore applies.
+    // The source's patterns of files to leave out. The empty string means that the repository's .sourceignore applies.
     sourceIgnore: textOf(fieldsOf(find(kind, name, sourceNamespace)?.spec)['ignore']) ?? '',
     namespace: textOf(targetNamespace),
     // The fields that Flux sets in the directory's kustomization.yaml before it builds it.
@@ -54,6 +54,7 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
   const valuesFrom = listOf(spec['valuesFrom']).map((entry) => readValuesFrom(fieldsOf(entry), owner, find))
   const files = listOf(chart['valuesFiles']).map(String)
   const target = textOf(spec['targetNamespace'])
+  // Of a post-renderer, only the kustomize `patches` are applied.
   const renderers = listOf(spec['postRenderers']).map((entry) => ({
     patches: fieldsOf(fieldsOf(entry)['kustomize'])['patches'],
   }))
@@ -87,8 +88,8 @@ export function helmRelease(owner: Owner, spec: Fields, find: ObjectLookup): Rel
 }
 
 /**
- * Converts the `valuesFrom` entries that have a `targetPath` into `--set` arguments, because they override inline
- * values too. A quoted value is a string, and so goes to `--set-string`.
+ * Converts the `valuesFrom` entries that have a `targetPath` into `--set` arguments, so that they override the inline
+ * `spec.values`, as in Flux. A quoted value is a string, and so goes to `--set-string`.
  */
 function setArguments(valuesFrom: readonly ValuesFrom[]): { set: string[]; setString: string[] } {
   const set: string[] = []
@@ -170,8 +171,9 @@ function dataOf(object: object | undefined): { readonly [key: string]: string } 
 }
 
 /**
- * Applies Flux's `${name}` substitution to manifests that do not disable it. A variable without a value or default is
- * left in place, so that it is not mistaken for an empty string.
+ * Applies Flux's `${name}` substitution to each YAML document that lacks the label or annotation
+ * `kustomize.toolkit.fluxcd.io/substitute: disabled`. A variable without a value or default is left in place, so that
+ * it is not mistaken for an empty string.
  *
  * @param variables - the Kustomization's variables, or `undefined` if it does not substitute
  * @param userVariables - the user's variables, which also apply where no Kustomization substitutes
@@ -183,7 +185,7 @@ export function substituted(
 ): string {
   if (variables === undefined && isEmpty(userVariables)) return text
   const all = { ...userVariables, ...variables }
-  // Flux leaves `$${name}` unsubstituted.
+  // `$${name}` is Flux's escape for a literal `${name}`, so the pattern skips it.
   const replace = (document: string): string =>
     document.replaceAll(/(?<!\$)\$\{(\w+)([^}\n]*)\}/g, (whole, name: string, operation: string) => {
       const value = Object.hasOwn(all, name) ? String(all[name]) : undefined
@@ -203,8 +205,8 @@ export function substituted(
 
 /**
  * Evaluates the `operation` that follows the name in `${name…}`: a default (`:=text` or `:-text`), a substring
- * (`:start:length`) or a replacement (`/from/to`, or `//from/to` for all). Returns `undefined` if the result is not
- * known.
+ * (`:start:length`) or a replacement (`/from/to`, or `//from/to` for all). Returns `undefined` for any other
+ * operation, or if the variable has neither a value nor a default. An empty operation gives the value itself.
  */
 function expandVariable(value: string | undefined, operation: string): string | undefined {
   const [, fallback] = /^:?[=-](.*)$/.exec(operation) ?? []

@@ -1,5 +1,5 @@
-// The internal entry point, through which the kubewire command line reads files. It is not covered by the compatibility
-// promise.
+// The internal entry point, through which the kubewire command line reads manifests and kubewire.yaml. These exports
+// are not public API, and may change in any release.
 
 export {
   borrowedConfig,

@@ -31,12 +31,12 @@ export interface Kustomized {
   /** Returns the rendered YAML, or throws if kubectl fails. */
   readonly text: Rendering
   /**
-   * The remote resources and charts that were omitted. Local patches and values for such a part do not show in the
-   * output, so a diff compares them separately: `digest` is a hash of all of them, and `settings` has the content of
-   * those that can affect this part.
+   * The remote parts that were omitted. Local patches and values for such a part do not show in the output, so
+   * `kubewire diff` compares them separately. `digest` is one hash of all the kustomizations and their patch and values
+   * files. `settings` has the content of those that can affect this part, by path.
    */
   readonly omitted: readonly { readonly part: string; readonly digest: string; readonly settings: Fields }[]
-  /** The local files that define the objects. */
+  /** The entries of the kustomizations' `resources` fields, resolved as absolute paths. Not all are existing files. */
   readonly resources: readonly string[]
 }
 
@@ -78,8 +78,9 @@ interface CopyPlan {
 /**
  * Creates a kustomizer for one repository.
  *
- * @param root - the repository root. kustomize's load restrictions are lifted only for kustomizations whose files are
- * all inside it.
+ * @param workspace - runs kubectl, and provides temporary directories
+ * @param root - the repository root. kustomize normally refuses files outside a kustomization's directory. That
+ * restriction is lifted if all files are inside `root` and no plugin (`generators` or `transformers`) is used.
  */
 export function createKustomizer(workspace: Workspace, root: string, allowsDownloads: boolean): Kustomizer {
   const parsed = new Map<string, Kustomization | undefined>()
@@ -130,8 +131,8 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
   }
 
   /**
-   * Starts rendering a temporary copy. `newFieldsOf` gives the fields of each kustomization that includes an omitted
-   * part.
+   * Starts rendering a temporary copy. Each kustomization that includes an omitted part, directly or indirectly, is
+   * rewritten in the copy with the fields that `newFieldsOf` returns.
    */
   const startCopy = (plan: CopyPlan, newFieldsOf: (kustomization: Kustomization) => Fields): Rendering => {
     const { directory, kustomizations, withRemoteParts, edited, hasPlugins, options } = plan
@@ -182,7 +183,7 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
       : onDisk
     const kustomizations = withIncluded(own)
     const withRemoteParts = allowsDownloads ? [] : kustomizations.filter(({ remote }) => remote.length > 0)
-    // `offline` is `undefined` if omitting the remote parts may not avoid a download.
+    // `offline` is `undefined` if kustomize might still download something that cannot be omitted, such as a patch.
     const needsDownload = withRemoteParts.find(({ offline }) => offline === undefined)
     if (needsDownload !== undefined) throw new InputError(`it needs ${needsDownload.remote[0]} (see --allow-downloads)`)
     const staysInside = kustomizations.every(({ uses }) =>
@@ -241,8 +242,9 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
 }
 
 /**
- * Returns `path`, or throws if it is a file that resolves to somewhere outside the repository. Copying turns symbolic
- * links into files, so kustomize can no longer check that itself.
+ * Returns `path`, or throws if it is a file whose real location is outside both the repository and the kustomization's
+ * directory. Copying turns symbolic links into files, so kustomize can no longer check that itself. Directories are not
+ * checked.
  */
 function requireInsideRepository(path: string, { file }: Kustomization, root: string): string {
   const allowedRoots = [root, dirname(file)].map((allowedRoot) => realpathSync(allowedRoot))
@@ -252,7 +254,8 @@ function requireInsideRepository(path: string, { file }: Kustomization, root: st
 
 /**
  * Runs `firstAttempt`, and retries if a patch or a `replicas` entry fails because its object is in an omitted part.
- * `retry` gives patches explicit targets, and drops the `replicas` entries that are named in `absentWorkloads`.
+ * `retry` drops the `replicas` entries that are named in `absentWorkloads`. It also gives each patch a `target`,
+ * because kustomize lets a patch with a target match nothing.
  */
 function withoutAbsentTargets(
   firstAttempt: Rendering,
@@ -281,8 +284,8 @@ function once(text: Rendering): Rendering {
 }
 
 /**
- * Returns the source positions for a kustomization's objects: the files that define them, or else the kustomization
- * file.
+ * Returns what is needed to report a file and line for a rendered object. The object is looked up in the resource files
+ * (`sources`). If none defines it, `locate` gives the first line of the kustomization file.
  */
 export function sourcePositionsOf(
   { resources }: Pick<Kustomized, 'resources'>,

@@ -12,15 +12,17 @@ const largeFileBytes = 1_000_000
 /**
  * Reads, renders, decodes and validates the given paths.
  *
- * @throws InputError when a path cannot be read or rendered, or there is no object
+ * @throws InputError when a path cannot be read or rendered, or when no object is found and no invalid or skipped
+ * manifest explains that
  */
 export function loadFiles(values: FileValues, hooks: ReadHooks = {}): Input {
   const found = findFiles(values, hooks)
   const input = readFound(found, values.namespace, hooks)
   const { skipped = [] } = input
   if (input.objects.length > 0) return input
-  // An empty result is not an error if a manifest was invalid. Nor is it one if something that may contain objects was
-  // skipped: a release, an encrypted or remote part, or a release with a field that is not evaluated (`field`).
+  // An empty result is not an error if decoding reported a problem. Nor is it one if something that may contain objects
+  // was skipped: a Flux or Argo CD object (`release`) or some of its fields (`field`), a SOPS-encrypted object
+  // (`encrypted`), or a resource or chart that was not downloaded (`remote`).
   const hasInvalidManifest = input.problems.length > found.problems.length
   const hasSkippedObjects = skipped.some(({ reason }) => ['release', 'encrypted', 'remote', 'field'].includes(reason))
   if (hasInvalidManifest || hasSkippedObjects) return input
@@ -40,7 +42,8 @@ export function readFound(
     validate: validateObject,
     onFile: ({ name, text }) => hooks.progress?.(`reading ${name}`, text.length > largeFileBytes),
   })
-  // `followed` has the Flux and Argo CD objects that were rendered, or that `found.skipped` already lists.
+  // `readManifests` does not render Flux and Argo CD objects, and lists them as skipped. Drop the entries for those in
+  // `followed`, which were either rendered earlier or are already in `found.skipped`.
   const skipped = [...found.skipped, ...(input.skipped ?? []).filter(({ name }) => !found.followed.has(name))]
   return {
     ...input,

@@ -15,9 +15,12 @@ import { checkShape, checkStoredShape, type UnknownField } from '@kubewire/kube-
 import type { ManifestObject } from '@kubewire/kube-model/manifest'
 
 /**
- * Checks an object against its kind's schema. Custom kinds have no schema here, so they borrow one: a custom workload's
- * `metadata`, `replicas` and `template` are checked as a Deployment's, and any other kind's `metadata` as a
- * Namespace's. The result has a copy of the object, its type errors (`misfits`) and its unknown fields.
+ * Checks an object against its kind's schema. The result has a copy of the object, its type errors (`misfits`) and its
+ * unknown fields.
+ *
+ * Custom kinds have no schema here, so only some of their fields are checked, and none counts as unknown. In a custom
+ * workload, such as an Argo Rollout, `metadata`, `replicas` and `template` are checked as a Deployment's, and the copy
+ * omits `status` and the rest of `spec`. In any other kind, only `metadata` is checked, as a Namespace's.
  */
 function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   const { kind = '', spec } = object as KubeObject & { readonly spec?: { replicas?: unknown; template?: unknown } }
@@ -25,6 +28,7 @@ function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
   if (version !== undefined) {
     // A schema's name begins with the first label of its API group, as in `networking.Ingress`.
     const group = version === 'v1' ? 'core' : version.split(/[./]/)[0]
+    // Unlike `checkShape`, this also normalizes kinds such as Service to the form that the API server would store.
     return checkStoredShape(object as never, `${group}.${kind}`)
   }
   if (!workloadKinds.has(kind)) {
@@ -37,8 +41,8 @@ function checkKind(object: KubeObject): ReturnType<typeof checkShape> {
 }
 
 /**
- * Returns the object without null fields, with a warning for each unknown field. If it has a type error or no name,
- * returns only the problems.
+ * Returns the object without null fields, with a warning for each unknown field. If it has a type error, or neither
+ * `name` nor `generateName`, returns only the problems. A problem's `fallback` tells the user its consequence.
  */
 export function shapeObject({ object, positionOf }: ManifestObject): {
   readonly object?: KubeObject

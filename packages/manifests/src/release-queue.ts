@@ -1,5 +1,5 @@
 // The queue of Flux and Argo CD objects that release-renderer.ts has found but not yet rendered. It also indexes the
-// sources, ConfigMaps and Secrets that they refer to.
+// ConfigMaps, Secrets and Flux sources (such as GitRepositories) that they refer to.
 import type { ManifestFile } from '@kubewire/analysis'
 import { type KubeObject, printRef, refOf, withDefaultNamespace } from '@kubewire/kube-model'
 import { parseManifests } from '@kubewire/kube-model/manifest'
@@ -12,8 +12,8 @@ export interface ReadyRelease {
   readonly definedIn: string
 }
 
-// The releases with the lowest rank are rendered next. A release that is neither first nor last is ranked by the
-// ConfigMaps and Secrets that it refers to and that are not known yet (`missingWeight`).
+// The releases with the lowest rank are rendered next. `firstRank` is for releases that modify other releases, and
+// `lastRank` for HelmReleases. Any other release ranks higher the more of its ConfigMaps and Secrets are still missing.
 const firstRank = -1
 const lastRank = Number.MAX_VALUE
 
@@ -38,7 +38,10 @@ export class ReleaseQueue {
   /** Files that may contain ConfigMaps or Secrets. They are parsed only when a release looks something up. */
   readonly #unparsed: ManifestFile[] = []
 
-  /** Queues the releases in a file. `definedIn` is the absolute path that the file was read or rendered from. */
+  /**
+   * Queues the releases in a file, and makes its ConfigMaps, Secrets and sources available to other releases.
+   * `definedIn` is the absolute path that the file was read or rendered from.
+   */
   add(file: ManifestFile, definedIn: string): void {
     if (mentionsRelease.test(file.text))
       for (const object of this.#index(file)) this.#waiting.push({ object, file, definedIn })
@@ -54,8 +57,8 @@ export class ReleaseQueue {
    * Removes and returns the next batch of releases, which can be rendered in parallel. Returns an empty list when the
    * queue is done.
    *
-   * Releases that lack the fewest ConfigMaps and Secrets come first, and HelmReleases come last, because other releases
-   * may deploy their sources, values and variables.
+   * A release waits if others may deploy what it needs. A release whose ConfigMaps or Secrets are missing therefore
+   * comes after one that has them all. HelmReleases come last, because others may deploy their sources and values.
    *
    * @param mustGoFirst - identifies a release that modifies other releases, and must be rendered before them
    */
@@ -92,6 +95,7 @@ export class ReleaseQueue {
       release: {
         ...release,
         cluster: release.cluster ?? file.cluster,
+        // The position names only the file. For rendered text, `locate` maps line 1 back to a source file.
         position: file.locate?.(1) ?? { file: file.name, line: 1 },
       },
       definedIn,
@@ -108,6 +112,7 @@ export class ReleaseQueue {
     return byCluster.get(cluster) ?? byCluster.get(undefined)
   }
 
+  /** Parses a file, records its objects for `#find`, and returns them. An object's namespace defaults to the file's. */
   #index({ text, name, namespace, cluster }: ManifestFile): readonly KubeObject[] {
     return parseManifests(text, name).objects.map((parsed) => {
       const object = namespace === undefined ? parsed : { ...parsed, metadata: { namespace, ...parsed.metadata } }

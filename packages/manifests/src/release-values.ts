@@ -1,5 +1,5 @@
-// Computes a digest for each input value of a Flux or Argo CD release that cannot be rendered, so that a diff can name
-// the values that changed.
+// A release is a directory or chart that a Flux or Argo CD object deploys. If it cannot be rendered, `kubewire diff`
+// compares its inputs instead. This file computes a hash for each input, so that the diff can name those that changed.
 import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
 import type { Skipped } from '@kubewire/analysis'
@@ -9,8 +9,8 @@ import type { Release } from './release.ts'
 import { isMapping } from './schema.ts'
 
 /**
- * Merges values files as Helm does, with later ones taking precedence. A text that is not a YAML mapping counts as a
- * single value.
+ * Merges values files as Helm does, with later ones taking precedence. A text that is not a YAML mapping is kept
+ * under a key of its own, such as `(values file 2)`, so that its changes are still seen.
  */
 export function mergedValues(texts: readonly string[]): Fields {
   const merge = (base: unknown, override: unknown): unknown => {
@@ -39,9 +39,9 @@ export function parsedFiles(files: readonly string[], root: string): Fields {
 }
 
 /**
- * Returns a digest for each of the release's values, spec fields, variables and source files, by path. In the release,
- * `relevant` is the spec without the fields that cannot affect networking, and `remote` is its chart if that is not in
- * the repository.
+ * Returns a hash for each of the release's values, spec fields, variables and source files, keyed by a path such as
+ * `values.image.tag`. In the release, `relevant` is the spec without the fields that cannot affect networking, and
+ * `remote` is its chart if that is not in the repository.
  *
  * @param valueTexts - its values files and inline values, in order
  * @param files - the files of its chart or kustomization, if the repository has them
@@ -74,6 +74,7 @@ export function releaseValues(
 function withoutValues(spec: unknown, remote: Release['remote']): Fields {
   const sourceWithoutValues = (source: unknown): Fields => {
     const { values: _text, valuesObject: _object, parameters: _set, ...helm } = fieldsOf(fieldsOf(source)['helm'])
+    // If an Argo CD source names a chart, `targetRevision` is the chart's version.
     const isChart = fieldsOf(source)['chart'] !== undefined
     return { ...fieldsOf(source), helm, ...(isChart && { targetRevision: undefined }) }
   }
@@ -86,7 +87,7 @@ function withoutValues(spec: unknown, remote: Release['remote']): Fields {
         ? { ...reference, name: String(reference['name']).replace(/-[2-9bcdfghkmt]{10}$/, '') }
         : reference,
     )
-  // A HelmRelease's chart version is dropped only if `remote` has one, so that a change of it is still seen.
+  // `releaseValues` takes the chart version from `remote`. If `remote` has none, the version must stay in the spec.
   const { version, ...chartWithoutVersion } = fieldsOf(fieldsOf(rest['chart'])['spec'])
   const chart = version !== undefined && remote?.version !== undefined ? { spec: chartWithoutVersion } : rest['chart']
   return {

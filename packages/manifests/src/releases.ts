@@ -16,7 +16,10 @@ export function releasesIn(text: string, name: string): readonly Release[] {
   return parseManifests(text, name).objects.flatMap((object) => releasesOf(object, () => undefined))
 }
 
-/** Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none. */
+/**
+ * Returns the releases of a Flux Kustomization, HelmRelease or Argo CD Application. Any other kind gives none. `find`
+ * looks up the ConfigMaps, Secrets and sources that a Flux object refers to.
+ */
 export function releasesOf(object: KubeObject, find: ObjectLookup): readonly Release[] {
   const { apiVersion = '', kind = '' } = object
   const ref = refOf(withDefaultNamespace(object))
@@ -34,7 +37,7 @@ export function releasesOf(object: KubeObject, find: ObjectLookup): readonly Rel
         return []
     }
   }
-  // `classifyFields` adds `unread`, the paths of the spec's fields that are neither handled nor known to be harmless,
-  // and `relevant`, the spec without the harmless fields.
+  // `classifyFields` adds two properties. `relevant` is the spec without the fields that cannot affect networking.
+  // `unread` names the fields that may affect it, but that rendering does not implement.
   return releases().map((release) => ({ ...release, ...classifyFields(kind, spec) }))
 }

@@ -20,7 +20,11 @@ export interface ChartValues {
   readonly namespace?: string
 }
 
-/** Starts `kubectl kustomize` on `target`, which is `directory` or a temporary copy of it. Errors name `directory`. */
+/**
+ * Starts `kubectl kustomize` on `target`, which is `directory` or a temporary copy of it. Errors name `directory`.
+ *
+ * @param workspace - runs the program in the background, and holds temporary files
+ */
 export function startKustomize(
   workspace: Workspace,
   directory: string,
@@ -37,6 +41,7 @@ export function startKustomize(
     const script = '#!/bin/sh\n[ "$1" = version ] && echo v3.0.0 && exit\nexec helm "$@"\n'
     if (process.platform !== 'win32') flags.push(`--helm-command=${workspace.file('helm', script, 0o700)}`)
   }
+  // kustomize clones remote repositories with git. `none` matches no protocol, so git refuses every clone.
   const environment = options.allowsDownloads ? {} : { GIT_ALLOW_PROTOCOL: 'none' }
   return start(workspace, directory, 'kubectl', ['kustomize', ...flags, target], environment)
 }
@@ -73,7 +78,7 @@ export function startChart(
     ...(source?.updatesDependencies ? ['--dependency-update'] : []),
   ]
   // Without a cluster, helm knows no API kinds and may assume Kubernetes 1.20, so charts would fall back to removed API
-  // versions.
+  // versions. `currentApis` lists the current built-in APIs, such as `apps/v1` and `apps/v1/Deployment`.
   const capabilities = ['--kube-version=1.37.0', ...currentApis.map((api) => `--api-versions=${api}`)]
   const chart = source?.chart ?? resolve(directory)
   return start(workspace, directory, 'helm', [

@@ -1,6 +1,6 @@
-// valibot building blocks for Kubewire's own file formats (kubewire.yaml, scenarios, baselines), and validation errors
-// that name the file, the line and the expected type. The message of each schema is a phrase such as "a list", which is
-// printed as "expected a list, found …".
+// Validates Kubewire's own YAML files, such as kubewire.yaml, with the valibot library. It provides the building blocks
+// of their schemas, and errors that name the file, the line and the expected type. The message of each schema is a
+// phrase such as "a list", which is printed as "expected a list, found …".
 
 import { InputError } from '@kubewire/analysis'
 import { quoteFound } from '@kubewire/kube-model'
@@ -88,6 +88,7 @@ export function decodeValue<T>(
     : { misfits: result.issues.flatMap((issue) => schemaErrorsOf(issue, [])) }
 }
 
+/** The phrases for valibot's types, used if a schema has no message of its own. */
 const typeNames: { readonly [type: string]: string } = {
   string: 'a string',
   number: 'a number',
@@ -97,7 +98,8 @@ const typeNames: { readonly [type: string]: string } = {
 
 function schemaErrorsOf(issue: v.BaseIssue<unknown>, parentPath: FieldPath): readonly SchemaError[] {
   const path = [...parentPath, ...(issue.path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)))]
-  // For a union, report the errors of the alternatives whose outer type matched, because one of those was meant.
+  // A union has inner issues for its alternatives. One with a `path` is about a nested value, so that alternative had
+  // the right outer type, such as a list, and is probably the one that was meant. Report only those issues.
   const inner = issue.issues?.filter((innerIssue) => innerIssue.path !== undefined) ?? []
   if (inner.length > 0) return inner.flatMap((innerIssue) => schemaErrorsOf(innerIssue, path))
   // The type `never` marks an unknown key, so show the key rather than its value.

@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import { parseManifests } from '@kubewire/kube-model/manifest'
 import { readFileText } from './read-file.ts'
 
+/** An entry of a kustomization's `patches`. Its text is either in the file at `path`, or inline in `patch`. */
 interface Patch {
   readonly path?: unknown
   readonly patch?: unknown
@@ -14,7 +15,7 @@ interface Patch {
 
 /**
  * Returns the kustomization's fields with a `target` added to each strategic merge patch that lacks one. The target is
- * the object that the patch names.
+ * the object that the patch names. The entries of `patchesStrategicMerge` move to `patches`, which allows targets.
  */
 export function withTargetedPatches(directory: string, fields: { readonly [key: string]: unknown }): object {
   const { patches, patchesStrategicMerge, ...rest } = fields
@@ -30,7 +31,10 @@ function entriesOf(field: unknown): readonly unknown[] {
   return [field ?? []].flat()
 }
 
-/** Returns one patch with a target for each object that the entry names, or else the entry itself. */
+/**
+ * Splits an entry into one targeted patch for each object in its text. An entry that already has a target, or has no
+ * objects, is returned unchanged. So is `null`, which is an empty list item in YAML.
+ */
 function withTargets(directory: string, entry: Patch | null): readonly (Patch | null)[] {
   const { path, patch, target } = entry ?? {}
   const file = resolve(directory, String(path))
@@ -42,7 +46,7 @@ function withTargets(directory: string, entry: Patch | null): readonly (Patch | 
   if (objects.length === 0) return [entry]
   return objects.map((object) => {
     const { name = '', namespace } = object.metadata ?? {}
-    // A target's name is a regex.
+    // kustomize reads a target's name as a regex, so its dots are escaped.
     return {
       patch: JSON.stringify(object),
       target: { kind: object.kind, name: name.replaceAll('.', '\\.'), namespace },

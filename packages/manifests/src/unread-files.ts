@@ -1,4 +1,5 @@
-// Finds the YAML files of a repository that no environment of kubewire.yaml reads. Another tool may deploy them, so
+// Finds the YAML files of a repository that were not read when its environments were rendered. An environment is a set
+// of charts, kustomizations and manifests that kubewire.yaml declares. Another tool may deploy the unread files, so
 // `kubewire diff` reports their changes.
 
 import { basename, dirname, join, relative, resolve } from 'node:path'
@@ -33,8 +34,9 @@ const networkingValue = /^\s*(?:ingress|service|networkPolicy|httpRoute):\s*$/m
 const hasKind = /^\s*kind:|"kind":/m
 
 /**
- * Returns the unread YAML files whose id passes `isWanted`, except excluded ones and most hidden ones. A file in a
- * chart is unread if neither helm nor a release reads it.
+ * Returns the unread YAML files whose id passes `isWanted`. It omits the files that kubewire.yaml excludes, and hidden
+ * files that do not look like manifests or values. A file in a rendered chart can still be unread: values-prod.yaml is,
+ * unless it was passed to Helm.
  */
 export function unreadFiles(
   config: Config,
@@ -52,7 +54,8 @@ export function unreadFiles(
   const keysOf = memoized(valueKeysOf)
   const usesHelmFiles = (chart: string): boolean =>
     allFiles.some((file) => isInside(file, join(chart, 'templates')) && textAt(file).includes('.Files'))
-  // Helm renders a nested chart only if it is under the outer chart's `charts/`.
+  // Reports whether Helm rendered a chart whose files are in `used`. A chart inside another chart is rendered
+  // only if it was named itself, or is under `charts/` of a rendered outer chart.
   const isRendered = (chart: string): boolean => {
     const parentChart = charts.find((other) => other !== chart && isInside(chart, other))
     if (named.has(chart) || parentChart === undefined) return true
@@ -77,10 +80,12 @@ export function unreadFiles(
       const looksDeployable = hasKind.test(text) || isNamedValues
       if (isHidden && !looksDeployable) return []
       if (isExcluded(file)) return []
+      // A file that is neither a test, a template nor a manifest may be values. Its name or its keys decide.
       const isValues = (): boolean => {
         if (isChartTest(pathInChart) || pathInChart.startsWith('templates/')) return false
         if (/^(?:apiVersion|kind):/m.test(text)) return false
         if (isNamedValues || networkingValue.test(text)) return true
+        // `knownKeyCount` is 0 unless most of the file's top-level keys are values that the chart defines or reads.
         const possibleCharts = chart ? [chart] : charts
         return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
       }

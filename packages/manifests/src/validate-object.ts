@@ -16,7 +16,10 @@ export function validateObject(manifest: ManifestObject): CheckedObject {
     : { object, problems: [...problems, ...validationProblems({ ...manifest, object })] }
 }
 
-/** Returns a problem, in the API server's wording, for each error that the metadata, kind and selector checks find. */
+/**
+ * Returns a problem, in the API server's wording, for each invalid value in the metadata, in the fields that are
+ * specific to the object's kind, and in a workload's selector. A problem's `fallback` tells the user its consequence.
+ */
 export function validationProblems({ object, positionOf }: ManifestObject): readonly Problem[] {
   return [...metadataErrors(object), ...checkObject(object), ...selectorErrors(object)].map(({ field, message }) => ({
     code: 'CLI_REFUSED',
@@ -30,8 +33,8 @@ export function validationProblems({ object, positionOf }: ManifestObject): read
 }
 
 /**
- * Validates the metadata. Errors about values with a variable (`$`, `{{`, `{%`) are dropped, because variables are
- * usually substituted before the object is applied.
+ * Validates the metadata. An error is dropped if its message, which quotes the invalid value, contains the start of a
+ * variable (`$`, `{{`, `{%`), because variables are usually substituted before the object is applied.
  */
 function metadataErrors(object: KubeObject): readonly ObjectFault[] {
   return checkMetadata(object).filter(({ message }) => !/\$|\{[{%]/.test(message))
