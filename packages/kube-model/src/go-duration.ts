@@ -20,8 +20,8 @@ const unitMs: { readonly [unit: string]: number } = {
 export function parseGoDuration(text: string): number | undefined {
   const [, sign, body = ''] = /^([+-]?)(.*)$/s.exec(text) ?? []
   if (body === '0') return 0
-  // The micro signs are escaped in these regexes, because a literal Greek mu in the bundle would make V8 store all of
-  // its source with two bytes per character.
+  // The body is one or more numbers, each with a unit. Both forms of µ are escaped to save memory: if a regex put a
+  // literal Greek mu into the bundled program, V8 would store the whole bundle with two bytes per character.
   if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(body)) return undefined
   let ms = 0
   for (const [, digits, unit] of body.matchAll(/([0-9]*\.?[0-9]*)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {

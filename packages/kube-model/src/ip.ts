@@ -1,6 +1,6 @@
-// Parses IP addresses and CIDRs into a canonical form, for all packages. It wraps the `ip-address` library, and accepts
-// only what the API server accepts for new objects: no leading zeros, no zone and no IPv4-mapped IPv6. The `Sloppy`
-// variants follow Go's lenient parsers.
+// Parses IP addresses and CIDRs into a canonical form, for all packages. `parseIp` and `parseCidr` reject what the API
+// server rejects in new objects: leading zeros in IPv4, a zone (`%eth0`) and IPv4-mapped IPv6 (`::ffff:1.2.3.4`). The
+// `Sloppy` variants follow the more lenient parsers of the same names in Kubernetes' Go code.
 
 import { Address4, Address6 } from 'ip-address'
 
@@ -15,8 +15,8 @@ export interface Ip {
 }
 
 /**
- * An IP range in CIDR notation. `text` has the host bits cleared, and `address` keeps them as given. `bits` is the
- * prefix length.
+ * An IP range in CIDR notation. For `10.1.2.3/8`, `text` is `10.0.0.0/8`, `bits` is 8 and `address` is 10.1.2.3.
+ * `first` and `last` are the lowest and highest address of the range, as integers.
  */
 export interface Cidr {
   readonly family: IpFamily
@@ -42,11 +42,11 @@ export function parseIp(text: string): Ip | undefined {
 }
 
 /**
- * Parses an IP address leniently, like Go's `ParseIPSloppy`: leading zeros are ignored, and an IPv4-mapped address
- * becomes IPv4.
+ * Parses an IP address leniently, like Kubernetes' `ParseIPSloppy`: leading zeros are ignored, and an IPv4-mapped
+ * address becomes IPv4.
  */
 export function parseIpSloppy(text: string): Ip | undefined {
-  // Try a plain IPv4 address first. It is the common case, and parsing it is faster than the three searches below.
+  // Try a plain IPv4 address first. It is the common case, and then needs none of the `includes` calls below.
   const plain = parseIp4(text)
   if (plain !== undefined || text.includes('/') || text.includes('%')) return plain
   if (!text.includes(':')) return parseIp4(text.replaceAll(/(^|\.)0+(?=[0-9])/g, '$1'))
@@ -67,8 +67,8 @@ export function parseCidr(text: string): Cidr | undefined {
 }
 
 /**
- * Parses a CIDR leniently, like Go's `ParseCIDRSloppy`: for IPv4, leading zeros in the address and the length are
- * ignored.
+ * Parses a CIDR leniently, like Kubernetes' `ParseCIDRSloppy`: for IPv4, leading zeros in the address and the length
+ * are ignored.
  */
 export function parseCidrSloppy(text: string): Cidr | undefined {
   const slash = text.indexOf('/')
@@ -117,7 +117,7 @@ const dotCode = 0x2e
 const zeroCode = 0x30
 const nineCode = 0x39
 
-// A single-pass parser, because kube-proxy-ts parses up to a hundred thousand addresses at startup.
+// Written by hand for speed, because the Service proxy parses up to a hundred thousand addresses at startup.
 function parseIp4(text: string): Ip | undefined {
   let value = 0
   let octet = 0
@@ -148,12 +148,13 @@ function parseIp6(text: string): Ip | undefined {
   if (!Address6.isValid(text)) return undefined
   const address = new Address6(text)
   const value = address.bigInt()
-  // Reject ::ffff:0:0/96. Programs disagree on its meaning, and the API server has rejected it for new objects since
-  // 1.36.
+  // Reject IPv4-mapped addresses (::ffff:0:0/96). Programs disagree on whether they are IPv4 or IPv6, and the API
+  // server has rejected them in new objects since Kubernetes 1.36.
   if (value >> 32n === 0xffffn) return undefined
   return { family: 6, text: address.correctForm(), value }
 }
 
+/** Returns the IPv4 address in an IPv4-mapped address such as `::ffff:1.2.3.4`, or `undefined` for any other. */
 function mappedIp4(address: Address6): Ip | undefined {
   const value = address.bigInt()
   return value >> 32n === 0xffffn ? ipOf(4, value & 0xffffffffn) : undefined

@@ -8,8 +8,10 @@ export function nearestWord(word: string, known: readonly string[], maxEdits = 2
   let best: string | undefined
   let minDistance = maxEdits + 1
   for (const candidate of known) {
+    // The distance is at least the difference in length.
     if (Math.abs(word.length - candidate.length) >= minDistance) continue
     const distance = editDistance(word, candidate)
+    // Without the second test, a short candidate such as `ip` would match any other two-letter word.
     if (distance < minDistance && distance < candidate.length) {
       minDistance = distance
       best = candidate
@@ -25,7 +27,8 @@ export function isOneEditAway(one: string, other: string): boolean {
 
 /** Computes the Levenshtein distance, counting a swap of adjacent letters as one edit. */
 function editDistance(a: string, b: string): number {
-  // Row i of the matrix has the distances from the first i letters of `a` to each prefix of `b`.
+  // In row i, entry j is the distance between the first i letters of `a` and the first j letters of `b`. Each row is
+  // computed from the two before it. All reads are in range, so `?? 0` only satisfies the type checker.
   let twoRowsBack: readonly number[] = []
   let previousRow = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {

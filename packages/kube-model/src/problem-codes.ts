@@ -1,4 +1,4 @@
-// The codes of the problems that this package reports. A retired code is never reused.
+// The codes of the errors and warnings about reading Kubernetes objects. A retired code is never reused.
 
 /** The description of each code, from which `docs/errors.md` is generated. */
 export const modelProblemCodes = {
@@ -19,8 +19,9 @@ export const modelProblemCodes = {
 } as const
 
 /**
- * The code of a problem found while reading objects. The `CLI_` codes report the addresses and endpoints that the
- * option `isPreview` infers for manifests that lack them.
+ * The code of a problem found while reading objects. The `CLI_` codes arise when manifests are evaluated without a
+ * cluster: a Service got a placeholder address or placeholder endpoints, or its selector matches no Pod or workload.
+ * Their descriptions are in the `analysis` package.
  */
 export type ModelProblemCode =
   | keyof typeof modelProblemCodes

@@ -1,5 +1,6 @@
-// The snapshot: a cluster's objects at one moment, indexed by kind and name, which every generator reads. An informer's
-// store implements `ObjectCollection`, so a daemon takes a snapshot without copying.
+// A snapshot is a cluster's objects at one moment, indexed by kind and name. It is the input of the generators: the
+// functions that compute DNS records, Service proxy rules and nginx configuration. An informer's cache implements
+// `ObjectCollection`, so a controller can use its caches as a snapshot without copying them.
 
 import { isOtherGroup } from './api-groups.ts'
 import { compareText } from './deep-equal.ts'
@@ -67,9 +68,9 @@ export const snapshotKinds: { readonly [kind: string]: keyof ClusterSnapshot } =
 }
 
 /**
- * Reports whether a custom resource could be mistaken for a built-in object of a snapshot, such as a Knative Service.
- * The result is false for a custom workload such as a third-party StatefulSet, which creates Pods just as the built-in
- * kind does.
+ * Reports whether an object is a custom resource with the same `kind` as one in `snapshotKinds` or as Endpoints, such
+ * as a Knative Service. Endpoints count because EndpointSlices are inferred from them. Workload kinds do not count: a
+ * third-party StatefulSet creates Pods just as the built-in one does, so it can be treated as one.
  */
 export function isLookalikeResource(object: KubeObject): boolean {
   return isOtherGroup(object) && (object.kind === 'Endpoints' || Object.hasOwn(snapshotKinds, object.kind ?? ''))
@@ -124,8 +125,8 @@ export function withoutGatewayKinds(snapshot: GatewaySnapshot): ClusterSnapshot 
 }
 
 /**
- * The key under which a snapshot stores its skipped objects. A symbol survives a spread, but does not appear in
- * `Object.keys`.
+ * The key under which a snapshot stores the errors for objects that `snapshotOf` skipped. It is a symbol, so that the
+ * errors survive `{ ...snapshot }` but are not listed among the collections by `Object.keys`.
  */
 const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
 
@@ -134,18 +135,22 @@ const skipped: unique symbol = Symbol.for('kubewire.skippedObjects')
  * addresses and endpoints, use `manifestSnapshot` of `@kubewire/kube-model/infer`.
  *
  * Null fields are dropped, and the last of duplicate objects wins. Kinds that `GatewaySnapshot` lacks are ignored. An
- * object that has no `kind` or is too large is skipped, and the generators report it in their `problems`.
+ * object that has no `kind` or is too large is skipped; `skippedObjects` returns the errors. Although the return type
+ * does not show it, the result also has a collection for each Gateway API kind that occurs in the input.
  */
 export function snapshotOf(objects: Iterable<AnyObject>): ClusterSnapshot {
   const maps = new Map<keyof GatewaySnapshot, Map<ObjectKey, KubeObject>>()
+  // `receivedObjects` does the dropping of null fields and the skipping described above.
   const { objects: received, problems } = receivedObjects(objects)
   for (const object of received) {
     const gatewayKind = gatewayKindOf(object)
     const name = gatewayKind === undefined ? snapshotKinds[object.kind ?? ''] : gatewayKinds[gatewayKind]
+    // `isOtherGroup` detects a custom resource that only shares its `kind` with a built-in one.
     if (name === undefined || isOtherGroup(object)) continue
     const map = maps.get(name) ?? new Map<ObjectKey, KubeObject>()
     maps.set(name, map.set(keyOf(object), object))
   }
+  // The collections of a `ClusterSnapshot` exist even if they are empty.
   const entries = [...Object.values(snapshotKinds), ...maps.keys()].map((name) => [
     name,
     collectionOf(maps.get(name) ?? new Map()),

@@ -22,13 +22,13 @@ export interface ObjectFault {
 
 /**
  * Validates a Service, EndpointSlice or Ingress, or the ports of a NetworkPolicy, as the API server does. The object
- * must have passed `checkShape`.
+ * must have passed `checkShape`, which checks the types of its fields. Other kinds yield no errors.
  */
 export function checkObject(object: KubeObject): readonly ObjectFault[] {
   return validateByKind(object as unknown as ApiObject).map(({ field, message }) => ({ field, message }))
 }
 
-// The validators take the object, a context that they do not use, and the stored version if it is an update.
+// Some validators have a second parameter that they do not use, so `undefined` is passed for it.
 function validateByKind(object: ApiObject): readonly FieldError[] {
   switch (object.kind) {
     case 'EndpointSlice': {
@@ -37,8 +37,8 @@ function validateByKind(object: ApiObject): readonly FieldError[] {
       return validateSlice({ ...object, ports }, undefined)
     }
     case 'Ingress': {
-      // An Ingress with a UID came from a cluster and may have been updated there. Passing it as its own stored version
-      // selects the laxer validation of an update.
+      // The API server validates an update less strictly than a creation. An Ingress with a UID came from a cluster and
+      // may have been updated there, so validate it as an update, with itself as the stored version.
       const stored = object.metadata?.uid === undefined ? undefined : object
       return validateIngress(object, undefined, stored)
     }

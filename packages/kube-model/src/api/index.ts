@@ -1,5 +1,6 @@
-// The API server's field tables and validation, for mini-apiserver and for tools that read manifests without a server.
-// These exports are internal and may change in any release.
+// Exports the schemas of the Kubernetes API types, and a reimplementation of kube-apiserver's defaulting and
+// validation. They are used by mini-apiserver, this project's API server, and by tools that check manifests without a
+// server. These exports are internal and may change in any release.
 
 export { type ApiObject, keyOfObject, printTime, storageKey, withoutUndefined } from './api-object.ts'
 export { checkMetadata, checkObject, type ObjectFault } from './check-object.ts'

@@ -1,5 +1,6 @@
-// Validates ConfigMaps and Secrets as kube-apiserver 1.37 does (`pkg/apis/core/validation`), for mini-apiserver and the
-// manifest checks.
+// Validates ConfigMaps and Secrets, following kube-apiserver 1.37 (`pkg/apis/core/validation`). Used to check manifests
+// and by mini-apiserver, this project's API server. That server passes every validator a context as the second
+// argument, which these validators do not need.
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ApiObject } from './api-object.ts'
@@ -41,10 +42,7 @@ function immutableErrors(object: ApiObject, old: ApiObject, fields: readonly str
   return errors
 }
 
-/**
- * Validates a ConfigMap. `old` is the stored version, for an update. The unused second parameter gives the function the
- * signature of mini-apiserver's validators.
- */
+/** Validates a ConfigMap. `old` is the stored version, for an update. */
 export function validateConfigMap(object: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const data = objectAt(object, 'data')
   const binary = objectAt(object, 'binaryData')
@@ -61,6 +59,7 @@ export function validateConfigMap(object: ApiObject, _context: unknown, old?: Ap
   return old ? [...errors, ...immutableErrors(object, old, ['data', 'binaryData'])] : errors
 }
 
+/** The keys that `data` must have, by Secret type. */
 const requiredKeys: { readonly [type: string]: readonly string[] } = {
   'kubernetes.io/tls': ['tls.crt', 'tls.key'],
   'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
@@ -88,7 +87,7 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   return [...errors, ...immutableErrors(secret, old, ['data'])]
 }
 
-// Checks that a Docker configuration is valid JSON. The error redacts the value.
+// Checks that the Docker configuration keys hold base64-encoded JSON, whatever the Secret's type.
 function dockerConfigErrors(data: JsonObject): FieldError[] {
   return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
     const value = data[key]
@@ -99,7 +98,7 @@ function dockerConfigErrors(data: JsonObject): FieldError[] {
       JSON.parse(text)
       return []
     } catch {
-      // Approximate the messages of Go's JSON decoder.
+      // kube-apiserver reports the error of Go's JSON decoder. Approximate it by always blaming the first character.
       const detail =
         text === ''
           ? 'unexpected end of JSON input'

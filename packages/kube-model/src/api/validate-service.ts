@@ -1,6 +1,6 @@
-// Defaults and validates Services with the API server's messages, in its order, for mini-apiserver and the manifest
-// checks. Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService,
-// ValidateServiceClusterIPsRelatedFields).
+// Defaults and validates Services, and lists their warnings. The errors follow kube-apiserver in wording and order.
+// Used to check manifests and by mini-apiserver, this project's API server.
+// Source: kube-apiserver 1.37 `pkg/apis/core/validation` (ValidateService, ValidateServiceClusterIPsRelatedFields).
 
 import { parseCidr, parseIp, parseIpSloppy } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
@@ -42,8 +42,8 @@ export function setServiceDefaults(service: ApiObject): void {
 }
 
 /**
- * Validates a Service after defaulting. `old` is the stored version, for an update. The unused second parameter gives
- * the function the signature of mini-apiserver's validators.
+ * Validates a Service after defaulting. `old` is the stored version, for an update. `_context` is unused; it exists
+ * because mini-apiserver calls all validators with the same arguments.
  */
 export function validateService(service: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
@@ -164,11 +164,13 @@ function affinityErrors(spec: JsonObject): FieldError[] {
 
 function addressProblem(address: string): string | undefined {
   if (parseIp(address)) return undefined
+  // An IPv4 address that only the lenient parser accepts has leading zeros, such as 010.0.0.1.
   return parseIpSloppy(address) && !address.includes(':') ? 'must not have leading 0s' : ipRule
 }
 
 function externalIpErrors(spec: JsonObject): FieldError[] {
   return textsAt(spec, 'externalIPs').flatMap((address, i) => {
+    // Special addresses, such as loopback and link-local ones, are well-formed but not allowed.
     const problem = addressProblem(address) ?? specialAddressProblem(address)
     return problem === undefined ? [] : [invalidValue(`spec.externalIPs[${i}]`, address, problem)]
   })
@@ -264,7 +266,7 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
   }
   const distribution = spec['trafficDistribution']
   if (typeof distribution === 'string' && !distributions.includes(distribution)) {
-    // Not `notSupported`, which would sort the choices.
+    // The error is built by hand because `notSupported` sorts the choices, and this message lists them unsorted.
     const list = distributions.map((choice) => JSON.stringify(choice)).join(', ')
     const message = `Unsupported value: ${JSON.stringify(distribution)}: supported values: ${list}`
     errors.push({ reason: 'FieldValueNotSupported', message, field: 'spec.trafficDistribution' })
@@ -272,7 +274,7 @@ function trafficPolicyErrors(spec: JsonObject, type: string): FieldError[] {
   return errors
 }
 
-/** Forbids changing a cluster IP in an update. Adding or removing one is allowed here. */
+/** Forbids changing a cluster IP in an update. This check ignores added and removed addresses. */
 function changedClusterIpErrors(spec: JsonObject, old: JsonObject): FieldError[] {
   if (textAt(old, 'type') === 'ExternalName' || textAt(spec, 'type') === 'ExternalName') return []
   const before = textsAt(old, 'clusterIPs')

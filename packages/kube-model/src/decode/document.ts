@@ -3,10 +3,12 @@
 /** The path to a value, as mapping keys and list indexes. */
 export type FieldPath = readonly (string | number)[]
 
-/** A duplicate mapping key: the offsets of its last occurrence and of an earlier one with a different value. */
+/** A key that occurs more than once in the same mapping, with different values. */
 export interface RepeatedKey {
   readonly path: FieldPath
+  /** The position of the key's last occurrence in the text. */
   readonly offset: number
+  /** The position of an earlier occurrence whose value differs from the last. */
   readonly earlierOffset: number
 }
 
@@ -24,7 +26,10 @@ export type DecodedDocument =
     }
   | { readonly error: string; readonly offset: number }
 
-/** The limits on a manifest's size, nesting depth and alias expansion. Input that exceeds them is rejected. */
+/**
+ * The limits on a manifest. Input that exceeds them is rejected. `maxAliasNodes` bounds the expansion of YAML aliases:
+ * a text may decode to one value for each of its characters, plus this many.
+ */
 export const manifestLimits: { readonly maxBytes: number; readonly maxDepth: number; readonly maxAliasNodes: number } =
   {
     maxBytes: 256 * 1024 * 1024,

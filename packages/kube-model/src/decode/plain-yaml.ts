@@ -1,5 +1,5 @@
-// Parses standard YAML 1.2, in which scenario files are written, and prints YAML. Manifests use Kubernetes' dialect
-// instead; see yaml-stream.ts.
+// Parses a single document of standard YAML 1.2, and prints YAML. Manifest files are parsed by `parseManifests`
+// instead, which follows Kubernetes' own dialect of YAML.
 
 import { type Document, isCollection, isMap, isNode, isScalar, LineCounter, parseDocument, stringify } from 'yaml'
 import { type FieldPath, tooDeep } from './document.ts'
@@ -14,7 +14,7 @@ export interface YamlDocument {
 
 /**
  * Parses a single YAML or JSON document of any shape, or returns the syntax error and its line. Text with several
- * documents is an error. For Kubernetes manifests, use `parseManifests`.
+ * documents is an error.
  */
 export function parseYaml(text: string): YamlDocument | { readonly error: string; readonly line: number } {
   const lines = new LineCounter()
@@ -26,6 +26,7 @@ export function parseYaml(text: string): YamlDocument | { readonly error: string
       lineCounter: lines,
     })
     const error = document.errors[0]
+    // `pasteHint` extends the message if the text has a Markdown fence or a no-break space, as pasted text often does.
     if (error)
       return {
         error: error.code === 'RESOURCE_EXHAUSTION' ? tooDeep : firstLine(error.message) + pasteHint(text),
@@ -34,6 +35,7 @@ export function parseYaml(text: string): YamlDocument | { readonly error: string
     const value: unknown = document.toJS({ maxAliasCount: 1000 })
     return { value, lineOf: (path) => lines.linePos(offsetOf(document, path)).line }
   } catch (cause) {
+    // A stack overflow, which deep nesting causes, is a RangeError.
     return { error: cause instanceof RangeError ? tooDeep : firstLine(String(cause)), line: 1 }
   }
 }
@@ -43,7 +45,9 @@ function offsetOf(document: Document.Parsed, path: FieldPath): number {
   let offset = document.contents?.range[0] ?? 0
   for (const step of path) {
     const key = keyNodeOf(node, step)
+    // `true` returns a scalar as a node, which has a position, instead of as a plain value.
     node = isCollection(node) ? node.get(step, true) : undefined
+    // A mapping entry is located at its key, and a list element at its value.
     const found = isScalar(key) ? key : node
     if (!isNode(found)) return offset
     offset = found.range?.[0] ?? offset
@@ -58,6 +62,7 @@ function keyNodeOf(node: unknown, key: string | number): unknown {
 
 /** Prints a value as YAML with sorted keys, as Kubernetes tools do. */
 export function printYaml(value: unknown): string {
+  // Do not fold long lines or emit aliases, and quote strings such as `yes`, which YAML 1.1 reads as another type.
   return stringify(value, { sortMapEntries: true, lineWidth: 0, aliasDuplicateObjects: false, compat: 'yaml-1.1' })
 }
 

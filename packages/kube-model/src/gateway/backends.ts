@@ -27,15 +27,15 @@ export interface TlsPolicy extends Resolved<BackendTlsPolicy> {
 export interface TlsPolicies {
   readonly all: readonly TlsPolicy[]
   /**
-   * The TLS settings, or the error, of the oldest policy for each `namespace/service/portName`. The port name is empty
-   * for a policy on the whole Service.
+   * Maps each target to the TLS settings or the error of its oldest policy. The key is `namespace/service/portName`, or
+   * `namespace/service/` for a policy on the whole Service.
    */
   readonly byTarget: ReadonlyMap<string, BackendTls | Fault>
 }
 
 /**
- * Resolves all BackendTLSPolicies. An invalid policy still applies to its targets, as an error, so that they are never
- * contacted in plain text.
+ * Resolves all BackendTLSPolicies that match their CRD's schema. If a policy's `spec.validation` is unusable, its
+ * targets get an error, so that HTTP and gRPC requests to them fail instead of being sent in plain text.
  */
 export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
   const byTarget = new Map<string, BackendTls | Fault>()
@@ -64,6 +64,7 @@ export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
           conflict ?? acceptedError ?? targets.map((target) => checkTarget(context, ref, target)).find(isFault),
         ),
         condition('ResolvedRefs', caError),
+        // TLS options are not supported. If the policy sets any, an extra condition says that they are ignored.
         ...ignoredOptions('spec.options', object.spec?.options),
       ],
     }
@@ -73,7 +74,7 @@ export function resolveTlsPolicies(context: ReferenceContext): TlsPolicies {
 
 /** The outcome of a policy's `spec.validation`. */
 interface ResolvedValidation {
-  /** The settings for connecting to the targets. If either error below is set, this is the error for their routes. */
+  /** The TLS settings for the target Services or, if either error below is set, the error for routes that use them. */
   readonly tlsOrError: BackendTls | Fault
   /** The error for the policy's `Accepted` condition. */
   readonly acceptedError: Fault | undefined
@@ -87,6 +88,7 @@ function resolveValidation(
   validation: NonNullable<BackendTlsPolicy['spec']>['validation'] | undefined,
 ): ResolvedValidation {
   const caRefs = validation?.caCertificateRefs ?? []
+  // `InvalidKind` is the reason to report for a reference to anything but a ConfigMap.
   const { caBundles, fault: caError } = resolveCaBundles(context, policy, caRefs, 'InvalidKind')
   const hasCa = caBundles.length > 0 || validation?.wellKnownCACertificates === 'System'
   let acceptedError: Fault | undefined
@@ -113,8 +115,10 @@ function checkTarget({ snapshot }: ReferenceContext, policy: ObjectRef, target: 
 const unverified: BackendTls = { hostname: '', caBundles: [], isUnverified: true }
 
 /**
- * Resolves a backendRef to a Service port and its TLS settings. `skipsVerification` selects unverified TLS if no
- * BackendTLSPolicy applies; it never weakens a policy.
+ * Resolves a backendRef to a Service port and its TLS settings.
+ *
+ * @param skipsVerification - true if a route filter asks for TLS without verifying the backend's certificate. It is
+ * ignored if a BackendTLSPolicy applies.
  */
 export function resolveBackend(
   context: ReferenceContext,
@@ -145,6 +149,7 @@ export function resolveBackend(
     byTarget.get(`${keyOf(service)}/${port.name ?? ''}`) ??
     byTarget.get(`${keyOf(service)}/`) ??
     (skipsVerification ? unverified : undefined)
+  // A TCPRoute would forward the client's bytes unencrypted, although TLS is required.
   if (tls !== undefined && route.kind === 'TCPRoute')
     return {
       reason: 'UnsupportedProtocol',

@@ -21,14 +21,17 @@ const fieldOfType: ReadonlyMap<string, keyof RouteFilter> = new Map([
 ])
 
 /**
- * Reports whether a filter might restrict access, as one of an unknown type might. An invalid rule with such a filter
- * must deny requests instead of being dropped.
+ * Reports whether a filter might restrict access: ExtensionRef, ExternalAuth, or any unknown type. An invalid rule with
+ * such a filter must deny its requests. If it were dropped, another rule could serve them without the restriction.
  */
 export function mayProtect({ type }: RouteFilter): boolean {
   return type === 'ExtensionRef' || type === 'ExternalAuth' || !fieldOfType.has(type)
 }
 
-/** Returns the first error in a list of filters, if any. `field` is the list's path. */
+/**
+ * Returns the first error in a list of filters, as the reason and message of a status condition. `matches` are those of
+ * the filters' rule, and `field` is the list's path, such as `spec.rules[0].filters`.
+ */
 export function validateFilters(
   filters: readonly RouteFilter[],
   matches: readonly ResolvedMatch[],
@@ -39,7 +42,7 @@ export function validateFilters(
     const why = whyInvalid(filter, matches, options)
     if (why !== undefined) return unsupported(`${field}[${at}]`, why)
   }
-  // Each filter has exactly one of its fields by now, so this counts the filters of these two types.
+  // The loop above has checked that each filter sets only the field for its type, so the field identifies the type.
   const redirectsAndRewrites = filters.filter(({ requestRedirect, urlRewrite }) => requestRedirect ?? urlRewrite)
   if (redirectsAndRewrites.length <= 1) return undefined
   return {
@@ -68,6 +71,7 @@ function whyInvalid(
     if (hasControlCharacter(value))
       return `the value of header ${name} contains a line break or another control character`
   }
+  // `join` turns all CORS values, including lists, into one string to search.
   if (hasControlCharacter(Object.values(filter.cors ?? {}).join())) return 'a CORS value contains a control character'
   return whyInvalidRedirectOrRewrite(filter, matches)
 }
@@ -102,9 +106,13 @@ function hasControlCharacter(text: string): boolean {
 }
 
 /**
- * Combines valid filters in order, except ExternalAuth, which the caller resolves. A mirror whose backend does not
- * resolve is dropped. Header changes and mirrors accumulate. Of several redirects the first applies, and of several
- * CORS filters the last. Rewrites are merged field by field, and later ones win.
+ * Combines valid filters into one result. ExternalAuth is left to the caller.
+ *
+ * The filters of a rule and of its backendRef are validated separately but combined here, so a type can repeat. Header
+ * changes, extensions and mirrors accumulate in order. The first redirect and the last CORS filter apply. Rewrites are
+ * merged field by field, and later ones win.
+ *
+ * @param mirrorBackend - resolves a mirror's backendRef, or returns `undefined` to drop the mirror
  */
 export function combineFilters(
   filters: readonly RouteFilter[],

@@ -1,5 +1,6 @@
-// Resolves the TLS certificates of a Gateway listener, for listeners.ts. One usable certificate is enough for the
-// listener to serve traffic. Its status still reports the first unusable one.
+// Resolves the server certificates of a Gateway listener, and selects its settings for validating client certificates.
+// One usable server certificate is enough for the listener to serve traffic, even if others have errors. An error is a
+// `Fault`: the reason and message of a status condition.
 
 import type { FrontendTls, Gateway, Listener } from '../objects/gateway.ts'
 import type { ObjectRef } from '../objects/meta.ts'
@@ -12,22 +13,22 @@ export interface ListenerCertificates {
   readonly usable: readonly Secret[]
   readonly canServe: boolean
   /**
-   * The first error among the references. A Secret whose latest version is invalid counts as an error, even while an
-   * earlier version of it is still served.
+   * The first error among the references, except for missing Secrets that are assumed to exist (see below). If a Secret
+   * was updated with an invalid certificate while its previous one is still served, it is both usable and an error.
    */
   readonly fault: Fault | undefined
   /**
-   * The error of the first missing Secret, if the option `assumesCertificates` is set. That option is for manifests,
-   * which rarely include keys, and lets the listener serve without the Secret.
+   * The error of the first missing Secret that is assumed to exist, so that the listener can serve without it. Secrets
+   * are assumed only with the option `assumesCertificates`, which is for manifests, as they rarely include keys.
    */
   readonly missingSecretError: Fault | undefined
 }
 
 const reason = 'InvalidCertificateRef'
 
-/** Resolves a listener's certificates. Only those of HTTPS listeners are read. */
+/** Resolves a listener's certificates. `owner` is its Gateway or ListenerSet. Only HTTPS listeners need any. */
 export function resolveListenerCertificates(
-  scope: ReferenceContext,
+  context: ReferenceContext,
   owner: ObjectRef,
   { protocol, tls }: Listener,
 ): ListenerCertificates {
@@ -37,18 +38,18 @@ export function resolveListenerCertificates(
     const fault = { reason, message: 'an HTTPS listener needs tls.certificateRefs' }
     return { usable: [], canServe: false, fault, missingSecretError: undefined }
   }
-  const results = references.map((reference) => resolveCertificate(scope, owner, reference, reason))
+  const results = references.map((reference) => resolveCertificate(context, owner, reference, reason))
   const usable = results.filter((result): result is Secret => !isFault(result))
   const errors = results
-    .map((result) => (isFault(result) ? result : checkLatestVersion(scope, result, reason)))
+    .map((result) => (isFault(result) ? result : checkLatestVersion(context, result, reason)))
     .filter(isFault)
-  const isTolerated = ({ isMissing }: Fault): boolean =>
-    isMissing === true && scope.options.assumesCertificates === true
-  const missingSecretError = errors.find(isTolerated)
+  const isAssumedToExist = ({ isMissing }: Fault): boolean =>
+    isMissing === true && context.options.assumesCertificates === true
+  const missingSecretError = errors.find(isAssumedToExist)
   return {
     usable,
     canServe: usable.length > 0 || missingSecretError !== undefined,
-    fault: errors.find((error) => !isTolerated(error)),
+    fault: errors.find((error) => !isAssumedToExist(error)),
     missingSecretError,
   }
 }

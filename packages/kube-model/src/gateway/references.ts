@@ -12,16 +12,16 @@ import type { ResolveOptions } from './resolution.ts'
 
 /**
  * A listener that is rejected because its hostname is already taken, for example by a route of an older Gateway. `id`
- * is the listener's unique key, from `listenerId`.
+ * identifies the listener by its parent, name, port and hostname.
  */
 export interface TakenListener {
   readonly id: string
   readonly message: string
 }
 
-/** The objects and options with which references are resolved. */
+/** The input that all steps of the Gateway API resolver share. */
 export interface ReferenceContext {
-  /** Returns the hostname conflicts for which a listener is rejected, given its `listenerId`. */
+  /** Returns the hostname conflicts for which a listener is rejected. It is not used in this file. */
   readonly taken: (id: string) => readonly TakenListener[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
@@ -67,7 +67,10 @@ export function checkReferenceGrant({ grants }: ReferenceContext, from: ObjectRe
   }
 }
 
-/** Reports whether objects in `namespace` may attach to `owner`. */
+/**
+ * Reports whether objects in `namespace` may attach to `owner`, a Gateway or ListenerSet, under a setting such as a
+ * listener's `allowedRoutes.namespaces`.
+ */
 export function allowsNamespace(
   { snapshot }: ReferenceContext,
   { from, selector }: AllowedNamespaces,
@@ -80,7 +83,7 @@ export function allowsNamespace(
   const requirements = selector && selectorOf(selector)
   const found = snapshot.namespaces.get(namespace)
   if (requirements === undefined || found === undefined) return false
-  // The API server adds this label, so Namespaces from manifests lack it.
+  // The API server adds this label to every Namespace. Add it here too, because those from manifests may lack it.
   return matchesSelector(requirements, { ...found.metadata?.labels, 'kubernetes.io/metadata.name': namespace })
 }
 
@@ -109,7 +112,10 @@ export function resolveCertificate(
   return errorDetail === undefined ? secret : { reason, message: `${printRef(to)} cannot be used: ${errorDetail}` }
 }
 
-/** Returns an error if a Secret's latest version is invalid while an earlier version is still being served. */
+/**
+ * Returns an error if a Secret was updated with an invalid certificate. The controller keeps serving the last good
+ * version of such a Secret, so `resolveCertificate` succeeds, and this check lets the status report the bad update.
+ */
 export function checkLatestVersion({ options }: ReferenceContext, secret: Secret, reason: string): Fault | undefined {
   const errorDetail = options.checkRenewal?.(secret)
   if (errorDetail === undefined) return undefined

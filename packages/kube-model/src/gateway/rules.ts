@@ -32,7 +32,7 @@ export interface RuleLookups {
 /** A route's resolved rules, and the errors for its status conditions. */
 export interface RouteRules {
   readonly rules: readonly ResolvedRule[]
-  /** The error for `Accepted`, if no rule is valid or one sets `retry.backoff`. */
+  /** The error for `Accepted`, if no rule is valid or if any is invalid because it sets `retry.backoff`. */
   readonly acceptedError: Fault | undefined
   /** The error for `PartiallyInvalid`, if only some rules are invalid. */
   readonly partiallyInvalidError: Fault | undefined
@@ -40,7 +40,7 @@ export interface RouteRules {
   readonly resolvedRefsError: Fault | undefined
 }
 
-/** A mirror lookup for `combineFilters` that drops every mirror. */
+/** `combineFilters` takes a callback that resolves the backend of a RequestMirror filter. This one drops the mirror. */
 const dropMirrors = (): undefined => undefined
 const noFilters = combineFilters([], dropMirrors)
 
@@ -64,8 +64,8 @@ export function resolveRules(
       ruleErrors.push(error)
       // If the rule may restrict access, fail its requests. Dropping it would pass them to a less specific rule without
       // that restriction.
-      const mustDeny = [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
-      if (!mustDeny) return []
+      const mayRestrictAccess = [rule, ...(rule.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
+      if (!mayRestrictAccess) return []
       const failing = { weight: 1, filters: noFilters, failure: error.message, isUnsupported: true }
       return [{ index, matches, targets: [failing] }]
     }
@@ -82,14 +82,15 @@ export function resolveRules(
       },
     ]
   })
-  // The API requires that a route with an unsupported backoff is not accepted.
+  // `retry.backoff` is not supported, and for this field the Gateway API requires rejecting the whole route.
   const backoffError = ruleErrors.find(({ path }) => path?.endsWith('.retry.backoff'))
   // Report a missing object only if there is no other kind of error.
   const resolvedRefsError = referenceErrors.find(({ isMissing }) => !isMissing) ?? referenceErrors[0]
   const isRejected = ruleErrors.length === specRules.length || backoffError !== undefined
   if (!isRejected)
     return { rules, acceptedError: undefined, partiallyInvalidError: droppedRulesError(ruleErrors), resolvedRefsError }
-  // A rejected route keeps only the rules that fail all their requests, such as those that must deny access.
+  // A rejected route forwards nothing. Its failing rules remain, so that requests that must be denied do not fall
+  // through to another route.
   const failingRules = rules.filter(({ targets }) => targets.every(({ failure }) => failure !== undefined))
   return {
     rules: failingRules,
@@ -128,6 +129,7 @@ function validateRule(
 ): Fault | undefined {
   const { retryCodes } = options
   const { filters = [], backendRefs = [], timeouts, retry } = rule
+  // A Gateway API duration is a subset of Go's format: up to four integers with units, such as `1h30m`.
   const invalidDuration = [timeouts?.request, timeouts?.backendRequest].find(
     (text) => text !== undefined && !/^(\d{1,5}(h|m|s|ms)){1,4}$/.test(text),
   )
@@ -138,7 +140,7 @@ function validateRule(
   if (retry?.backoff !== undefined) return unsupported(`${field}.retry.backoff`, 'retry.backoff is not supported')
   if (retryCodes !== undefined && retry?.codes?.some((code) => !retryCodes.includes(code)))
     return unsupported(`${field}.retry.codes`, `only ${retryCodes.join(', ')} can be retried`)
-  // A request passes through the rule's filters and those of one backendRef.
+  // A request passes through the rule's filters and those of one backendRef, so count the backendRef with the most.
   const maxBackendAuthFilters = Math.max(
     0,
     ...backendRefs.map((backendRef) => countAuthFilters(backendRef.filters ?? [])),
@@ -168,7 +170,10 @@ const unsupportedMirror: Fault = {
   message: 'requests can be mirrored only to plain HTTP/1.1 backends',
 }
 
-/** Resolves a list of filters. `onMirrorError` receives the error of each mirror that is dropped. */
+/**
+ * Resolves a list of filters, or returns the error of an unusable ExtensionRef or ExternalAuth filter. An unusable
+ * mirror is only dropped, and its error is passed to `onMirrorError`.
+ */
 function resolveFilters(
   specFilters: readonly RouteFilter[],
   lookups: RuleLookups,
@@ -244,6 +249,10 @@ function targetsOf(
   return [buildTarget(1, filtersWith([]), { failure: 'the rule has no backendRef with a weight above 0' })]
 }
 
+/**
+ * Why a target's requests fail. `isUnsupported` marks a kind or filter that another implementation might support, and
+ * `lacksGrant` a missing ReferenceGrant.
+ */
 type TargetFailure = Pick<RuleTarget, 'failure' | 'isUnsupported' | 'lacksGrant'>
 
 function failureOf(error: Fault): TargetFailure {

@@ -1,5 +1,6 @@
-// Completes manifests with what a cluster would add: Service addresses, EndpointSlices for selectors, Namespaces and an
-// IngressClass. The result is deterministic. Used by `manifestSnapshot` and by the generators' option `isPreview`.
+// Completes manifests with what a running cluster would add, so that they can be evaluated without one: placeholder
+// Service addresses, EndpointSlices, missing Namespaces, the controller's IngressClass, and the default class of
+// Ingresses. These additions are called "assumed". The same input always gives the same result.
 
 import type { KubeObject } from '../objects/meta.ts'
 import type { Problem } from '../problem.ts'
@@ -10,7 +11,9 @@ import { assumeSlices } from './assume-slices.ts'
 
 /**
  * Returns the objects together with the assumed ones, and warnings about assumed addresses and endpoints. Most programs
- * should call `manifestSnapshot`, which also applies API defaults.
+ * should call `manifestSnapshot` instead, which also applies the API server's field defaults.
+ *
+ * @param options - the name and controller of the assumed IngressClass; the defaults are those of ingress-nginx
  */
 export function assumeObjects(
   objects: readonly KubeObject[],
@@ -19,15 +22,15 @@ export function assumeObjects(
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
 } {
-  const addressed = assumeAddresses(withDefaultClass(objects))
-  const slices = assumeSlices(addressed.objects)
+  const withAddresses = assumeAddresses(withDefaultClass(objects))
+  const slices = assumeSlices(withAddresses.objects)
   return {
     objects: [
-      ...addressed.objects,
+      ...withAddresses.objects,
       ...slices.objects,
-      ...assumeNamespaces(addressed.objects),
-      ...assumeClasses(addressed.objects, options),
+      ...assumeNamespaces(withAddresses.objects),
+      ...assumeClasses(withAddresses.objects, options),
     ],
-    problems: [...addressed.problems, ...slices.problems],
+    problems: [...withAddresses.problems, ...slices.problems],
   }
 }

@@ -1,6 +1,6 @@
-// Converts v1 Endpoints objects to EndpointSlices, as the mirroring controller does. assume-slices.ts uses the result
-// only if a Service has no EndpointSlices and selects no Pods. Source: Kubernetes pkg/controller/endpointslicemirroring
-// (addressToEndpoint, epPortsToEpsPorts, shouldMirror).
+// Converts v1 Endpoints objects to EndpointSlices, as Kubernetes' EndpointSlice mirroring controller does. This
+// supplies the endpoints of a Service in manifests that has no EndpointSlices and selects no Pods.
+// Source: Kubernetes pkg/controller/endpointslicemirroring (addressToEndpoint, epPortsToEpsPorts, shouldMirror).
 
 import { type Endpoint, type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
 import { type KubeObject, keyOf } from '../objects/meta.ts'
@@ -17,7 +17,10 @@ interface EndpointSubset {
 
 type EndpointAddress = Pick<Endpoint, 'hostname' | 'nodeName' | 'targetRef'> & { readonly ip?: string }
 
-/** Returns the mirrored slices by the Service's `namespace/name`, with one slice for each subset and IP family. */
+/**
+ * Returns the mirrored slices by the `namespace/name` of the Endpoints, which is also that of their Service. Each
+ * subset yields one slice for each IP family in which it has addresses.
+ */
 export function mirrorEndpoints(objects: readonly KubeObject[]): ReadonlyMap<string, readonly EndpointSlice[]> {
   const mirrored = objects.filter((object): object is Endpoints => object.kind === 'Endpoints' && isMirrored(object))
   return new Map(mirrored.map((endpoints) => [keyOf(endpoints), slicesOf(endpoints)]))

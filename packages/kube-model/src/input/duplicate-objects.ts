@@ -1,4 +1,4 @@
-// Warns about a second, different object with the same name. Used when reading manifests and a generator's input.
+// Builds the warning for an object that is defined twice, with different content, in manifests or a list of objects.
 
 import { deepEqual } from '../deep-equal.ts'
 import type { ManifestObject } from '../manifest.ts'
@@ -9,12 +9,15 @@ import { printLine } from './duplicate-keys.ts'
 /** One occurrence of an object in the input. `object` is absent if it could not be read. */
 interface Definition {
   readonly object?: KubeObject
+  /** For an object from a manifest, `positionOf` locates a field in the file. The empty path locates the object. */
   readonly item: { readonly positionOf?: ManifestObject['positionOf'] | undefined }
 }
 
 /**
- * Returns a warning if two objects with the same kind, namespace and name differ. An unreadable object gets none,
- * because it already has an error.
+ * Returns a warning if two definitions differ. The caller must have matched them by kind, namespace and name. There is
+ * no warning if they have no name, or if either is unreadable and so already has an error.
+ *
+ * @param isLaterUsed - false if the caller keeps the earlier definition because an API server would reject the later
  */
 export function duplicateObjectProblem(
   earlier: Definition,
@@ -22,7 +25,7 @@ export function duplicateObjectProblem(
   isLaterUsed: boolean,
 ): Problem | undefined {
   if (earlier.object === undefined || !later.object?.metadata?.name) return undefined
-  // Ignore `apiVersion`, which the items of client-node's lists lack.
+  // Ignore `apiVersion`, because objects listed with @kubernetes/client-node lack it.
   if (deepEqual({ ...earlier.object, apiVersion: '' }, { ...later.object, apiVersion: '' })) return undefined
   const earlierPosition = earlier.item.positionOf?.([])
   const position = later.item.positionOf?.([])

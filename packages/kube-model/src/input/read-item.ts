@@ -1,11 +1,12 @@
-// Decodes, checks and defaults one object of a generator's input, for `readObjects`. The result is the object as an API
-// server would store it, or the reason why it is skipped. It does not depend on other objects, so it can be cached.
+// Decodes, checks and defaults one input object (an `Item`) of a generator, which is a function that turns Kubernetes
+// objects into configuration, such as nginx.conf. The result is the object as an API server would store it, or the
+// reason why it is skipped. It does not depend on other objects, so it can be cached.
 //
-// A "protection" is a setting that restricts access, such as source ranges or authentication. An object whose
-// protection would be lost through a mistake is skipped.
+// To decode an object is to check each field against its kind's schema. Only the kinds in `networkTypes` are decoded:
+// Service, EndpointSlice, Ingress, IngressClass, ConfigMap and Secret.
 //
-// An `Item` is one input object with its position in the manifest. Only the kinds in `networkTypes` (Service,
-// EndpointSlice, Ingress, IngressClass, ConfigMap and Secret) are decoded, that is, checked field by field.
+// A "protection" is a setting that restricts access, such as source ranges or authentication. If a mistake such as a
+// misspelt field would disable a protection, the object is skipped instead of being used without it.
 
 import { type DecodedFields, decodeNetworkObject, networkTypes, type UndeclaredField } from '../api/decode-fields.ts'
 import type { JsonObject } from '../api/json.ts'
@@ -63,7 +64,7 @@ export interface ItemResult {
   readonly object?: KubeObject
   readonly unread?: Unread
   readonly problems: readonly Problem[]
-  /** Warnings that an API server would reject the object, although it is used here. */
+  /** Warnings about values that an API server would reject, but that do not cause the object to be skipped. */
   readonly invalid: readonly Problem[]
   readonly isProtected?: boolean
   /** True for a custom resource that shares its kind with a built-in one. */
@@ -86,8 +87,8 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
     !isOtherGroup(correctedKind === given.kind ? given : { ...given, kind: correctedKind })
   const decoded = isBuiltIn ? decodeNetworkObject(given as JsonObject, correctedKind) : undefined
   if (decoded === undefined) return readUndecoded(item, given, index)
-  // Only unknown fields and fields of the wrong type (`misfits`) can be nested arbitrarily deep, so the size check is
-  // needed only if there are any.
+  // `readUndecoded` also reports an object that is too large or too deeply nested. Only unknown fields and fields of
+  // the wrong type (`misfits`) can be nested arbitrarily deep, so check the size only if there are any.
   const hasUncheckedFields = decoded.unknown.length > 0 || decoded.misfits.length > 0
   if (hasUncheckedFields && whyTooLarge(given)) return readUndecoded(item, given, index)
 
@@ -97,12 +98,13 @@ export function readItem(item: Item, index: number, { findProtections }: Checks)
   // Problems name the object by its kind as written, even if that is misspelt.
   const asWritten = isKindMisspelt ? { ...object, kind: kind ?? '' } : object
   const protections = findProtections?.(decoded, given)
-  // The error, unrelated to protections, for which an API server would reject the object and it must be skipped.
+  // Apart from protections, a misspelt kind or an unusable field also causes the object to be skipped.
   const apiError = isKindMisspelt
     ? { steps: ['kind'], message: `unknown kind, did you mean ${correctedKind}?` }
     : whyUnusable(object, decoded)
   const { errors, warnings } = problemsOf(item, asWritten, decoded, protections, apiError)
   const problems = [...errors, ...warnings]
+  // A misplaced protection counts too, because it shows that the object was meant to restrict access.
   const isProtected = protections?.isProtected === true || (protections?.misplaced ?? []).length > 0
   const [problem] = errors
   if (problem !== undefined) {
@@ -129,7 +131,7 @@ function problemsOf(
   apiError: UnusableObject | undefined,
 ): { readonly errors: readonly Problem[]; readonly warnings: readonly Problem[] } {
   const { misplaced = [], mistakes = [], warnings = [] } = protections ?? {}
-  // An `apiError` is reported instead of the `mistakes`.
+  // Misplaced protections are always reported. Other mistakes in protections are reported only without an `apiError`.
   const protectionErrors = apiError ? misplaced : [...misplaced, ...mistakes]
   const errors = protectionErrors.map((error) => errorOf(item, object, error, 'this object is skipped'))
   if (apiError) errors.push(errorOf(item, object, apiError, 'this object is skipped, as an API server would reject it'))
@@ -158,14 +160,15 @@ function readUndecoded(item: Item, given: KubeObject, index: number): ItemResult
       problems,
       invalid: [],
     }
+  // A custom resource that only shares its kind with a built-in one must not get the built-in kind's defaults.
   const isLookalike = isLookalikeResource(received)
   const object = withDefaultNamespace(isLookalike ? received : withApiDefaults(received))
   return { item, identity: identityOf(object), object, problems, invalid: [], isOtherGroup: isLookalike }
 }
 
 /**
- * Returns the kind in `networkTypes` to decode the object as, if any. It corrects a typo of up to two edits if
- * `apiVersion` fits that kind, and otherwise of one.
+ * Returns the kind in `networkTypes` to decode the object as, if any. A typo such as `Servce` is corrected. It may
+ * be two edits away from the kind if `apiVersion` is that kind's, and otherwise one edit.
  */
 function intendedKind(kind: string | undefined, apiVersion: unknown): string | undefined {
   if (kind === undefined) return undefined
@@ -181,8 +184,9 @@ function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = (object.metadata ?? {}) as JsonObject
   if (name !== undefined || typeof generateName !== 'string') return object
   // Like the API server, append up to five base-36 characters to a prefix of at most 58, to stay within 63.
-  const isTaken = (): boolean => false
-  const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, isTaken).toString(36)
+  // `stableNumber` hashes its input and skips numbers that are taken, but other objects' names are unknown here.
+  const neverTaken = (): boolean => false
+  const suffix = stableNumber(JSON.stringify(object), 36 ** 5 - 1, neverTaken).toString(36)
   return { ...object, metadata: { ...object.metadata, name: generateName.slice(0, 58) + suffix } }
 }
 

@@ -1,6 +1,10 @@
-// The schema of the apiextensions/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each
-// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/apiextensions-apiserver 0.37 pkg/apis/apiextensions/v1 types.go.
+// The schema of the apiextensions/v1 API types, used to decode API requests and to check manifests.
+// Source: k8s.io/apiextensions-apiserver 0.37 pkg/apis/apiextensions/v1 types.go.
+//
+// Each entry lists the fields of one type as `name:protobufNumber type`. As in Go, `*` marks a pointer (an optional
+// value) and `[]` a list. `Raw` is arbitrary JSON. After the type, `!` means that the field is serialized even if it is
+// empty, and `@type` that server-side apply identifies list items by their `type` field. ../parse-table.ts has the full
+// notation.
 
 export const apiextensionsTypes: { readonly [type: string]: string } = {
   CustomResourceColumnDefinition:

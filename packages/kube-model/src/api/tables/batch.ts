@@ -1,6 +1,10 @@
-// The schema of the batch/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
-// lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/api 0.37 batch/v1 types.go.
+// The schema of the batch/v1 API types, used to decode API requests and to check manifests.
+// Source: k8s.io/api 0.37 batch/v1 types.go.
+//
+// Each entry lists the fields of one type as `name:protobufNumber type`. As in Go, `*` marks a pointer (an optional
+// value) and `[]` a list. After the type, `!` means that the field is serialized even if it is empty, `~type` that a
+// strategic merge patch matches list items by their `type` field, and `@` that server-side apply treats the list as a
+// set. ../parse-table.ts has the full notation.
 
 export const batchTypes: { readonly [type: string]: string } = {
   CronJob: 'metadata:1 meta.ObjectMeta!; spec:2 CronJobSpec!; status:3 CronJobStatus!',
