@@ -27,6 +27,7 @@ export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
   if (typeof apiVersion !== 'string' || apiVersion === currentVersion) return false
   const group = groupOf(apiVersion)
   const expectedGroup = groupOf(currentVersion)
+  // Kubernetes SIG projects define custom resources under `x-k8s.io`, so another group there is not taken for a typo.
   if (group.endsWith('.x-k8s.io')) return group !== expectedGroup
   // A custom resource's group must be a domain name that Kubernetes has not reserved.
   const isDomainName = /^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group)
@@ -34,7 +35,10 @@ export function isOtherGroup({ apiVersion, kind = '' }: KubeObject): boolean {
   return isDomainName && !isReserved && !isTypoOf(group, expectedGroup)
 }
 
-/** Reports whether a group resembles the expected one or omits some of its labels, as `networking.io` does. */
+/**
+ * Reports whether a group is within two edits of the expected one, or consists only of its dot-separated labels, as
+ * `networking.io` does for `networking.k8s.io`.
+ */
 function isTypoOf(group: string, expectedGroup: string): boolean {
   if (nearestWord(group, [expectedGroup]) !== undefined) return true
   const expectedLabels = expectedGroup.split('.')
@@ -42,8 +46,8 @@ function isTypoOf(group: string, expectedGroup: string): boolean {
 }
 
 /**
- * Returns a unique key made of group, kind, namespace and name. A built-in object has the same key with or without
- * `apiVersion`.
+ * Returns a key that identifies an object by group, kind, namespace and name. The group of a kind in `knownVersions`
+ * is left empty unless `isOtherGroup` holds, so that such an object has the same key with or without `apiVersion`.
  */
 export function identityOf(object: KubeObject): string {
   const { apiVersion, kind = '' } = object

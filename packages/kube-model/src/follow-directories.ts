@@ -18,11 +18,14 @@ export interface FollowDirectoriesOptions<T> {
   schedule(run: () => void, delayMs: number): () => void
   /** The interval between reads while no change is detected. */
   readonly pollMs: number
-  /** The delay after a change, so that a half-written file is not read. */
+  /** The delay between a change and the next read, which gives the writer time to finish the file. */
   readonly settleMs: number
 }
 
-/** Starts the read loop. `started` settles after the first read. */
+/**
+ * Starts the read loop. `started` settles after the first read. `options.read` must handle its own errors, because a
+ * rejection ends the loop.
+ */
 export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
   readonly started: Promise<void>
   close(): void
@@ -31,7 +34,7 @@ export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
   const watchers = new Map<string, Watcher>()
   let cancelTimer: (() => void) | undefined
   let isReading = false
-  let hasChanged = false
+  let hasUnreadChange = false
   let isClosed = false
 
   function readAfter(delayMs: number): void {
@@ -39,21 +42,21 @@ export function followDirectories<T>(options: FollowDirectoriesOptions<T>): {
     if (!isClosed) cancelTimer = options.schedule(() => void read(), delayMs)
   }
 
-  // Further changes do not postpone a scheduled read. Otherwise a directory that changes constantly would never be
-  // read.
+  // Only the first change schedules a read. If later ones postponed it, a directory that changes constantly would never
+  // be read. After a change during a read, `read` itself schedules the next one.
   function noteChange(): void {
-    if (!hasChanged && !isReading) readAfter(settleMs)
-    hasChanged = true
+    if (!hasUnreadChange && !isReading) readAfter(settleMs)
+    hasUnreadChange = true
   }
 
   async function read(): Promise<void> {
     isReading = true
-    hasChanged = false
+    hasUnreadChange = false
     const { value, directories } = await options.read()
     isReading = false
     if (isClosed) return
     watchOnly(directories)
-    readAfter(hasChanged ? settleMs : pollMs)
+    readAfter(hasUnreadChange ? settleMs : pollMs)
     options.onRead(value)
   }
 

@@ -1,5 +1,5 @@
-// The rules for reading a directory of manifests: which files count, and which declaration wins if an object is
-// declared twice. Every program that watches such a directory shares them.
+// The rules for reading a directory of manifests: which files count, when a file may be half-written, and which
+// declaration wins if an object is declared twice. The programs that watch such a directory share them.
 
 import type { Problem } from './problem.ts'
 
@@ -10,8 +10,8 @@ export function isManifestName(path: string): boolean {
 }
 
 /**
- * Reports whether a file parsed without syntax errors, given its problems. If it did not, it may be half-written, and
- * callers keep its previous objects, so that an editor that saves in two steps deletes nothing.
+ * Reports whether a file's parsing problems include no syntax error (code `MODEL_YAML`). A file with one may be
+ * half-written, so callers keep the objects that they last read from it instead of treating them as deleted.
  */
 export function isWholeManifest(problems: readonly Problem[]): boolean {
   return problems.every(({ code }) => code !== 'MODEL_YAML')

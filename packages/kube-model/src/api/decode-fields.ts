@@ -1,6 +1,8 @@
-// Decodes a JSON object against the field table of its API type, as the API server's Go decoder would. It returns a
-// copy of the object, the values of the wrong type and the unknown fields, and never throws. Used by `checkShape` and
-// by the code that reads objects for the DNS, proxy and ingress controllers.
+// Decodes a JSON object against the schema of its Kubernetes API type, as the API server's Go decoder would. The result
+// is a copy of the object, the values of the wrong type and the unknown fields. Used by the manifest checks and by the
+// code that reads objects for the DNS, proxy and ingress controllers.
+//
+// The schemas come from the field tables in tables/. As in protobuf, a type with named fields is called a "message".
 
 import type { FieldPath } from '../decode/document.ts'
 import { isObject, type Json, type JsonObject, setKey } from './json.ts'
@@ -39,7 +41,7 @@ export interface DecodedFields {
 }
 
 interface DecodeOptions {
-  /** Looks up the schema of an API type (a "message", as in protobuf) by its name. */
+  /** Looks up the schema of an API type by its name, such as `core.Service`. */
   readonly messageOf: MessageOf
   /**
    * Normalizes the copy to the form that an API server would store: an empty optional field is dropped, and a null list
@@ -76,7 +78,11 @@ const networkOptions: DecodeOptions = {
   toStoredForm: true,
 }
 
-/** Decodes an object to its stored form. Returns `undefined` for a kind that is not in `networkTypes`. */
+/**
+ * Decodes an object with `toStoredForm`. Returns `undefined` for a kind that is not in `networkTypes`.
+ *
+ * @param kind - the kind to decode it as, for a caller that has corrected a missing or misspelt `kind`
+ */
 export function decodeNetworkObject(value: JsonObject, kind: unknown = value['kind']): DecodedFields | undefined {
   const typeName = networkTypes.get(String(kind))
   return typeName === undefined ? undefined : decodeFields(value, typeName, networkOptions)
@@ -121,7 +127,7 @@ function decodeMessage(given: JsonObject, typeName: string, state: DecodeState):
   return result
 }
 
-/** @param key - the value's key, if it is an entry of a map */
+/** Returns the decoded value, and records its errors in `state`. `key` is set if the value is an entry of a map. */
 function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: string): Json {
   // Bytes are normally a base64 string, but Go also accepts a list of numbers.
   if (type.kind === 'bytes' && Array.isArray(value) && value.every(isByte))
@@ -138,6 +144,7 @@ function decodeValue(value: Json, type: FieldType, state: DecodeState, key?: str
 
 /** Reports whether a value is an integer from 0 to 255, or null, which Go reads as 0. */
 function isByte(value: Json): boolean {
+  // Only such an integer equals its own lowest eight bits.
   return (value ?? 0) === (Number(value) & 0xff)
 }
 
@@ -146,7 +153,7 @@ function isByte(value: Json): boolean {
  * in place of another scalar, such as a number for a string, is kept.
  */
 function replaceWrongValue(value: Json, type: FieldType): Json {
-  // The types without an empty value, such as `int`, `bool` and `Time`, are all replaced with 0.
+  // `zeroOf` has no value for types such as `int`, `bool` and `Time`, so 0 serves as the placeholder for all of them.
   const empty = zeroOf(type) ?? 0
   const areBothScalars = typeof value !== 'object' && typeof empty !== 'object'
   return areBothScalars ? value : empty
@@ -181,12 +188,19 @@ function zeroOf({ kind }: FieldType): Json | undefined {
   return kind === 'message' || kind === 'map' ? {} : undefined
 }
 
-/** Reports whether Go's `omitempty` would drop the value. */
+/**
+ * Reports whether Go's `omitempty` would drop the value. It keeps a pointer even to an empty value, and
+ * `isAlwaysWritten` marks a field without that tag.
+ */
 function isOmitted(value: Json, { type, isPointer, isAlwaysWritten }: FieldSchema): boolean {
   if (isPointer || isAlwaysWritten) return false
   return type.kind === 'list' || type.kind === 'map' ? Object.keys(value ?? {}).length === 0 : !value
 }
 
+/**
+ * Reports whether a value has the right JSON type, without checking its contents. `Fields` is the `fieldsV1` object of
+ * `managedFields`, and `Raw` is arbitrary JSON.
+ */
 function matchesType(value: Json, type: FieldType): boolean {
   switch (type.kind) {
     case 'list':

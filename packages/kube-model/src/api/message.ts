@@ -1,5 +1,6 @@
-// Looks up the schema of an API type (a "message", as in protobuf) in the field tables of all API groups. Used by
-// `checkShape` and mini-apiserver. Each type is parsed on first use.
+// Looks up the schema of a Kubernetes API type (a "message", as in protobuf), for the manifest checks and for
+// mini-apiserver, this project's API server. Each imported table maps the type names of one API group to strings that
+// list their fields. A type's string is parsed on first use.
 
 import { type MessageOf, messagesIn } from './parse-table.ts'
 import { admissionregistrationTypes } from './tables/admissionregistration.ts'
@@ -22,6 +23,7 @@ import { rbacTypes } from './tables/rbac.ts'
 import { schedulingTypes } from './tables/scheduling.ts'
 import { storageTypes } from './tables/storage.ts'
 
+/** The tables by a short name for their API group, which is the prefix in a type name such as `core.Service`. */
 const tables: { readonly [group: string]: { readonly [type: string]: string } } = {
   admission: admissionregistrationTypes,
   apiext: apiextensionsTypes,

@@ -1,5 +1,5 @@
-// Validates the `metadata` that all kinds share, as apimachinery's `validation/objectmeta.go` does, for mini-apiserver
-// and the manifest checks.
+// Validates the `metadata` that all kinds share, as apimachinery's `validation/objectmeta.go` does. Also exports the
+// checks of name formats that other fields use. Used by this project's API server and manifest checks.
 
 import { isLabelKey, isLabelValue } from '../labels.ts'
 import type { ApiObject } from './api-object.ts'
@@ -13,6 +13,7 @@ interface NamedKind {
   readonly isCustom: boolean
 }
 
+// The error messages follow the API server's wording, including its double spaces.
 const subdomainRule =
   "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 const labelRule =
@@ -57,6 +58,7 @@ export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
   else {
     const problem = (kind.rules.validateName ?? subdomainProblem)(name)
     if (problem !== undefined) {
+      // The name may have been generated from `generateName`, so the error is reported for that prefix too.
       if (generateName !== '') errors.push(invalidValue('metadata.generateName', generateName, problem))
       errors.push(invalidValue('metadata.name', name, problem))
     }
@@ -71,6 +73,7 @@ export function validateMeta(object: ApiObject, kind: NamedKind): FieldError[] {
     0,
   )
   if (annotationBytes > maxAnnotationBytes) errors.push(tooLong('metadata.annotations', maxAnnotationBytes))
+  // A finalizer has the syntax of a label key. Only built-in kinds also require a standard name or a domain prefix.
   finalizers.forEach((finalizer, i) => {
     if (!isLabelKey(finalizer)) errors.push(invalidValue(`metadata.finalizers[${i}]`, finalizer, keyRule))
     else if (!kind.isCustom && !isStandardOrQualified(finalizer)) {

@@ -1,5 +1,5 @@
-// Finds keys that a scenario file format does not define. A misspelt key would silently skip a check, so callers reject
-// such files.
+// Finds unknown keys in a parsed file of test cases, which lists inputs and their expected results. A misspelt key
+// would silently skip a check, so callers reject such files.
 
 /**
  * The allowed keys of a mapping. Each key maps to the keys allowed below it, or to `any` if its value is not checked.
@@ -10,12 +10,12 @@ export type CaseKeys = 'any' | { readonly [key: string]: CaseKeys }
 /** The path to a value in a file, as mapping keys and list indexes. */
 export type CasePath = readonly (string | number)[]
 
-/** Builds a key table from space-separated names, each of which may hold any value. */
+/** Allows the space-separated keys, each with any value: `'name type'` gives `{ name: 'any', type: 'any' }`. */
 export function anyOf(names: string): { readonly [key: string]: CaseKeys } {
   return Object.fromEntries(names.split(' ').map((name) => [name, 'any' as const]))
 }
 
-/** Returns the paths of all keys that `known` does not allow, in file order. */
+/** Returns the paths of all keys that `known` does not allow. It does not look below such a key. */
 export function unknownKeys(value: unknown, known: CaseKeys): readonly CasePath[] {
   if (known === 'any' || typeof value !== 'object' || value === null) return []
   if (Array.isArray(value)) return value.flatMap((item, index) => prefixPaths(index, unknownKeys(item, known)))

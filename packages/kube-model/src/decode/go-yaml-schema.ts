@@ -1,12 +1,13 @@
-// Makes js-yaml resolve scalars as Kubernetes does: YAML 1.1 without sexagesimal numbers, and with timestamps left as
-// strings. Used by yaml-stream.ts. Source: go.yaml.in/yaml/v2 resolve.go, as sigs.k8s.io/yaml calls it.
+// Makes js-yaml resolve scalars as go-yaml, the YAML parser of Kubernetes, does: YAML 1.1 without base-60 numbers such
+// as `1:30`, and with timestamps left as strings. Used by yaml-stream.ts, which parses manifests.
+// Source: go.yaml.in/yaml/v2 resolve.go, as sigs.k8s.io/yaml calls it.
 
 import { FAILSAFE_SCHEMA, type Schema, Type } from 'js-yaml'
 
 /**
- * Each unquoted `<<` is parsed as this prefix plus a serial number, so that it remains a separate key. That lets
- * yaml-stream.ts apply merges as go-yaml does: in order of appearance, overriding earlier keys. The prefix cannot
- * collide, because YAML text contains no raw NUL.
+ * Each unquoted `<<`, YAML's merge key, is parsed as this prefix plus a serial number, so that several in one mapping
+ * remain separate keys. That lets yaml-stream.ts apply merges as go-yaml does: in order of appearance, overriding
+ * earlier keys. The prefix starts with NUL, which YAML text cannot contain unescaped.
  */
 export const mergeKeyPrefix = '\0<<'
 
@@ -28,8 +29,9 @@ export const goYamlSchema: Schema = FAILSAFE_SCHEMA.extend({
     scalar('merge', (text) => (text === '<<' ? `${mergeKeyPrefix}${mergeCount++}` : undefined), '!'),
   ],
   explicit: [
+    // A `!!binary` value is base64, and is decoded to UTF-8 text.
     scalar('binary', (text) => new TextDecoder().decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)))),
-    // Unknown tags are ignored.
+    // Unknown tags are ignored: with `multi`, a type handles every tag that starts with its name, which is empty here.
     ...(['scalar', 'sequence', 'mapping'] as const).map((kind) => new Type('', { kind, multi: true })),
   ],
 })
@@ -48,6 +50,7 @@ function parseBoolean(text: string): boolean | undefined {
   return falsePattern.test(text) ? false : undefined
 }
 
+/** Parses a hexadecimal, binary, octal or decimal integer. The digit limits, 16 and 20, are those of a 64-bit value. */
 function parseInteger(text: string): number | undefined {
   if (!/^[-+\d]/.test(text)) return undefined
   const [, sign, digits] =

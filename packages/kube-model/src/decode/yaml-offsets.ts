@@ -1,5 +1,5 @@
-// Finds the offset of a field in a YAML document, so that problems can show a line number. Few documents need this, so
-// yaml-stream.ts records no positions and the document is parsed again on demand.
+// Finds the character offset of a field in a YAML document, so that an error message can show a line number. Few
+// documents need this, so the first parse (yaml-stream.ts) records no positions and the text is parsed again on demand.
 
 import { type LoadOptions, load } from 'js-yaml'
 import type { FieldPath } from './document.ts'
@@ -41,8 +41,8 @@ function entryAt(
     const item = children[step]
     return item && { start: item.start, valueNode: item }
   }
-  // A mapping's children are its keys, each followed by its value. Of duplicate keys, take the one whose value is in
-  // effect.
+  // A mapping's children are its keys, each followed by its value. If a key occurs twice, take the occurrence whose
+  // value ended up in the parsed mapping.
   const effectiveValue = (value as Readonly<Record<string, unknown>> | null)?.[step]
   const keyIndex = children.findLastIndex(
     (key, i) => String(key.value) === step && children[i + 1]?.value === effectiveValue,
@@ -57,6 +57,7 @@ const spaceCode = 0x20
 /** Returns the first offset at or after `start` that is not whitespace or part of a comment. */
 export function skipComments(text: string, start: number): number {
   let at = start
+  // Tabs and line breaks have lower character codes than the space. Past the end, the code is NaN and the loop stops.
   while (text.charCodeAt(at) <= spaceCode || text[at] === '#')
     at = text[at] === '#' ? startOfNextLine(text, at) : at + 1
   return at
@@ -67,7 +68,10 @@ function startOfNextLine(text: string, offset: number): number {
   return newline < 0 ? text.length : newline + 1
 }
 
-/** Parses a document into a tree of nodes with offsets. The text must be valid YAML. */
+/**
+ * Parses a document into a tree of nodes with offsets, from the `open` and `close` events that js-yaml sends around
+ * each node. A node's `start` may precede whitespace and comments. The text must be valid YAML.
+ */
 export function parseTree(text: string, options: LoadOptions): YamlNode {
   const root: YamlNode = { start: 0, end: text.length, children: [] }
   const openNodes = [root]
@@ -86,7 +90,10 @@ export function parseTree(text: string, options: LoadOptions): YamlNode {
   return root
 }
 
-/** Skips wrapper nodes. js-yaml first tries each node as the key of a mapping, and so reports it twice. */
+/**
+ * Skips nodes that only wrap a child with the same value. They arise because js-yaml first tries to read a node as the
+ * key of a mapping, and so reports it twice, one inside the other.
+ */
 export function unwrap(node: YamlNode): YamlNode {
   const [first] = node.children
   return first !== undefined && first.value === node.value ? unwrap(first) : node

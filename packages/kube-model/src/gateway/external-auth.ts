@@ -1,5 +1,5 @@
-// Validates and resolves the ExternalAuth filter of a route rule, for the Gateway API resolver. Source: Gateway API
-// 1.7, HTTPExternalAuthFilter.
+// Validates the ExternalAuth filter of a route rule, and resolves its backend. The filter makes the Gateway ask that
+// backend whether to allow each request. Source: Gateway API 1.7, HTTPExternalAuthFilter.
 
 import type { GatewayReference } from '../objects/gateway.ts'
 import type { ExternalAuthFilter } from '../objects/gateway-route.ts'
@@ -13,6 +13,7 @@ const authPath = /^\/(?:[-\w/.~!$&'()*+,;=:@]|%[0-9a-f]{2})*$/i
 /** Returns an error message if the filter is invalid or unsupported. It does not look up the backend. */
 export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: ExternalAuthFilter): string | undefined {
   if (protocol !== 'HTTP') return `ExternalAuth with protocol ${quoteFound(protocol ?? '')} is not supported: use HTTP`
+  // A `maxSize` of 0 means that the body is not forwarded, so it is accepted.
   if (forwardBody?.maxSize) return 'forwardBody of ExternalAuth is not supported'
   if (!backendRef?.name) return 'ExternalAuth needs a backendRef'
   const { path, allowedHeaders = [], allowedResponseHeaders = [] } = http ?? {}
@@ -22,7 +23,10 @@ export function whyInvalidAuth({ protocol, backendRef, http, forwardBody }: Exte
   return undefined
 }
 
-/** Resolves the backend of a valid filter and applies defaults. Returns an error if the backend cannot be used. */
+/**
+ * Resolves the backend and applies defaults. The filter must have passed `whyInvalidAuth`. If the backend cannot be
+ * used, returns a `Fault`: the reason and message for a status condition.
+ */
 export function resolveAuth(
   { backendRef, http = {} }: ExternalAuthFilter,
   backendOf: (reference: GatewayReference) => ServiceBackend | Fault,
@@ -32,6 +36,7 @@ export function resolveAuth(
   if (backend.isHttp2) return { reason: 'UnsupportedProtocol', message: 'ExternalAuth needs an HTTP/1.1 backend' }
   return {
     backend,
+    // The prefix is put before the request's path, which already starts with a slash.
     pathPrefix: (http.path ?? '').replace(/\/$/, ''),
     requestHeaders: http.allowedHeaders ?? [],
     responseHeaders: http.allowedResponseHeaders ?? [],

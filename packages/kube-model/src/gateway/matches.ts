@@ -1,5 +1,5 @@
-// Defaults, validates and orders the matches of HTTPRoute and GRPCRoute rules. rules.ts resolves them, and a data plane
-// sorts them with `compareMatches`.
+// Converts the `matches` of HTTPRoute and GRPCRoute rules to one validated form (`resolveMatch`), and orders them by
+// the precedence with which a proxy must try them (`compareMatches`).
 
 import type { RuleMatch, ValueMatch } from '../objects/gateway-route.ts'
 import { quoteFound } from '../problem.ts'
@@ -9,7 +9,13 @@ import type { ResolvedMatch, ResolveOptions } from './resolution.ts'
 /** An HTTP token, such as a header name (RFC 9110, section 5.6.2). */
 export const httpToken: RegExp = /^[\w!#$%&'*+.^`|~-]+$/
 
-/** Applies the defaults to a match and validates it. An error is returned as a `Fault` for the field path `field`. */
+/**
+ * Applies the defaults to a match and validates it. An error is returned as a `Fault`: the reason and message for a
+ * status condition.
+ *
+ * @param field - the path of the match within the route, to report in errors
+ * @param checkRegex - returns an error message for a regex that the proxy cannot use
+ */
 export function resolveMatch(
   match: RuleMatch,
   field: string,
@@ -33,7 +39,7 @@ export function resolveMatch(
   }
   const regexError = patterns.map((pattern) => checkRegex?.(pattern)).find(Boolean)
   if (regexError !== undefined) return unsupported(field, regexError)
-  // Not a spread, which would give each match its own V8 hidden class and make sorting thousands of them slow.
+  // `{ ...path }` would give each match its own hidden class (object layout) in V8, and make sorting thousands slow.
   return Object.assign(path, { method, headers, queryParams })
 }
 
@@ -64,7 +70,7 @@ function grpcPath(
     return { pathType: type, path: segmentPattern(service) + segmentPattern(method) }
   }
   if (type !== 'Exact') return unsupported(field, `unknown match type ${quoteFound(type)}`)
-  // Without a service, any path that ends in the method matches.
+  // Without a service, any path that ends in the method matches. The empty prefix matches every path.
   if (!service) return { pathType: 'PathPrefix', path: '', pathSuffix: method ? `/${method}` : undefined }
   // The API allows a leading dot, as in a fully qualified protobuf name, but request paths have none.
   const path = `/${service.replace(/^\./, '')}`
@@ -85,9 +91,9 @@ function firstOfEachName(matches: readonly ValueMatch[]): readonly ValueMatch[] 
 const pathRank = { Exact: 0, RegularExpression: 1, PathPrefix: 2 } as const
 
 /**
- * Compares the matches of one hostname by Gateway API precedence, for a stable sort. Ties keep the order of the routes,
- * and then of the rules. The API leaves the rank of regexes to the implementation. Here they precede prefixes, because
- * otherwise a rule for `/` would hide them all.
+ * Compares the matches of one hostname by Gateway API precedence, highest first. The caller breaks ties, by listing the
+ * matches in route and rule order and using a stable sort. The API leaves the rank of regexes to the implementation.
+ * Here they precede prefixes, because otherwise a rule for `/` would hide them all.
  */
 export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
   return (
@@ -99,7 +105,7 @@ export function compareMatches(a: ResolvedMatch, b: ResolvedMatch): number {
   )
 }
 
-/** Returns 1 if the match names an HTTP method, or a gRPC method of any service, and otherwise 0. */
+/** Returns 1 if the match names an HTTP method, or a gRPC method without a service (`pathSuffix`), and otherwise 0. */
 function methodCount({ method, pathSuffix }: ResolvedMatch): number {
   return Number((method ?? pathSuffix) !== undefined)
 }

@@ -3,8 +3,9 @@
 //
 // 1. Resolve the "parents", the objects that routes attach to: Gateways and their ListenerSets.
 // 2. Resolve each route, and attach it to the listeners of its parents.
-// 3. Reject each newer listener that would take over a host which a route of an older Gateway serves (a
-//    `TakenListener`). If there are any, resolve the parents again.
+// 3. Protect hosts across namespaces. Where Gateways share an address and port, a newer listener with a more specific
+//    hostname could take requests from an older route. Reject each such listener (a `TakenListener`), by resolving the
+//    parents again with these conflicts known.
 // 4. Compute what depends on the final listeners: route conditions, and the ancestors of each BackendTLSPolicy.
 
 import { deepEqual } from '../deep-equal.ts'
@@ -26,8 +27,8 @@ export type GatewayResolver = (snapshot: GatewaySnapshot, options: ResolveOption
 
 /**
  * Resolves the Gateway API objects of one controller: which routes attach to which listeners, with which backends and
- * conditions. An invalid object gets error conditions and does not affect the others. Objects that
- * `gatewaySchemaFaults` reports as `Malformed` are ignored.
+ * conditions. An invalid object gets error conditions and does not affect the others. Objects that are too
+ * malformed to be read (`Malformed` in `gatewaySchemaFaults`) are ignored.
  *
  * @example
  * const { routes } = resolveGateways(snapshotOf(objects), { controllerName: 'example.org/gateway' })
@@ -45,8 +46,8 @@ export function createGatewayResolver(): GatewayResolver {
 }
 
 /**
- * Like `createGatewayResolver`, but the listeners in `rejected` are always rejected, with a hostname conflict as the
- * reason.
+ * Like `createGatewayResolver`, for a caller that has found hostname conflicts of its own. The listeners in `rejected`
+ * are rejected in step 3 as well, and so remain in the result with an error condition.
  */
 export function createResolverWithout(rejected: readonly TakenListener[]): GatewayResolver {
   let previousRules = new Map<string, ResolvedRoute['rules']>()
@@ -62,11 +63,13 @@ export function createResolverWithout(rejected: readonly TakenListener[]): Gatew
     const attached = resolveRoutes(scope, (parent) => byParent.get(parent)).map(withPreviousRules)
     previousRules = new Map(attached.map(({ route }) => [printRef(route.ref), route.rules]))
 
+    // Step 3: the conflicts depend on the attached routes, so the first pass could not know them.
     const conflictsByListener = groupBy([...attached.flatMap(takenListeners), ...rejected], ({ id }) => id)
     const { classes, gateways } =
       conflictsByListener.size === 0
         ? firstPass
         : resolveParents({ ...scope, taken: (id) => conflictsByListener.get(id) ?? [] })
+    // Step 4. A listener has the same `id` in both passes, so the attachments of the first pass still apply.
     const allListeners = [...listenersByParent(gateways).values()].flat()
     const finalListeners = new Map(allListeners.map((listener) => [listener.id, listener]))
     const attachments = attached.flatMap(({ route, listeners }) => listeners.map((listener) => ({ route, listener })))
@@ -128,8 +131,8 @@ export function routeScope(snapshot: GatewaySnapshot, options: ResolveOptions): 
 }
 
 /**
- * Adds its ancestor Gateways to each policy. `gatewaysOf` returns the Gateways that have a route to a Service, given as
- * `namespace/name`.
+ * Returns each BackendTLSPolicy with its ancestors, in the order of `gateways`. `gatewaysOf` returns the Gateways that
+ * have a route to a Service, given as `namespace/name`.
  */
 export function withAncestors(
   { all }: TlsPolicies,

@@ -1,7 +1,9 @@
 // Handles Gateways from different namespaces that share an address and port. A request goes to the listener with the
-// most specific hostname, so one Gateway could take over another's hosts. If a route that names such a host is older
-// than that listener, the listener is rejected. Otherwise the route loses the host, and gets a condition that says so.
-// Called by resolve.ts.
+// most specific hostname, so a listener for `shop.example.org` takes that host from the routes of another Gateway's
+// listener for `*.example.org`. The more specific listener is said to "shadow" the other.
+//
+// The shadowing listener is rejected if the route has a hostname and came first (`takenListeners`). Otherwise the route
+// loses the host, and gets a condition that says so (`withLostHosts`). Called by resolve.ts.
 
 import { creationTimeMs, printRef } from '../objects/meta.ts'
 import { conditionIfPresent, lostHostCondition } from './conditions.ts'
@@ -13,12 +15,14 @@ import type { AttachedRoute } from './route.ts'
 
 /** Returns the newer listeners that must be rejected because they would take a host from this route. */
 export function takenListeners({ route, listeners }: AttachedRoute): readonly TakenListener[] {
+  // A route without a creation time, as in a manifest, counts as the newest.
   const createdMs = (): number => creationTimeMs(route.object) ?? Number.MAX_VALUE
   return listeners.flatMap((listener) =>
     overlaps(route, listener)
       // A route without a hostname is not protected, or it would block every other namespace on the address.
       .filter(({ hostname }) => hostname !== anyHostname)
-      // Both the route and its Gateway must be older than the shadowing listener, the one that would take the host.
+      // The route came first if the shadowing listener's Gateway is newer than the route's (`isNewer`), and the route
+      // was created no later than the Gateway or ListenerSet that defines that listener.
       .filter(({ shadowing }) => shadowing.isNewer && createdMs() <= shadowing.createdMs)
       .map(({ hostname, shadowing }) => ({
         id: shadowing.id,
@@ -28,8 +32,8 @@ export function takenListeners({ route, listeners }: AttachedRoute): readonly Ta
 }
 
 /**
- * Adds the `kubewire/ShadowedByGateway` condition for each parent on which a Gateway in another namespace receives
- * requests for the route's hosts.
+ * Adds the `kubewire/ShadowedByGateway` condition to the route's status for each parentRef whose listeners lose one of
+ * the route's hosts. The condition names only the first such loss. `listeners` are those that the route is attached to.
  */
 export function withLostHosts(route: ResolvedRoute, listeners: readonly ParentListener[]): ResolvedRoute {
   if (listeners.every(({ shadowedBy }) => shadowedBy.length === 0)) return route

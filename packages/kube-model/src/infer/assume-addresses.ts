@@ -1,5 +1,6 @@
-// Assigns placeholder cluster IPs and NodePorts to Services from manifests that have none, for `assumeObjects`. The
-// values are derived from the Service's name, so they are stable, and come from the upper part of the usual ranges.
+// Assigns placeholder cluster IPs and NodePorts to Services that have none, so that manifests can be analysed without
+// an API server to allocate them. Each value is a hash of the Service's namespace and name, so that it is the same in
+// every run, and comes from the upper part of the usual range.
 
 import { type KubeObject, keyOf, refOf } from '../objects/meta.ts'
 import type { Service } from '../objects/service.ts'
@@ -7,7 +8,7 @@ import type { Problem } from '../problem.ts'
 import { compareObjects } from '../snapshot.ts'
 import { stableNumber } from './stable-number.ts'
 
-/** Returns the objects with addresses and NodePorts filled in, and a warning for each assumed cluster IP. */
+/** Returns the objects with addresses and NodePorts filled in, and a warning for each Service that got a cluster IP. */
 export function assumeAddresses(objects: readonly KubeObject[]): {
   readonly objects: readonly KubeObject[]
   readonly problems: readonly Problem[]
@@ -17,6 +18,7 @@ export function assumeAddresses(objects: readonly KubeObject[]): {
   const usedPorts = new Set(services.flatMap(({ spec }) => (spec?.ports ?? []).map((port) => port.nodePort)))
   const problems: Problem[] = []
   const completed = new Map<KubeObject, Service>()
+  // Sorted so that, if two hashes collide, the outcome does not depend on the order of the input.
   for (const service of [...services].sort(compareObjects)) {
     const addressed = needsAddress(service) ? withAddresses(service, usedIps) : service
     if (addressed !== service) problems.push(addressProblem(addressed))
@@ -25,6 +27,7 @@ export function assumeAddresses(objects: readonly KubeObject[]): {
   return { objects: objects.map((object) => completed.get(object) ?? object), problems }
 }
 
+/** Excludes a headless Service, whose `clusterIP` is `None`, and one without ports, which an API server rejects. */
 function needsAddress({ spec = {} }: Service): boolean {
   return spec.type !== 'ExternalName' && (spec.clusterIP ?? '') === '' && (spec.ports ?? []).length > 0
 }
@@ -44,20 +47,22 @@ export function familiesOf(spec: NonNullable<Service['spec']>): readonly string[
   return spec.ipFamilyPolicy === 'RequireDualStack' ? ['IPv4', 'IPv6'] : ['IPv4']
 }
 
-// `n` starts at 1, so the first placeholder addresses are 10.96.128.1 and fd00:10:96::8001.
+// The `n`th placeholder address, counting from 1. The first ones are 10.96.128.1 and fd00:10:96::8001.
 const ipv4Of = (n: number): string => `10.96.${128 + Math.floor(n / 256)}.${n % 256}`
 const ipv6Of = (n: number): string => `fd00:10:96::${(0x8000 + n).toString(16)}`
 
-// The size of the upper half of a /16, minus its last 256 addresses.
+// The highest `n`. It gives 10.96.255.0, which keeps the placeholders below the broadcast address of 10.96.0.0/16.
 const addressCount = 0x7f00
 
 function allocateAddress(key: string, used: Set<string>, format: (n: number) => string): string {
+  // `stableNumber` hashes the key to a number from 1 to `addressCount`, and skips numbers that are in use.
   const address = format(stableNumber(key, addressCount, (n) => used.has(format(n))))
   used.add(address)
   return address
 }
 
-// The start of the upper band of NodePorts, from which the API server also prefers to allocate (KEP-3668).
+// The start of the upper band of NodePorts, from which the API server also prefers to allocate (KEP-3668). The
+// offset from `stableNumber` is at least 1, so the placeholders range from 30087 to 32767.
 const firstNodePort = 30_086
 const nodePortCount = 32_767 - firstNodePort
 

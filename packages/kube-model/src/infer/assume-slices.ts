@@ -1,5 +1,6 @@
-// Infers EndpointSlices for Services that have none in the manifests, for `assumeObjects`. The endpoints are the
-// declared Pods and workload Pods that the Service selects. If there are none, they come from a v1 Endpoints object.
+// Infers the EndpointSlices that a cluster would create, for Services that have none in the manifests. The endpoints
+// are the Pods that the Service selects, among those in the manifests and those that their workloads would create (each
+// an `AssumedPod`). If it selects none, they come from its v1 Endpoints object, if there is one.
 
 import { groupBy } from '../group-by.ts'
 import { type EndpointSlice, serviceNameLabel } from '../objects/endpoint-slice.ts'
@@ -19,8 +20,8 @@ export function assumeSlices(objects: readonly KubeObject[]): {
 } {
   // `labelIndex` returns a function that finds the items of a namespace that match a selector.
   const selectPods = labelIndex(assumedPods(objects))
-  // Index all Pod templates, including those of workloads with no replicas and of completed Pods. The warning can then
-  // distinguish "nothing is running" from a wrong selector.
+  // Also index the labels of all workloads and Pods, running or not. If a Service selects no Pod, its warning can then
+  // distinguish a wrong selector from, for example, a Deployment with no replicas.
   const selectTemplates = labelIndex(
     objects.map((object) => ({
       object,
@@ -74,7 +75,7 @@ function slicesOf(service: Service, pods: readonly AssumedPod[]): EndpointSlice[
   const isAlwaysReady = service.spec?.publishNotReadyAddresses === true
   const slices: EndpointSlice[] = []
   for (const family of familiesOf(service.spec ?? {})) {
-    // The key of a group is the JSON of its slice's `ports`.
+    // Pods are grouped by their ports as JSON text, because a map would compare arrays by identity.
     const groups = groupBy(
       pods.filter((pod) => addressOf(pod, family) !== undefined),
       (pod) => JSON.stringify(portsOf(service.spec?.ports ?? [], pod)),
@@ -148,6 +149,7 @@ function mirroredEndpointsWarning(service: Service, slices: readonly EndpointSli
   return endpointsAssumed(service, readyCount, endpoints.length - readyCount, from)
 }
 
+/** Builds the warning for a Service with inferred endpoints. `from` names the objects that they were inferred from. */
 function endpointsAssumed(service: Service, readyCount: number, notReadyCount: number, from: string): Problem {
   const ready = `${readyCount} ready ${readyCount === 1 ? 'endpoint' : 'endpoints'}`
   return {

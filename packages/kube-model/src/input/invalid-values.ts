@@ -1,4 +1,5 @@
-// Runs the API server's value validation on each object of a generator's input. Called by read-item.ts.
+// Warns about objects that an API server would reject, but from which a "generator" (of nginx configuration, proxy
+// rules or DNS records) can still produce output. Called by read-item.ts, which has already skipped unusable objects.
 
 import type { ApiObject } from '../api/api-object.ts'
 import { checkMetadata, checkObject, type ObjectFault } from '../api/check-object.ts'
@@ -16,8 +17,10 @@ import type { Problem } from '../problem.ts'
 import { enumError, typeError } from './why-unusable.ts'
 
 /**
- * Returns a warning for each reason why an API server would reject an object that the generator can still use. `stored`
- * is the object with defaults applied.
+ * Returns a warning for each reason why an API server would reject the object.
+ *
+ * @param stored - the object with defaults applied, as an API server would store it
+ * @param decoded - the same object before defaults, with a list of its values that have the wrong type
  */
 export function validationWarnings(stored: KubeObject, decoded: DecodedFields): readonly Problem[] {
   return whyInvalid(stored, decoded).map(
@@ -36,8 +39,10 @@ function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly Object
   const { object: withoutDefaults, misfits: wrongTypes } = decoded
   const errors = [
     ...wrongTypes.map(typeError),
+    // `apiVersion`, if set, must be the current one for the kind. `enumError` returns `undefined` if it is.
     enumError(['apiVersion'], stored.apiVersion, builtInVersions.get(stored.kind ?? '') ?? ''),
   ]
+  // A Service that sets `clusterIPs` must also set `clusterIP`. No other kind has these fields.
   const { spec }: Service = withoutDefaults
   if (spec?.clusterIPs && !spec.clusterIP)
     errors.push({ steps: ['spec', 'clusterIPs'], message: 'expected clusterIP beside it' })
@@ -53,6 +58,7 @@ function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly Object
 
 function valueErrors(object: KubeObject): readonly ObjectFault[] {
   const stored = object as unknown as ApiObject
+  // The `undefined` argument is a context that these validators do not use.
   switch (object.kind) {
     case 'ConfigMap':
       return validateConfigMap(stored, undefined)
@@ -61,8 +67,8 @@ function valueErrors(object: KubeObject): readonly ObjectFault[] {
     case 'IngressClass':
       return validateIngressClass(stored, undefined)
     default:
-      // Loopback endpoints are allowed, because a program that runs without a cluster has its backends on the same
-      // host.
+      // `checkObject` validates Services, EndpointSlices and Ingresses. Its errors for loopback endpoints are dropped,
+      // because a proxy that runs without a cluster may have its backends on the same host.
       return checkObject(object).filter(({ field }) => !isLoopbackEndpoint(object, field))
   }
 }
@@ -77,6 +83,7 @@ function isLoopbackEndpoint({ endpoints }: EndpointSlice, field: string): boolea
 
 function base64Errors({ data = {} }: Secret): readonly ObjectFault[] {
   return Object.entries(data).flatMap(([key, value]) => {
+    // The API server's base64 decoder ignores line breaks.
     const text = value.replaceAll(/[\r\n]/g, '')
     const isValid = text.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(text)
     return isValid ? [] : { field: `data[${JSON.stringify(key)}]`, message: 'expected base64' }

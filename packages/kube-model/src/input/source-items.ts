@@ -1,5 +1,6 @@
-// Flattens a generator's input (text, lists, stores or nested arrays) into single objects, each with its list type and
-// source position. Called by `readObjects`.
+// Flattens the Kubernetes objects passed to functions such as `generateNginx` into one list. The input may be an
+// object, a list response, YAML or JSON as text or bytes, already parsed manifests, or any nesting of these in arrays
+// and other iterables. Called by `readObjects`.
 
 import { decodeText, type ManifestObject, type Manifests, parseManifests } from '../manifest.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
@@ -13,10 +14,11 @@ export interface Item {
   /** The kind of the list response that contained the object. Items of such a list have no `kind` of their own. */
   readonly listKind?: string | undefined
   readonly listVersion?: string | undefined
+  /** Returns the file position of a field, if the object was parsed from text. */
   readonly positionOf?: ManifestObject['positionOf'] | undefined
 }
 
-/** A parsed manifest text. `broken` has the documents that are not valid objects. */
+/** A parsed manifest text. `broken` pairs each parsing problem with the text of its YAML document. */
 export interface ParsedManifestText {
   readonly text: string
   readonly parsed: Manifests
@@ -54,13 +56,14 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
   }
   const addParsed = (parsed: ParsedSource): void => {
     for (const problem of parsed.problems) problems.push(problem)
-    // `placed` has the same objects as `objects`, with their source positions.
+    // `placed` has the same objects as `objects`, with their source positions and any YAML keys that they repeat.
     for (const placed of parsed.placed ?? [])
       if (placed.duplicateKeys) for (const problem of duplicateKeyProblems(placed)) problems.push(problem)
     const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
     for (const given of parsed.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
   }
   const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
+    // Bytes are iterable too, but they hold one text, not a list of inputs.
     if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
     else if (!ancestors.has(parts)) {
       // `ancestors` guards against a list that contains itself.
@@ -73,7 +76,7 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
   return { items, texts, problems }
 }
 
-/** Reports whether two items give the same result when read, assuming that objects are never mutated. */
+/** Reports whether an item is unchanged. Objects are compared by identity, so they must never be mutated. */
 export function isSameItem(a: Item, b: Item | undefined): boolean {
   return (
     a.given === b?.given &&
@@ -99,6 +102,7 @@ function parseText(text: string, number: number): ParsedManifestText {
 
 /** Returns the text of the YAML document that contains a 1-based line. */
 function documentAt(lines: readonly string[], line: number): string {
+  // `start` and `end` are 0-based bounds for `slice`. Both move outward until they reach a `---` separator.
   let [start, end] = [line, line]
   while (start > 0 && !lines[start - 1]?.startsWith('---')) start--
   while (end < lines.length && !lines[end]?.startsWith('---')) end++

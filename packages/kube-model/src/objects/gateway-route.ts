@@ -1,4 +1,5 @@
-// The route types of Gateway API 1.7, with only the fields that the resolver reads. A few of them are experimental.
+// The route types of Gateway API 1.7, with only the fields that this project reads. Some of the fields are from the
+// API's experimental release channel.
 
 import type { GatewayReference } from './gateway.ts'
 import type { KubeObject } from './meta.ts'
@@ -27,7 +28,7 @@ export interface RouteRule {
   readonly sessionPersistence?: unknown
 }
 
-/** The conditions of one match. `method` is an object in a GRPCRoute. */
+/** One entry of a rule's `matches`. `method` is a string in an HTTPRoute, and an object in a GRPCRoute. */
 export interface RuleMatch {
   readonly path?: { readonly type?: string; readonly value?: string }
   readonly method?: string | { readonly type?: string; readonly service?: string; readonly method?: string }

@@ -7,7 +7,7 @@ export interface Pod extends KubeObject {
     readonly hostname?: string
     readonly subdomain?: string
     readonly hostNetwork?: boolean
-    /** The default is `ClusterFirst`, which acts as `Default` with `hostNetwork`. */
+    /** `ClusterFirst` if absent. With `hostNetwork`, that policy falls back to `Default`: the node's DNS settings. */
     readonly dnsPolicy?: string
     readonly dnsConfig?: PodDnsConfig
     readonly containers?: readonly PodContainer[]

@@ -1,5 +1,6 @@
-// Parses one end of a connection (a "place") into an IP and port. It is given as an address or as an object's name, in
-// the `--from` and `--to` flags or in the test matchers.
+// Parses the source or destination of a simulated connection (a "place") into an IP and port. The user gives it as an
+// address or as an object's name, in the CLI's `--from` and `--to` flags or in a test assertion. Names are looked up in
+// a snapshot of the cluster's objects.
 
 import { assumedPods } from '../infer/assume-pods.ts'
 import { type Ip, parseIp } from '../ip.ts'
@@ -46,6 +47,7 @@ function addressEnd(text: string): ConnectionEnd {
   const [, bracketed, plain, port] = hostAndPort.exec(text) ?? []
   const ip = parseIp(bracketed ?? plain ?? '')
   if (ip === undefined) {
+    // The message lists the short forms, which users may type because `resolveConnectionEnd` expands them beforehand.
     throw new PlaceError(
       `expected an address, ADDRESS:PORT, pod/NAME, deploy/NAME, svc/NAME or node/NAME, found ${JSON.stringify(text)}`,
     )
@@ -90,8 +92,8 @@ function podEnd(key: string, snapshot: ClusterSnapshot): ConnectionEnd {
   if (pod === undefined && endpoint === undefined) {
     throw notFoundError('Pod', key, [...[...snapshot.pods].map(keyOf), ...podEndpoints(snapshot).keys()])
   }
-  // A Pod from a manifest has no IP. Use its address in an EndpointSlice, or else the placeholder that it would get
-  // there.
+  // A Pod from a manifest has no `status.podIP`. Use its address in an EndpointSlice, or else the placeholder address
+  // that `assumedPods` assigns to it. The Nodes are passed because a Pod with `hostNetwork` has its Node's address.
   const assumed = assumedPods([...snapshot.pods, ...snapshot.nodes]).find(
     (candidate) => candidate.namespace === namespace && candidate.name === name,
   )
@@ -125,7 +127,7 @@ function nodeEnd(text: string, snapshot: ClusterSnapshot): ConnectionEnd {
   return port === undefined ? { ip } : { ip, port: portNumber(port) }
 }
 
-/** Builds the error for an unknown object. It lists up to five of the existing `keys`, preferring similar names. */
+/** Builds the error for an unknown object. It lists up to five `keys`: those with similar names, or else any. */
 function notFoundError(kind: string, key: string, keys: readonly string[]): PlaceError {
   const known = [...new Set(keys)].sort()
   const prefix = `${kind} ${key} is not in the input`

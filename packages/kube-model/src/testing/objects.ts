@@ -1,5 +1,5 @@
-// The `/testing` entry point: builders of valid Kubernetes objects, so that a test states only the fields that it is
-// about.
+// The `/testing` entry point: builders of minimal Kubernetes objects, so that a test states only the fields that it is
+// about. A key is `namespace/name`, or a bare name for the namespace `default`.
 
 import type { Endpoint, EndpointPort, EndpointSlice } from '../objects/endpoint-slice.ts'
 import type { Ingress, IngressSpec } from '../objects/ingress.ts'
@@ -12,7 +12,7 @@ export { extensionRef, gateway, gatewayObject, httpRoute, ruleTo } from './gatew
 
 /**
  * Builds a Service from `namespace/name`. By default it has the type ClusterIP and one TCP port, 80, with target port
- * 8080.
+ * 8080. `spec` overrides these defaults, and `extra` replaces whole top-level fields, such as `metadata` or `status`.
  */
 export function service(key: string, spec: ServiceSpec = {}, extra: Partial<Service> = {}): Service {
   const [namespace, name] = splitKey(key)
@@ -30,7 +30,7 @@ export type TestEndpoint = string | Endpoint
 
 /**
  * Builds an EndpointSlice for the Service `namespace/name`. A plain address becomes a ready endpoint, and the default
- * port is 8080.
+ * port is 8080. The slice is named `NAME-SUFFIX`, so give further slices of one Service a `suffix` other than `a`.
  */
 export function endpointSlice(
   serviceKey: string,

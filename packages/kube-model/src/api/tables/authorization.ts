@@ -1,6 +1,8 @@
-// The schema of the authorization/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each
-// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/api 0.37 authorization/v1 types.go.
+// The schema of the authorization/v1 API types, for decoding objects in this project's API server and manifest checks.
+// Each entry lists the fields of one type as `name:protobufNumber type`. In a type, `*` marks a pointer, `[]` a list,
+// `{}` a map with string keys, and `!` a field that is serialized even if empty (no `omitempty` in Go). The prefix
+// `meta.` names a type of meta/v1. Parsed by ../parse-table.ts.
+// Source: k8s.io/api 0.37 authorization/v1 types.go.
 
 export const authorizationTypes: { readonly [type: string]: string } = {
   FieldSelectorAttributes: 'rawSelector:1 string; requirements:2 []meta.FieldSelectorRequirement',

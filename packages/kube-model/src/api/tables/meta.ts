@@ -1,7 +1,14 @@
-// The schema of the meta/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
-// lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/apimachinery 0.37 pkg/apis/meta/v1 types.go.
+// The schema of the meta/v1 API types, for decoding objects in this project's API server and manifest checks. Each
+// entry lists the fields of one type as `name:protobufNumber type`, which ../parse-table.ts parses:
+//
+// - `*` marks a pointer, `[]` a list, and `{}` a map with string keys. `Fields` is the JSON object of `fieldsV1`.
+// - `!` marks a field that is serialized even if empty (no `omitempty` in Go).
+// - `~key` is a list's merge key for strategic merge patch, and `@key` its key for server-side apply. Without a key, as
+//   in `~@`, the list is merged as a set.
+//
+// Source: k8s.io/apimachinery 0.37 pkg/apis/meta/v1 types.go.
 
+/** The types that occur within stored objects. */
 export const metaTypes: { readonly [type: string]: string } = {
   Condition:
     'type:1 string!; status:2 string!; observedGeneration:3 long; lastTransitionTime:4 Time!; reason:5 string!; message:6 string!',
