@@ -43,8 +43,10 @@ export interface Manifests {
 export function parseManifests(text: string, fileName: string): Manifests {
   const placed: ManifestObject[] = []
   const problems: Problem[] = []
+  // Remove a byte order mark, so that lines and columns are counted in the same text that is decoded.
   const source = text.startsWith('\ufeff') ? text.slice(1) : text
-  // A suffix for syntax errors that names a likely cause, or the empty string. It is computed at the first error.
+  // A suffix for syntax errors that names a likely cause, such as a pasted Markdown code fence, or the empty string. It
+  // is computed at the first error.
   let hint: string | undefined
   const positionAt = positionFinder(source, fileName)
   for (const document of decodeDocuments(source)) {
@@ -108,14 +110,18 @@ function isKubeObject(value: unknown): value is KubeObject {
   )
 }
 
-/** Expands `List` objects recursively. Each item comes with its path within the document, such as `items[2]`. */
+/**
+ * Expands `List` objects recursively. Each item comes with its path within the document (`listPath`), such as
+ * `['items', 2]`. A document that is not a list is its own only item, with an empty path.
+ */
 function flattenLists(
   value: unknown,
   listPath: FieldPath,
 ): readonly { readonly item: unknown; readonly listPath: FieldPath }[] {
   const { apiVersion, kind, items } = (value ?? {}) as { readonly [key: string]: unknown }
   if (typeof kind !== 'string' || !kind.endsWith('List')) return [{ item: value, listPath }]
-  // Go writes an empty list as `items: null`. Without `items`, it is an ordinary object whose kind ends in "List".
+  // Go programs such as the API server may write an empty list as `items: null`. Any other object without an `items`
+  // array is an ordinary object whose kind happens to end in "List".
   if (!Array.isArray(items)) return items === null ? [] : [{ item: value, listPath }]
   // In a typed list from the API, such as a ServiceList, the items have no `kind` or `apiVersion`.
   const withListType = (item: unknown): unknown => {
@@ -136,7 +142,8 @@ function groupByItem(
   const groups = new Map<string, RepeatedKey[]>()
   const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ listPath }) => listPath.join()))
   for (const key of keys) {
-    // The length of the shortest proper prefix of the key's path that is the path of an item.
+    // Find how many leading steps of the key's path name an item: 2 for `['items', 0, 'spec']`, and 0 if the document
+    // is not a list. Each index of the path is tried as that length.
     const prefixLength = key.path.findIndex((_, length) => itemPaths.has(key.path.slice(0, length).join()))
     const isInItem = prefixLength >= 0
     const itemPath = isInItem ? key.path.slice(0, prefixLength).join() : (items[0]?.listPath.join() ?? '')

@@ -1,13 +1,14 @@
-// Normalizes objects from an API server or a client library to match this package's types: it removes null fields and
-// restores a missing `kind`. Used when building snapshots and reading a generator's input.
+// Normalizes objects from an API server or a client library to match this package's types. It removes null fields,
+// restores a missing `kind`, and repairs null or undefined values in string maps such as labels. It also rejects
+// objects that are circular or too large. The entry points are `receivedObject` and `receivedObjects`.
 
 import { manifestLimits } from './decode/document.ts'
 import type { AnyObject, KubeObject } from './objects/meta.ts'
 import type { Problem } from './problem.ts'
 
 /**
- * Removes `null` fields recursively, which the API server sends for empty lists and unset times. Null list items stay.
- * Only the parts that change are copied, so a value without nulls is returned as it is.
+ * Removes the `null` fields that the API server sends for empty lists and unset times, down to the depth limit for
+ * manifests. Null list items stay. Only the parts that change are copied, so a value without nulls is returned as is.
  */
 export function withoutNulls<T>(value: T, depth = 0): T {
   // Stop at the manifest depth limit, because no code reads deeper fields.
@@ -48,7 +49,8 @@ export function whyTooLarge(root: object): string | undefined {
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const { value, depth } = next
     ancestors[depth] = value
-    // Cycle detection: on a circular path, some value eventually equals the one at half its depth.
+    // Floyd's cycle detection needs only one comparison for each value: a path that goes round a cycle eventually
+    // reaches a value that is also its own ancestor at half the depth.
     const isCircular = depth > 0 && ancestors[Math.floor(depth / 2)] === value
     if (isCircular || depth > maxTraversalDepth)
       return `it contains itself, or is nested more than ${maxTraversalDepth} levels deep`
@@ -101,9 +103,9 @@ const stringMapsByKind = new Map<string | undefined, string[][]>([
 ])
 
 /**
- * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. Removing an
- * access rule (see `isAccessRule`) would allow everyone in, so it gets the invalid value `(undefined)` instead, which
- * denies access.
+ * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. The exception
+ * is an allow list or authentication setting (`isAccessRule`), whose removal would let everyone in. If that is
+ * `undefined`, it becomes the string `(undefined)`, which is not a valid setting and so denies access.
  */
 function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
   if (typeof value !== 'object' || value === null) return value
@@ -118,7 +120,7 @@ function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
   return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
-/** Renames `_from`, which is client-node's name for `from` in a NetworkPolicy ingress rule. */
+/** Renames `_from` to `from` in a NetworkPolicy's ingress rules. @kubernetes/client-node uses the former name. */
 function withRenamedFrom(policy: KubeObject): KubeObject {
   const { spec } = policy as { readonly spec?: { readonly ingress?: readonly { readonly _from?: unknown }[] } }
   if (!Array.isArray(spec?.ingress) || spec.ingress.every((rule) => rule?._from === undefined)) return policy

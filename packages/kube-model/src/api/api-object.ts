@@ -1,5 +1,6 @@
-// The untyped JSON form of an API object, on which mini-apiserver and the validators work. Request handlers modify
-// copies, and stored objects are frozen.
+// The untyped JSON form of an API object, with helpers for its storage key, timestamps and unset fields. It is used by
+// the validators and by mini-apiserver, this project's small Kubernetes API server. The types are mutable because that
+// server's request handlers modify copies; the objects that it stores are frozen.
 
 import type { JsonObject } from './json.ts'
 

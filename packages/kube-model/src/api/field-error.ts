@@ -50,8 +50,8 @@ function quoteValue(value: Json | undefined): string {
 }
 
 /**
- * Cuts the middle out of a long message. The API server quotes the whole invalid value, which may be an entire spec,
- * and gives the reason at the end.
+ * Shortens a long validation message for display. The middle is cut, because the message quotes the whole invalid
+ * value, which may be an entire spec, and only then gives the reason.
  */
 export function shortened(message: string): string {
   return message.length > 240 ? `${message.slice(0, 80)}…${message.slice(-120)}` : message

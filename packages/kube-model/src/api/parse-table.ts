@@ -1,11 +1,11 @@
-// Parses the field tables in tables/, which are compact schemas of the Kubernetes API types. Each type is one string,
-// with fields separated by `; `. For example, `ports:1 []ServicePort~port` is protobuf field 1, a list of ServicePort
-// that is merged by `port`.
+// Parses the field tables in tables/, which are compact schemas of the Kubernetes API types. A table maps each type of
+// one group, such as `core`, to a string (a "row") of fields separated by `; `. For example,
+// `ports:1 []ServicePort~port` is protobuf field 1, a list of ServicePort that is merged by `port`.
 //
 // - A field is `name[:number] type[flags]`, where the number is the protobuf field number. `<Type:n` inlines the fields
 //   of another type.
-// - A type is `Type`, `pkg.Type` or one of `scalarKinds`. Its prefixes are `*` (pointer, so it may be absent), `[]`
-//   (list) and `{}` (map with string keys).
+// - A type is `Type` (in the same group), `group.Type` or one of `scalarKinds`. A named type is called a "message", as
+//   in protobuf. The prefixes are `*` (a Go pointer, so it may be absent), `[]` (list) and `{}` (map with string keys).
 // - The flag `!` means that the field is always serialized (no `omitempty`).
 // - For strategic merge patch, `~key` is the merge key (`~` alone merges a list as a set), and `#` is the strategy
 //   retainKeys.
@@ -19,7 +19,7 @@ export type FieldType =
   | { readonly kind: 'message'; readonly name: string }
 
 /**
- * The types without nested fields. A `Raw` value is arbitrary JSON, and `Fields` is the `fieldsV1` object of
+ * The types that need no table row. A `Raw` value is arbitrary JSON, and `Fields` is the `fieldsV1` object of
  * `managedFields`.
  */
 export type ScalarKind = (typeof scalarKinds)[number]
@@ -101,7 +101,7 @@ export type TableEntry = FieldSchema | { readonly inlined: string; readonly numb
  * Parses the fields of one type.
  *
  * @param row - the type's string in its table
- * @param group - the group of type names that have no `pkg.` prefix
+ * @param group - the table's group, such as `core`, which is assumed for type names without a `group.` prefix
  */
 export function parseRow(row: string, group: string): TableEntry[] {
   if (row === '') return []

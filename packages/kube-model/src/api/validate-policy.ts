@@ -6,7 +6,7 @@ import { type FieldError, invalidValue } from './field-error.ts'
 import { type JsonObject, objectAt, objectsAt } from './json.ts'
 import { isPort, portRule } from './validate-service.ts'
 
-/** Validates `port` and `endPort` in all ingress and egress rules. */
+/** Validates the numeric `port` and `endPort` in all ingress and egress rules. Port names are not checked. */
 export function validatePolicyPorts(policy: ApiObject): FieldError[] {
   const errors: FieldError[] = []
   for (const direction of ['ingress', 'egress']) {

@@ -6,7 +6,7 @@ import { decodeYamlStream } from './yaml-stream.ts'
 
 /**
  * Returns the non-empty documents of a text, each with its value or a syntax error. As in kubectl, text that starts
- * with `{` is tried as JSON first.
+ * with `{` is tried as JSON first. Text that exceeds the size limit gives a single error.
  */
 export function decodeDocuments(text: string): readonly DecodedDocument[] {
   if (text.length > manifestLimits.maxBytes)
@@ -20,6 +20,7 @@ function decodeJsonOrYaml(text: string): readonly DecodedDocument[] {
   const documents = decodeJsonStream(text)
   const validCount = documents.filter((document) => 'value' in document).length
   if (validCount === documents.length) return documents
-  // After a JSON error, try YAML, unless the text starts with several JSON objects, which YAML does not allow.
+  // Invalid JSON may still be valid YAML, such as `{a: 1}`. But YAML does not allow two JSON objects in a row, so if
+  // that many were decoded, keep them and the JSON error.
   return validCount >= 2 ? documents : decodeYamlStream(text)
 }

@@ -7,7 +7,7 @@ import { repeatedYamlKeys } from './yaml-stream.ts'
 /** Returns the documents of a JSON stream, stopping at the first error. */
 export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
-  const members = new Map<number, Members>()
+  const membersCache = new Map<number, Members>()
   for (let at = skipWhitespace(text, 0); at < text.length; ) {
     const offset = at
     try {
@@ -16,7 +16,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
       documents.push({
         value,
         offset,
-        offsetOf: (path) => offsetOf(text, offset, path, members),
+        offsetOf: (path) => offsetOf(text, offset, path, membersCache),
         repeatedKeys: () => repeatedKeys(text.slice(offset, end), offset, value),
       })
       at = skipWhitespace(text, end)
@@ -27,7 +27,7 @@ export function decodeJsonStream(text: string): readonly DecodedDocument[] {
   return documents
 }
 
-/** The offsets of an object's member or an array's item. For an item, which has no key, the two are equal. */
+/** Where an object's member starts (at its key) and where its value starts. For an array item, the two are equal. */
 interface Member {
   readonly start: number
   readonly valueStart: number
@@ -52,6 +52,7 @@ function offsetOf(text: string, root: number, path: FieldPath, cache: Map<number
   return found.start
 }
 
+/** Lists the members of the object or array at `openOffset`, which must be valid JSON. Other values have none. */
 function membersAt(text: string, openOffset: number): Members {
   const members = new Map<string | number, Member>()
   const isObject = text[openOffset] === '{'
@@ -71,7 +72,10 @@ function membersAt(text: string, openOffset: number): Members {
   return members
 }
 
-/** Returns the offset at which the JSON value that begins at `start` ends, without validating it. */
+/**
+ * Returns the offset just past the object or array that begins at `start`. For any other value, returns the offset of
+ * the next comma or closing bracket, or the end of the text. Only the nesting depth is validated.
+ */
 function endOfValue(text: string, start: number): number {
   let depth = 0
   for (let at = start; at < text.length; at++) {
@@ -95,6 +99,7 @@ function endOfValue(text: string, start: number): number {
   return text.length
 }
 
+/** Returns the offset just past a string's closing quote. A quote after an odd number of backslashes is escaped. */
 function endOfString(text: string, openOffset: number): number {
   for (let at = text.indexOf('"', openOffset + 1); at >= 0; at = text.indexOf('"', at + 1)) {
     let backslashes = 0
@@ -106,6 +111,7 @@ function endOfString(text: string, openOffset: number): number {
 
 const spaceCode = 0x20
 
+/** Skips spaces and all lower character codes, which include tab, CR and LF. */
 function skipWhitespace(text: string, start: number): number {
   let at = start
   while (text.charCodeAt(at) <= spaceCode) at++
@@ -113,8 +119,9 @@ function skipWhitespace(text: string, start: number): number {
 }
 
 /**
- * Finds duplicate keys. Each key is followed by a colon, so duplicates exist only if the text has more colons outside
- * strings than the parsed value has keys. Only then is the text parsed again, as YAML, to locate them.
+ * Finds keys that are repeated with a different value. `JSON.parse` drops duplicates, and each key is followed by a
+ * colon, so duplicates exist only if the text has more colons outside strings than the parsed value has keys. Only then
+ * is the text parsed again, with the YAML parser, which can locate them.
  */
 function repeatedKeys(text: string, start: number, value: unknown): readonly RepeatedKey[] {
   let colons = 0

@@ -8,13 +8,14 @@ import { goYamlSchema, mergeKeyPrefix } from './go-yaml-schema.ts'
 import { findRepeatedKeys } from './repeated-keys.ts'
 import { parseTree, skipComments, yamlOffsets } from './yaml-offsets.ts'
 
-// With `json: true`, the last of duplicate keys wins.
+// `goYamlSchema` reads scalars as kubectl's Go YAML library does. With `json: true`, the last of duplicate keys wins.
 const options = { schema: goYamlSchema, json: true, maxDepth: manifestLimits.maxDepth } as LoadOptions
 
-/** Returns the documents of a text. An error in one document does not affect the others. */
+/** Returns the documents of a text. Decoding continues after a document that has an error. */
 export function decodeYamlStream(text: string): readonly DecodedDocument[] {
   const documents: DecodedDocument[] = []
-  // Without aliases, a text has at most `text.length` values. Aliases may add `maxAliasNodes` more.
+  // Limit the number of decoded values, because nested aliases (`*name`) can expand exponentially. Without aliases, a
+  // text has at most `text.length` values. Aliases may add `maxAliasNodes` more.
   const budget = { nodes: text.length + manifestLimits.maxAliasNodes }
   let start = 0
   for (const separator of text.matchAll(/^---.*/gm)) {
@@ -38,6 +39,7 @@ interface Budget {
   nodes: number
 }
 
+/** Decodes one document. `start` is its offset in the whole stream, to which all returned offsets refer. */
 function decodeDocument(text: string, start: number, budget: Budget): DecodedDocument {
   const offset = start + skipComments(text, 0)
   try {
@@ -51,7 +53,7 @@ function decodeDocument(text: string, start: number, budget: Budget): DecodedDoc
       ...(hasRepeatedKey && { repeatedKeys: () => repeatedYamlKeys(text, start, budget) }),
     }
   } catch (error) {
-    // An alias bomb may have exhausted the shared budget, so restore some of it for the following documents.
+    // This document's aliases may have used up the shared budget. Leave enough for small documents that follow.
     budget.nodes = Math.max(budget.nodes, 10_000)
     if (!(error instanceof YAMLException)) return { error: (error as Error).message, offset }
     // Keep the position within this document's content, instead of on the blank lines or separator after it.
@@ -76,16 +78,16 @@ function loadDocument(text: string): { readonly loaded: unknown; readonly hasRep
  * Returns the keys that a document repeats with a different value.
  *
  * @param start - the offset of the document in its stream
- * @param budget - the remaining limit on alias expansion, which also applies to overridden values
+ * @param budget - limits alias expansion while the values of a repeated key are compared
  */
 export function repeatedYamlKeys(text: string, start: number, budget: Budget = { nodes: 0 }): readonly RepeatedKey[] {
-  // Allow for converting both sides of each comparison.
+  // Each comparison converts two values with `toJson`, so raise the budget by twice the size of the document.
   budget.nodes = Math.max(budget.nodes, 0) + 2 * text.length
   const isEqual = (a: unknown, b: unknown): boolean => {
     try {
       return deepEqual(toJson(a, 0, budget), toJson(b, 0, budget))
     } catch {
-      // The last value was already converted successfully, so the earlier one is either different or too large.
+      // A value that cannot be converted, such as one that exceeds the budget, counts as different.
       return false
     }
   }
@@ -96,10 +98,10 @@ export function repeatedYamlKeys(text: string, start: number, budget: Budget = {
 function toJson(value: unknown, depth: number, budget: Budget): unknown {
   if (--budget.nodes < 0) throw new RangeError(`aliases expand to more than ${manifestLimits.maxAliasNodes} values`)
   if (depth > manifestLimits.maxDepth) throw new RangeError(`${tooDeep}, or an anchor contains itself`)
-  // The schema reads every plain `<<` as a unique string that starts with `mergeKeyPrefix`, so that repeated merge keys
-  // survive parsing. As a value, it is ordinary text.
+  // `goYamlSchema` replaces every unquoted `<<` with a unique string that starts with `mergeKeyPrefix`, so that a
+  // mapping can have several merge keys. Where `<<` was a value and not a key, restore it.
   if (typeof value === 'string') return value.startsWith(mergeKeyPrefix) ? '<<' : value
-  // The schema reads `.inf` as NaN too.
+  // `goYamlSchema` reads both `.nan` and `.inf` as NaN.
   if (Number.isNaN(value)) throw new TypeError('.inf and .nan cannot be converted to JSON')
   if (typeof value !== 'object' || value === null) return value ?? null
   if (Array.isArray(value)) return value.map((item) => toJson(item, depth + 1, budget))
@@ -114,7 +116,8 @@ function toJson(value: unknown, depth: number, budget: Budget): unknown {
   return Object.fromEntries(entries)
 }
 
-// Returns the entries that a `<<` key merges in. In a list of mappings, earlier ones take precedence.
+// Returns the entries that a `<<` key merges in. In a list of mappings, earlier ones take precedence. The list is
+// reversed because the last entry for a key wins in `Object.fromEntries`.
 function mergedEntries(merged: unknown): readonly [string, unknown][] {
   return (Array.isArray(merged) ? merged.toReversed() : [merged]).flatMap((source: unknown) => {
     if (typeof source !== 'object' || source === null || Array.isArray(source))

@@ -9,8 +9,12 @@ import type { ParentListener } from './parent-listeners.ts'
 import { allowsNamespace, parentKey, type ReferenceContext } from './references.ts'
 
 /**
- * Returns the parent's listeners that accept the route. If none does, returns the reason for the route's `Accepted`
- * condition.
+ * Returns the listeners that accept the route. If none does, returns a `Fault`: the reason and message with which the
+ * route's `Accepted` condition is false.
+ *
+ * @param hostnames - the route's hostnames, or `['*']` if it has none
+ * @param listeners - the listeners of the Gateway or ListenerSet that `parentRef` names. In each, `ref` identifies that
+ * parent, and `object` is the entry in its `spec.listeners`.
  */
 export function attachRoute<L extends ParentListener>(
   scope: ReferenceContext,

@@ -1,4 +1,5 @@
-// Collects the errors in a Gateway API resolution into one list, for logs and `kubewire lint`.
+// Collects the status conditions that report a problem into one list, for logs and `kubewire lint`. The input, a
+// `GatewayResolution`, holds one controller's Gateway API objects with the conditions computed for them.
 
 import { type ObjectRef, printRef } from '../objects/meta.ts'
 import type { Condition } from './conditions.ts'
@@ -20,7 +21,7 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
       errors.set(`${printRef(object)} ${condition.path} ${condition.message}`, { ...condition, object })
   }
   const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets, ...gateway.listeners])
-  // A policy without ancestors affects none of this controller's Gateways, so its problems are omitted.
+  // A BackendTLSPolicy is reported only if it affects one of this controller's Gateways (its `ancestors`).
   const usedPolicies = policies.filter(({ ancestors }) => ancestors.length > 0)
   for (const { ref, conditions } of [...classes, ...parents, ...usedPolicies]) add(ref, conditions)
   for (const route of routes) for (const { conditions } of route.parents) add(route.ref, conditions)
@@ -30,6 +31,6 @@ export function resolutionFaults({ classes, gateways, routes, policies }: Gatewa
 function reportsProblem({ type, status, reason }: Condition): boolean {
   // `ListenersNotValid` and `ListenersNotResolved` only summarize the conditions of the listeners.
   if (status === 'False') return !reason.startsWith('ListenersNot')
-  // These types report a problem by being true.
+  // `PartiallyInvalid` and this project's own types, such as `kubewire/IgnoredOptions`, report a problem by being true.
   return type === 'PartiallyInvalid' || type.startsWith('kubewire/')
 }

@@ -1,5 +1,6 @@
-// Reduces resolved listeners to the fields that route attachment depends on, so that a change such as a renewed
-// certificate does not cause routes to be resolved again. Used by resolve.ts and by incremental controllers.
+// Prepares Gateway API listeners for route attachment. `listenersByParent` reduces them to the fields that attachment
+// depends on, so that a change such as a renewed certificate does not cause routes to be resolved again. It also
+// records which listeners take requests from others. Afterwards, `withRoutes` adds the routes to the full listeners.
 //
 // A "parent" is what a route's `parentRefs` name: a Gateway or a ListenerSet. A listener's `ref` is the parent that
 // defines it, and its `object` is the entry in that parent's `spec.listeners`.
@@ -16,7 +17,7 @@ export interface ParentListener extends Pick<ResolvedListener, 'ref' | 'object' 
   readonly gateway: ObjectRef
   /** Whether its Gateway requires client certificates on this listener, even if the CA does not resolve. */
   readonly validatesClients: boolean
-  /** The listeners with a more specific hostname on the same address and port, from Gateways in other namespaces. */
+  /** The listeners that take requests from this one on its address and port, from Gateways in other namespaces. */
   readonly shadowedBy: readonly ShadowingListener[]
 }
 
@@ -34,8 +35,9 @@ export function listenerId({ ref, object }: Pick<ResolvedListener, 'ref' | 'obje
 }
 
 /**
- * Returns all listeners of a Gateway that may reserve a hostname, including those of ListenerSets that wait for the
- * Gateway to be accepted.
+ * Returns a Gateway's listeners, including the "waiting" ones: those of its ListenerSets while the Gateway is not
+ * accepted. A waiting listener serves no traffic, but reserves its hostname, so that a less specific listener does not
+ * receive the requests for it.
  */
 export function withWaitingListeners({
   listeners,
@@ -44,18 +46,21 @@ export function withWaitingListeners({
   return [...listeners, ...waitingListeners]
 }
 
-/** Returns the listeners of each Gateway and ListenerSet, by its `Kind namespace/name`. */
+/**
+ * Returns the listeners of each Gateway and ListenerSet, by its `Kind namespace/name`. Waiting listeners are omitted,
+ * but may appear in `shadowedBy`. `gateways` must be sorted oldest first.
+ */
 export function listenersByParent(
   gateways: readonly ResolvedGateway[],
 ): ReadonlyMap<string, readonly ParentListener[]> {
   const entries = gateways.flatMap((gateway, gatewayIndex) => listenerEntries(gateway, gatewayIndex))
   recordShadowing(entries)
-  const byOwner = groupBy(
+  const byParent = groupBy(
     entries.filter(({ isWaiting }) => !isWaiting).map(({ parentListener }) => parentListener),
     ({ ref }) => ref,
   )
-  const owners = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
-  return new Map(owners.map(({ ref }) => [printRef(ref), byOwner.get(ref) ?? []]))
+  const parents = gateways.flatMap((gateway) => [gateway, ...gateway.listenerSets])
+  return new Map(parents.map(({ ref }) => [printRef(ref), byParent.get(ref) ?? []]))
 }
 
 interface ListenerEntry {
@@ -69,7 +74,7 @@ interface ListenerEntry {
 }
 
 function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readonly ListenerEntry[] {
-  const owners = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
+  const parents = new Map([gateway, ...gateway.listenerSets].map(({ ref, object }) => [ref, object]))
   return withWaitingListeners(gateway).map((listener) => {
     const { ref, object, hostname, supportedKinds } = listener
     const parentListener = {
@@ -83,7 +88,7 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
       shadowedBy: [] as ShadowingListener[],
     }
     // An object without a creation time, as in a manifest, counts as the newest.
-    const createdMs = creationTimeMs(owners.get(ref) ?? {}) ?? Number.MAX_VALUE
+    const createdMs = creationTimeMs(parents.get(ref) ?? {}) ?? Number.MAX_VALUE
     return {
       gatewayIndex,
       listener,
@@ -95,8 +100,8 @@ function listenerEntries(gateway: ResolvedGateway, gatewayIndex: number): readon
 }
 
 /**
- * Fills in `shadowedBy`. For example, a listener for `shop.example.org` is added to that of a listener for
- * `*.example.org` on the same address and port, if their Gateways are in different namespaces.
+ * Fills in `shadowedBy`. For example, a listener for `*.example.org` is shadowed by one for `shop.example.org` on the
+ * same address and port, if their Gateways are in different namespaces.
  */
 function recordShadowing(entries: readonly ListenerEntry[]): void {
   // `heldSocket` is the address and port on which a listener reserves its hostname, even if it has an error (`fault`).

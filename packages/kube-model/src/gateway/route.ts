@@ -1,5 +1,5 @@
 // Resolves one Gateway API route: the listeners that it attaches to, its rules, and its conditions for each parent.
-// Called by resolve.ts and by incremental controllers. A `Fault` is the reason and message of a failed condition.
+// It also lists a route's hostnames and Services. A `Fault` is the reason and message of a failed condition.
 
 import type { GatewayRoute } from '../objects/gateway-route.ts'
 import { type ObjectRef, refOf } from '../objects/meta.ts'
@@ -46,8 +46,8 @@ export function routeServices(route: GatewayRoute): readonly (ObjectRef & { read
 }
 
 /**
- * Resolves a route that has passed the schema check. `listenersOf` returns the listeners of a parent, given as
- * `Kind namespace/name`, or `undefined` if the parent does not belong to this controller.
+ * Resolves a route, which the caller must have checked against its schema. `listenersOf` returns the listeners of a
+ * parent, given as `Kind namespace/name`, or `undefined` if the parent does not belong to this controller.
  */
 export function resolveRoute(
   scope: RouteScope,
@@ -94,8 +94,8 @@ export function resolveRoute(
   const hasClientValidation = listeners.some(({ validatesClients }) => validatesClients)
   return {
     route: { ref, object, hostnames, rules, parents, ...(hasClientValidation && { hasClientValidation }) },
-    // An invalid rule that may restrict access is kept, and fails its requests. A rejected route stays attached only if
-    // it has such rules.
+    // A rejected route stays attached if it still has rules. Those only fail their requests. For example, an invalid
+    // rule with an auth filter is kept, or its requests would reach another route without authentication.
     listeners: acceptedError === undefined || rules.length > 0 ? listeners : [],
   }
 }
@@ -114,7 +114,7 @@ function rulesOf(
   const resolved = isStreamKind(kind)
     ? resolveStreamRules(specRules, lookupsOf(scope, ref))
     : resolveRules(specRules, lookupsOf(scope, ref), scope.options)
-  // The data plane stores the rules once for each pair of listener and hostname.
+  // The size depends on `copies`, because the data plane stores the rules once for each pair of listener and hostname.
   const hostnames = routeHostnames(route)
   const copies = listeners.reduce((sum, { hostname }) => sum + servedHostnames(hostnames, hostname).length, 0)
   const sizeError = scope.options.checkSize?.(ref, resolved.rules, copies)
@@ -131,7 +131,7 @@ function lookupsOf(scope: RouteScope, route: ObjectRef): RuleLookups {
   const { checkExtensions = rejectExtensions } = scope.options
   return {
     backend: (reference, extensions = []) => {
-      // An ExtensionRef filter can request TLS to the backend without verifying its certificate.
+      // `extensions` are ExtensionRef filters. One can request TLS to the backend without verifying its certificate.
       const isUnverified = extensions.length > 0 && scope.options.skipsVerification?.(route.namespace ?? '', extensions)
       return resolveBackend(scope, scope.policies, route, reference, isUnverified)
     },

@@ -1,6 +1,7 @@
-// Computes the `status` of each Gateway API object from the resolver's result, for the controller to write. Conditions
-// and entries that belong to other controllers are preserved. A `Fault` is the reason and message of a failed
-// condition, and "stored" means the status that the API server has now.
+// Computes the `status` of each Gateway API object, for the controller to write. The input is a "resolution": the
+// controller's objects with the conditions that follow from their specs. Conditions and entries that belong to other
+// controllers are preserved. A `Fault` is the reason and message of a failed condition, and "stored" means the status
+// that the API server has now.
 
 import { deepEqual } from '../deep-equal.ts'
 import { type GatewayReference, gatewayGroup } from '../objects/gateway.ts'
@@ -68,8 +69,8 @@ interface StoredStatus extends StoredConditions {
 }
 
 /**
- * Combines the stored conditions with the wanted ones. It keeps other controllers' conditions, and the
- * `lastTransitionTime` of those whose status is unchanged.
+ * Replaces this controller's stored conditions with the wanted ones, and keeps those of other controllers. A wanted
+ * condition keeps its stored `lastTransitionTime` if its status is unchanged.
  */
 type MergeConditions = (
   stored: StoredConditions | undefined,
@@ -125,7 +126,7 @@ export function* gatewayStatusUpdates(
       ancestors: mergeEntries(stored.ancestors, wanted, options, merge)?.slice(0, 16),
     }))
   }
-  // Update the newest routes first, because a user is most likely waiting for those.
+  // The routes are sorted oldest first. Update the newest first, because a user is most likely waiting for those.
   for (const route of resolution.routes.toReversed())
     yield* updateIfChanged(context, route, (stored, merge) => ({
       parents: mergeEntries(stored.parents, route.parents, options, merge),
@@ -173,6 +174,7 @@ function* orphanUpdates(context: UpdateContext): Generator<StatusUpdate> {
   for (const object of gateways) {
     const className = object.spec?.gatewayClassName ?? ''
     const { conditions = [], listeners } = (object as { readonly status?: StoredStatus }).status ?? {}
+    // If the snapshot has no GatewayClass collection, it is unknown whether the class exists.
     const isOrphan = gatewayClasses !== undefined && gatewayClasses.get(className) === undefined
     if (!isOrphan || !conditions.some(({ message }) => message === programmed.message)) continue
     const pending = { reason: 'Pending', message: `GatewayClass ${className} does not exist` }
@@ -228,6 +230,10 @@ function invalidGatewayError({ conditions, listeners }: ResolvedGateway): Fault 
   return { reason: 'Invalid', message: rejection?.message ?? 'no listener is valid' }
 }
 
+/**
+ * Builds one entry of `status.listeners`. If the listener is not programmed, its own error takes precedence over the
+ * data plane's. A conflict keeps its reason, and any other error of the listener is reported as `Invalid`.
+ */
 function listenerStatus(
   { object: { name }, supportedKinds, routes, conditions, fault }: ResolvedListener,
   dataPlaneError: Fault | undefined,
@@ -290,8 +296,8 @@ function mergeEntries(
 }
 
 /**
- * Replaces this controller's items in a list, and appends new ones. The stored order is kept, because two controllers
- * would otherwise reorder the list forever.
+ * Replaces this controller's items in a list with `own`: it updates matching items in place, removes its other items,
+ * and appends new ones. The stored order is kept, because two controllers would otherwise reorder the list forever.
  */
 function replaceOwn<T>(
   stored: readonly T[],

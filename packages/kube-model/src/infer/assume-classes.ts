@@ -1,5 +1,5 @@
-// Supplies what a cluster would add about Ingress classes to manifests: the IngressClass that is installed with the
-// controller, and the default class that the API server sets on new Ingresses.
+// Completes manifests that are read without a cluster. It adds the IngressClass that would be installed with the
+// ingress controller, and the default class that the API server would set on new Ingresses.
 
 import type { Ingress } from '../objects/ingress.ts'
 import type { IngressClass } from '../objects/ingress-class.ts'
@@ -16,8 +16,9 @@ export interface ClassOptions {
 }
 
 /**
- * Returns the controller's IngressClass if the objects include an Ingress and the class is missing. With the default
- * name, `nginx`, any IngressClass of this controller counts as present.
+ * Returns the IngressClass to add for the controller, or an empty list if the objects have no Ingress or already have
+ * the class. They have it if an IngressClass is named `options.ingressClass`. If that option has its default value,
+ * `nginx`, a class of any name also counts, provided that its `spec.controller` is `options.controllerClass`.
  */
 export function assumeClasses(objects: readonly KubeObject[], options: ClassOptions = {}): readonly IngressClass[] {
   const { ingressClass: name = 'nginx', controllerClass: controller = 'k8s.io/ingress-nginx' } = options

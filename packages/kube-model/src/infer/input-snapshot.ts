@@ -1,5 +1,6 @@
-// Turns parsed manifests into the generators' input, by applying API defaults and inferring what a cluster would add.
-// It does no I/O, so the command line and the browser UI share it.
+// Turns parsed manifests into a snapshot (a cluster's objects, indexed by kind), from which iptables rules, nginx
+// configuration and DNS answers are generated. It applies API defaults and infers what a cluster would add. It does no
+// I/O, so the command line and the browser UI share it.
 
 import { identityOf } from '../api-groups.ts'
 import type { AnyObject, KubeObject } from '../objects/meta.ts'
@@ -14,7 +15,7 @@ import { assumeObjects } from './assume-objects.ts'
 /**
  * Builds a snapshot from manifests, with what a cluster would add: defaults, cluster IPs, EndpointSlices, Namespaces
  * and an IngressClass. `problems` has warnings about assumed cluster IPs and endpoints, and an error for each object
- * without a `kind`.
+ * that is skipped because it has no `kind` or is too large.
  */
 export function manifestSnapshot(
   objects: readonly AnyObject[],
@@ -23,8 +24,9 @@ export function manifestSnapshot(
   readonly snapshot: ClusterSnapshot
   readonly problems: readonly Problem[]
 } {
+  // `receivedObjects` removes null fields, and skips the objects that cannot be read.
   const received = receivedObjects(objects)
-  const assumed = assumeObjects(withDefaults(received.objects), options)
+  const assumed = assumeObjects(asApplied(received.objects), options)
   return { snapshot: snapshotOf(assumed.objects), problems: [...received.problems, ...assumed.problems] }
 }
 
@@ -38,11 +40,13 @@ export function manifestObjects(objects: readonly AnyObject[], options: ClassOpt
  * Custom resources that share a built-in kind's name, such as a Knative Service, are dropped.
  */
 export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObject[] {
-  return withDefaults(receivedObjects(objects).objects)
+  return asApplied(receivedObjects(objects).objects)
 }
 
-function withDefaults(objects: readonly KubeObject[]): readonly KubeObject[] {
-  // A core Service has no API group, so also drop a Service with any group, even a misspelt or reserved one.
+/** Drops custom resources that are named like a built-in kind, applies defaults, and keeps the last of duplicates. */
+function asApplied(objects: readonly KubeObject[]): readonly KubeObject[] {
+  // A core Service has `apiVersion: v1`. Drop a Service with any API group, even one that `isLookalikeResource` does
+  // not take for a custom resource's, such as a misspelt one.
   const isServiceWithGroup = ({ kind, apiVersion }: KubeObject): boolean =>
     kind === 'Service' && apiVersion?.includes('/') === true
   const complete = objects

@@ -1,4 +1,4 @@
-// Warns about a mapping key that a YAML or JSON document repeats. Used when reading manifests and a generator's input.
+// Warns about a mapping key that a YAML or JSON document repeats. The manifest parser finds such keys.
 
 import { printFieldPath } from '../decode/field-path.ts'
 import type { ManifestObject } from '../manifest.ts'
@@ -23,6 +23,7 @@ export function duplicateKeyProblems({ object, duplicateKeys = [] }: ManifestObj
   })
 }
 
+/** Formats a position as `file:line`, for a message that points to an earlier definition. */
 export function printLine({ file, line }: Position): string {
   return `${file}:${line}`
 }

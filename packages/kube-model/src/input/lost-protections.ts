@@ -1,5 +1,6 @@
 // Finds "protections" (settings that restrict access, such as `loadBalancerSourceRanges` or an auth annotation) that
-// are misplaced or misspelt and so have no effect. The generators skip such objects instead of exposing them.
+// are misplaced or misspelt and so have no effect. An object with such a mistake is left out of the generated iptables
+// rules or nginx configuration, instead of being exposed without the restriction.
 //
 // Only the parts of an object that an API server would reject are searched, at any depth. A copy of a setting inside a
 // valid annotation or in `managedFields` is therefore not reported.
@@ -21,6 +22,7 @@ interface RejectedField {
  * Returns an error for each of `keys` that is misplaced or misspelt, unless it is also set in the right place. For
  * example, `spec.ports[0].loadBalancerSourceRanges` gives "expected it under spec".
  *
+ * @param decoded - the object, with its unknown fields and its values of the wrong type
  * @param parentPath - the path of the mapping in which the `keys` belong, such as `['spec']`
  */
 export function lostProtections(
@@ -35,10 +37,11 @@ export function lostProtections(
   // Guards against circular and shared values.
   const seen = new Set<unknown>()
   for (const { steps, value } of queue) {
-    // The protection that this field seems to be meant as, if the object does not set it properly.
+    // Find the protection that this field's name resembles. Ignore one that is also set in the right place.
     const key = candidateNames({ steps, value }, parentPath)
       .map((name) => resembledKey(name, keys))
       .find((match) => match !== undefined && !intendedParent[match])
+    // An empty list restricts nothing, so nothing is lost with it.
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
       const isMisplaced = steps.slice(0, -1).join() !== parentPath.join()
@@ -46,7 +49,7 @@ export function lostProtections(
       if (isMisplaced) errors.push({ steps, message: `expected it under ${parentPath.join('.')}` })
       else if (isMisspelt) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
-      // The field is not a protection itself, but one may be nested in it.
+      // A protection may be nested in this field, so queue its children.
       seen.add(value)
       for (const [name, child] of Object.entries(value))
         queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: child })
@@ -60,7 +63,7 @@ function candidateNames({ steps, value }: RejectedField, parentPath: readonly st
   // A YAML mistake can turn a mapping into a string, so also try the first word of each of its lines.
   const firstWords = typeof value === 'string' ? (value.match(/^[\w./-]+/gm) ?? []) : []
   const names = [String(steps.at(-1)), ...firstWords]
-  // `helm --set` splits a key at each unescaped dot, so also try the joined path.
+  // `helm --set` turns a key with unescaped dots, such as an annotation name, into nested mappings. Rejoin the parts.
   if (steps.length > parentPath.length + 1) names.push(steps.slice(parentPath.length).join('.'))
   return names
 }
@@ -71,7 +74,7 @@ function resembledKey(name: string, keys: readonly string[]): string | undefined
   return nearestWord(name.trim(), keys, maxEdits)
 }
 
-/** Limits the number of steps (keys and indexes) in the field path of an error. */
+/** Bounds the path in an error: a deeper field is reported with this many leading steps, followed by its own name. */
 const maxSteps = 20
 
 /** The maps in which both keys and values must follow the rules for labels. */
@@ -103,7 +106,7 @@ function rejectedFields(
       const allowsAnyValue = textMaps.includes(path)
       // Upper case is tolerated, because annotation keys may contain it.
       const isValid = isLabelKey(key.toLowerCase()) && (allowsAnyValue || isLabelValue(String(value)))
-      // The value is replaced with null, so that only the key is examined.
+      // A value that is not a string is already among `wrongTypes`. Null makes the caller examine only the key.
       if (!isValid && typeof value === 'string') fields.push({ steps: [...path, key], value: null })
     }
   return fields

@@ -1,7 +1,7 @@
-// Decides whether an invalid object must be skipped by the generators (`generateRules`, `generateNginx` and
-// `createResolver`). Called by read-item.ts. An object is "unusable" if a generator cannot determine what it means.
-// Other invalid objects are still used, because a program without a cluster may reasonably omit a field such as
-// `pathType`.
+// Decides whether an invalid object must be skipped by the generators, which turn objects into iptables rules, nginx
+// configuration and DNS answers. An object is "unusable" if a generator cannot determine what it means. Other invalid
+// objects are still used, because objects that are built in code and never sent to an API server may reasonably omit a
+// field such as `pathType`. The file also has helpers for error messages, such as the suggestion for a misspelt field.
 
 import type { DecodedFields, UndeclaredField, WrongValue } from '../api/decode-fields.ts'
 import type { FieldPath } from '../decode/document.ts'
@@ -20,6 +20,7 @@ export interface UnusableObject {
 /** Returns the first reason why the object must be skipped, if there is one. */
 export function whyUnusable(object: KubeObject, { misfits: wrongTypes }: DecodedFields): UnusableObject | undefined {
   const { apiVersion, kind, metadata } = object
+  // An IngressClass is never skipped, even if its API version has been removed.
   if (kind === 'IngressClass') return undefined
   if (/^(?:extensions|\w+\.k8s\.io)\/v1beta1$/.test(String(apiVersion)))
     return { steps: ['apiVersion'], message: `Kubernetes has removed ${apiVersion}; convert it to v1` }
@@ -33,7 +34,8 @@ export function whyUnusable(object: KubeObject, { misfits: wrongTypes }: Decoded
 }
 
 /**
- * The names of the fields that the generators depend on. A type error is essential if its path has only these names.
+ * The names of the fields that the generators depend on, at any depth. A value of the wrong type makes an object
+ * unusable only if every name in its path is listed here, as in `spec.ports[0].port`.
  */
 const essentialFields: ReadonlySet<string> = new Set(
   `metadata name namespace labels annotations data stringData spec type ports protocol port nodePort clusterIP clusterIPs
@@ -45,7 +47,8 @@ const essentialFields: ReadonlySet<string> = new Set(
 /** Reports whether a type error is in a field that the generators depend on. */
 function isEssential({ steps, type, value }: WrongValue): boolean {
   const isEmptyMapping = Array.isArray(value) && value.length === 0 && ['map', 'message'].includes(type.kind)
-  // Tolerate `[]` for an empty mapping, and a fractional port, which the generator skips where it is used.
+  // Tolerate `[]` in place of an empty map or API type (a "message", as in protobuf). Also tolerate a number that is
+  // not a valid integer, such as the port 80.5, because the generator skips only that port.
   if (isEmptyMapping || (type.kind === 'int' && typeof value === 'number')) return false
   return steps.every((step) => typeof step === 'number' || essentialFields.has(step))
 }
@@ -110,7 +113,7 @@ function backendError(steps: FieldPath, backend: IngressBackend | undefined): Un
   return { steps, message: 'expected a resource, or a service with a name and a port' }
 }
 
-/** Returns the known field of which an unknown field seems to be a typo. */
+/** Suggests the field that an unknown `name` is a typo of. `known` has the valid fields at the same level. */
 export function meantField({ name, known }: UndeclaredField): string | undefined {
   const names = [...known.keys()]
   return (

@@ -1,4 +1,4 @@
-// The Gateway API 1.7 types other than routes (standard channel), with only the fields that the resolver reads.
+// The Gateway API 1.7 types other than routes (standard channel), with only the fields that this project reads.
 
 import type { LabelSelector, Labels } from '../labels.ts'
 import type { KubeObject } from './meta.ts'

@@ -1,5 +1,6 @@
-// Expands kubectl-style names for one end of a connection, such as `svc/tea` or `deploy/shop/tea`, into the full form
-// that `parsePlace` reads. Used for `--from` and `--to`, and by the test matchers.
+// Expands a kubectl-style name for the source or destination of a connection, as given to `--from`, `--to` or a test
+// matcher. For example, `svc/tea` becomes `service/shop/tea`, and `deploy/shop/tea` the name of one of its Pods.
+// The caller passes the result to `parsePlace`, which finds its address in the snapshot (the objects, indexed by kind).
 
 import { assumedPods } from '../infer/assume-pods.ts'
 import { appliedObjects } from '../infer/input-snapshot.ts'
@@ -17,7 +18,7 @@ export interface ResolvedConnectionEnd {
   readonly snapshot: ClusterSnapshot
   /** Remarks for the user, such as that the Pod's address is assumed. */
   readonly notes: readonly string[]
-  /** All Pods that the name refers to. `text` names the first. */
+  /** For a Pod or workload name, all Pods that it refers to. `text` names the first, if there is any. */
   readonly pods?: readonly Pod[]
 }
 
@@ -43,7 +44,7 @@ const kindsByName: ReadonlyMap<string, string> = new Map([
  * `preferredNamespace` (or `default`), or else the only object of that name. Other text, such as an address, is
  * returned unchanged.
  *
- * @throws PlaceError if a name is ambiguous, or a workload is not in the input
+ * @throws PlaceError if a name is ambiguous, or a workload is not in the input or has no Pod
  */
 export function resolveConnectionEnd(
   text: string,
@@ -109,8 +110,8 @@ function workloadNotFound(
 }
 
 /**
- * Returns the Pods of the workloads with this kind and name, in all namespaces. The kind `Pod` matches the Pods with
- * this name, followed by those of a workload of any kind.
+ * Returns the Pods of the workloads with this kind and name, in all namespaces. For the kind `Pod`, returns the Pods
+ * with this name, followed by the Pods of any workload with this name, so that `pod/tea` also finds Deployment `tea`.
  */
 function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): readonly Pod[] {
   const byRef = new Map(objects.map((object) => [printRef(refOf(object)), object]))
@@ -121,7 +122,7 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
     // `origin` names the Pod or workload in the input that this Pod comes from, such as `Deployment shop/tea`.
     const source = byRef.get(origin) ?? {}
     const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
-    // A Deployment's ReplicaSets are named `DEPLOYMENT-TEMPLATEHASH`.
+    // A Deployment owns its Pods only through a ReplicaSet, whose name is `DEPLOYMENT-TEMPLATEHASH`.
     const isOfDeployment =
       kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
     return isOfDeployment || owners.some((owner) => owner.name === name && (kind === 'Pod' || owner.kind === kind))

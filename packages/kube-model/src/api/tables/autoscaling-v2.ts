@@ -1,6 +1,9 @@
-// The schema of the autoscaling/v2 API types, with which mini-apiserver and the manifest checks decode objects. Each
-// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/api 0.37 autoscaling/v2 types.go.
+// The schema of the autoscaling/v2 API types, used to decode objects in API requests and in manifests.
+// Source: k8s.io/api 0.37 autoscaling/v2 types.go.
+//
+// Each entry lists the fields of one type as `name:protobufNumber type`. As in Go, `*` is a pointer (the field may be
+// absent) and `[]` is a list. `!` means no `omitempty`. `~key` and `@key` name the key of a list's items for strategic
+// merge patch and server-side apply, respectively. ../parse-table.ts parses this notation.
 
 export const autoscalingV2Types: { readonly [type: string]: string } = {
   ContainerResourceMetricSource: 'name:1 string!; target:2 MetricTarget!; container:3 string!',

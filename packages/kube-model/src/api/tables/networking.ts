@@ -1,6 +1,10 @@
-// The schema of the networking/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each
-// entry lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/api 0.37 networking/v1 types.go.
+// The schema of the networking/v1 API types, used to decode objects in API requests and in manifests.
+// Source: k8s.io/api 0.37 networking/v1 types.go.
+//
+// Each entry lists the fields of one type as `name:protobufNumber type`. As in Go, `*` is a pointer (the field may be
+// absent) and `[]` is a list. `!` means no `omitempty`, and `<Type:n` inlines another type's fields. `~key` and `@key`
+// name the key of a list's items for strategic merge patch and server-side apply, respectively. ../parse-table.ts
+// parses this notation.
 
 export const networkingTypes: { readonly [type: string]: string } = {
   HTTPIngressPath: 'path:1 string; pathType:3 *string!; backend:2 IngressBackend!',
@@ -30,7 +34,7 @@ export const networkingTypes: { readonly [type: string]: string } = {
   ServiceCIDRStatus: 'conditions:1 []meta.Condition~type@type',
 }
 
-/** The NetworkPolicy types. They are separate so that the controllers' bundles omit them. */
+/** The NetworkPolicy types. They are a separate export so that the bundler can omit them where they are unused. */
 export const networkPolicyTypes: { readonly [type: string]: string } = {
   IPBlock: 'cidr:1 string!; except:2 []string',
   NetworkPolicy: 'metadata:1 meta.ObjectMeta!; spec:2 NetworkPolicySpec!',
