@@ -1,5 +1,5 @@
-// Converts an Argo CD Application into releases (the directories and charts to render, see release.ts), for
-// releases.ts.
+// Interprets the spec of an Argo CD Application, so that what it deploys can be rendered without Argo CD. Each source
+// becomes a `Release`: one directory or chart, with the settings to render it with.
 // Source: the Application specification reference of argoproj.io/v1alpha1.
 import { decodeDocuments } from '@kubewire/kube-model/manifest'
 import { type Fields, fieldsOf, isEmpty, listOf, nonEmptyFields, stringsOf, textOf } from './fields.ts'
@@ -13,9 +13,9 @@ export function argoReleases(owner: Owner, spec: Fields): readonly Release[] {
   const isLocalCluster = /^in-cluster$|kubernetes\.default\.svc/.test(clusterName ?? '')
   const cluster = isLocalCluster ? undefined : clusterName
   const sources = (isEmpty(spec['sources']) ? [spec['source']] : listOf(spec['sources'])).map(fieldsOf)
-  // The `diff` command reports a change of this description. A chart's version is omitted, because `diff` already
-  // compares it with the chart's values, or sees its effect in the rendered output. A source with neither a chart nor a
-  // path only supplies values files.
+  // `origin` describes the sources, as in `apps/web of URL at main`, so that the `diff` command can report when they
+  // change. It omits a chart's version, which `diff` compares separately or sees in the rendered output. A source with
+  // neither a chart nor a path only supplies values files.
   const origin = sources
     .map(({ repoURL, path, chart, targetRevision = 'HEAD' }) =>
       chart === undefined ? `${path ?? 'values'} of ${repoURL} at ${targetRevision}` : `${chart} of ${repoURL}`,
@@ -51,13 +51,15 @@ function whyNotRenderable(source: Fields, inlineValues: string | undefined): str
   if (source['plugin'] !== undefined) return 'it uses a plugin'
   if (![...decodeDocuments(inlineValues ?? '')].every((document) => 'value' in document))
     return 'its values do not parse'
+  // Argo CD expands variables such as `$ARGOCD_APP_NAME` in parameters. Their values are not available here.
   if (stringsOf(parameters).some((text) => /\$[\w{$]/.test(text))) return 'its parameters use the build environment'
-  // Reject values files that are URLs or globs, or have a variable. With `ignoreMissingValueFiles`, they would
-  // otherwise be mistaken for missing files and skipped.
+  // Reject values files that are URLs or globs, or have a variable other than a leading `$ref/`, which names another
+  // source. With `ignoreMissingValueFiles`, they would otherwise be mistaken for missing files and skipped.
   const indirect = stringsOf(valueFiles).find((file) => /:\/\/|[*?[]|\$\{?ARGOCD_|.\$/.test(file))
   return indirect && `the values file ${indirect} is a URL or a pattern, or has a variable`
 }
 
+/** Converts one source. `ref` identifies the Application, as `Application NAMESPACE/NAME`. */
 function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const helm = fieldsOf(source['helm'])
   const kustomize = fieldsOf(source['kustomize'])
@@ -72,9 +74,10 @@ function sourceRelease({ ref, name }: Owner, source: Fields): Release {
   const remote = /^https?:/.test(repo)
     ? { chart: chart ?? '', repo, version }
     : { chart: `oci://${repo.replace(/^oci:\/\//, '')}/${chart}`, version }
+  // With `helm` options, the path must be a chart. Without them, its files determine how it is rendered.
   const isChart = !isEmpty(helm)
-  // `repoURL` is not compared with this checkout. Most paths exist only in the right repository, but the root exists in
-  // every one.
+  // `repoURL` is not compared with the local checkout: a path that exists there is assumed to be the source. That is
+  // unsafe for the root, which every repository has, unless the root must also be a chart.
   const mayBeOtherRepository = chart === undefined && !isChart && isRoot(path ?? '')
   return {
     name: ref,
@@ -108,8 +111,8 @@ function setArgument({ name, value }: Fields): string {
 }
 
 /**
- * A values file that starts with `$ref/` or `/` is relative to the repository root. Any other is relative to its
- * source.
+ * Returns the path of a values file from the repository root. A file that starts with `/`, or with a reference to
+ * another source such as `$values/`, is taken to be relative to the root. Any other is relative to `sourcePath`.
  */
 function pathFromRoot(valuesFile: string, sourcePath = '.'): string {
   const rootPrefix = /^(?:\$[\w-]+)?\//

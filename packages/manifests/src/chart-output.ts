@@ -10,8 +10,9 @@ import { filesAt, isDirectory, readFileText } from './read-file.ts'
 const sourceLine = /^# Source: [^/]+\/(.+)$/
 
 /**
- * Returns the chart's templates, each with whether it produced an object in `output`. Partials (`_*`), tests and
- * NOTES.txt are omitted. The ids are paths relative to `root`.
+ * Lists the template files in the directory `chart`, except partials (`_*`), tests and NOTES.txt. Each entry has the
+ * file's path from `root` (`id`), whether it produced more than comments in `output` (`hasOutput`), and the named
+ * templates that it uses (`includes`). The list is empty if `chart` is not a directory, as for a packaged chart.
  */
 export function templatesOf(chart: string, root: string, output: string): NonNullable<Input['templates']> {
   if (!isDirectory(chart)) return []
@@ -31,7 +32,7 @@ export function templatesOf(chart: string, root: string, output: string): NonNul
     .map(({ path, id, text }) => ({ id, text, hasOutput: rendered.has(path), includes: includedBy(text, definitions) }))
 }
 
-/** A named template, with the ID of the file that defines it. */
+/** A named template (`{{ define "NAME" }}`). `id` is the path of the file that defines it. */
 interface Definition {
   readonly id: string
   readonly name: string
@@ -58,13 +59,14 @@ function includedBy(text: string, definitions: ReadonlyMap<string, readonly Defi
 
 /**
  * Returns a function that maps a line of `output` to a position in its template. If exactly one line of the template
- * has the same YAML key, that line is used, and otherwise line 1.
+ * has the same YAML key, that line is used, and otherwise line 1. If the template file is not found, the position is in
+ * Chart.yaml, or in `chart` itself if that is not a directory. Lines are counted from 1.
  */
 export function templateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
   if (!isDirectory(chart)) return () => ({ file: chart, line: 1 })
   const keyOf = (line = ''): string | undefined => /^[\s-]*([^\s:]+):/.exec(line)?.[1]
   const lines = output.split('\n')
-  // Read the templates now. The temporary checkout of a git revision is removed before positions are looked up.
+  // Read the templates now: `chart` may be in a temporary checkout that is removed before the function is called.
   const documents = lines.flatMap((line, start) => {
     const [, path] = sourceLine.exec(line) ?? []
     if (path === undefined) return []
@@ -77,8 +79,7 @@ export function templateLocator(chart: string, output: string): NonNullable<Mani
     }
   })
   return (line) => {
-    // Find the document that contains the line. `start` is the index of its `# Source` comment, counted from 0. That
-    // equals the line number of the `---` above the comment, so the document includes that separator.
+    // `start` counts from 0 and `line` from 1, so a document begins at the `---` above its `# Source` comment.
     const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
     const key = keyOf(lines[line - 1])
     if (key === undefined) return { file, line: 1 }

@@ -24,7 +24,8 @@ export interface Config {
 export type Environment = ProjectSettings['environments'][string] & { readonly name: string; readonly config: Config }
 
 /**
- * Reads the kubewire.yaml at `path`, which is the file itself or its directory. Returns `undefined` if there is none.
+ * Reads the kubewire.yaml at `path`, which is the file itself or its directory. Returns `undefined` if there is none,
+ * or if the file is a Kubernetes manifest.
  *
  * @throws InputError when the file does not match the schema, or names a path outside the repository
  */
@@ -52,7 +53,8 @@ export function configAbove(start: string): Config | undefined {
 
 /**
  * Applies a configuration's environments to another checkout at `directory`, such as an older revision without a
- * kubewire.yaml. Sources and values files that do not exist there are dropped.
+ * kubewire.yaml. Sources and values files that do not exist there, or that lead out of that checkout, are dropped.
+ * Of the other settings, only `exclude` is kept.
  */
 export function borrowedConfig({ settings: { environments, exclude = [] } }: Config, directory: string): Config {
   const location = { directory, root: repositoryRoot(directory) }
@@ -96,7 +98,10 @@ export function declaredPaths({ sources, config }: Environment): readonly string
     .map((path) => join(config.directory, path))
 }
 
-/** Returns each file path in the settings (`text`), with its position in kubewire.yaml (`path`). */
+/**
+ * Returns the file paths that the settings name. In each entry, `text` is the file path as written, and `path` is the
+ * YAML field that has it, such as `['lint', 'baseline']`.
+ */
 function namedPaths({
   environments,
   diff,

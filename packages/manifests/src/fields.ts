@@ -3,7 +3,7 @@
 /** An object of unknown shape. */
 export type Fields = { readonly [field: string]: unknown }
 
-/** Returns the value if it is an object, and otherwise `{}`. */
+/** Returns the value if it is an object or an array, and otherwise `{}`. */
 export const fieldsOf = (value: unknown): Fields =>
   typeof value === 'object' && value !== null ? (value as Fields) : {}
 
@@ -14,7 +14,7 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value !== '' ? value : undefined
 
-/** Reports whether a value is falsy, `[]` or `{}`, and so equivalent to an absent field. */
+/** Reports whether a value is falsy (including `false` and `0`), `[]` or `{}`. */
 export const isEmpty = (value: unknown): boolean =>
   !value || (typeof value === 'object' && Object.keys(value).length === 0)
 

@@ -8,7 +8,8 @@ import { groupBy } from '@kubewire/kube-model'
  * different clusters: `envs/dev/apps.yaml` and `envs/prod/apps.yaml` give `envs/dev` and `envs/prod`.
  *
  * @param entries - the Flux Kustomizations that nothing else deploys, with the absolute paths of their files
- * @returns an empty list if there is only one cluster
+ * @param root - the absolute path of the repository root
+ * @returns an empty list if neither rule finds several clusters
  */
 export function clusterDirectories(
   entries: readonly { readonly name: string; readonly file: string }[],
@@ -23,12 +24,14 @@ export function clusterDirectories(
   const roots = [...entriesByName.values()].flatMap((sameName) =>
     divergingDirectories(sameName.map(({ file }) => file)),
   )
+  // Shortest first, so that a search for the root that contains a file finds the outermost one.
   return [...new Set(roots)].sort((a, b) => a.length - b.length)
 }
 
 /**
- * Returns each file's directory up to the first segment in which they differ: `a/dev/x/f.yaml` and `a/prod/f.yaml` give
- * `a/dev` and `a/prod`. Returns an empty list if they do not differ, or if one directory ends before that segment.
+ * Returns each file's directory, cut after the first segment in which the directories differ: `a/dev/x/f.yaml` and
+ * `a/prod/f.yaml` give `a/dev` and `a/prod`. Returns an empty list if they do not differ, or if one directory ends
+ * before that segment.
  */
 function divergingDirectories(files: readonly string[]): readonly string[] {
   const paths = files.map((file) => dirname(file).split(sep))

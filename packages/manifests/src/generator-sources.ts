@@ -6,12 +6,13 @@ import { digestOf } from '@kubewire/analysis/internal'
 import { readFileText } from './read-file.ts'
 
 interface Language {
+  /** Matches the paths of the language's files. */
   readonly names: RegExp
   /** Patterns that must all occur in a file that generates networking objects. */
   readonly markers: readonly RegExp[]
   /**
-   * Whether files import each other. If one file matches `markers`, any other may then contain its settings, such as
-   * `public: true`.
+   * Whether a file commonly takes settings from other files. If so, one file that matches `markers` causes all files of
+   * the language to be reported, because any of them may hold a setting such as `public: true`.
    */
   readonly hasImports: boolean
 }
@@ -19,6 +20,7 @@ interface Language {
 const networking = /ingress|route|gateway|network_?polic|LoadBalancer|NodePort|\bService\b/i
 
 const languages: readonly Language[] = [
+  // Configuration languages: Jsonnet, CUE, Dhall, Pkl, KCL and Nickel.
   ...[/\.(?:jsonnet|libsonnet)$/, /\.cue$/, /\.dhall$/, /\.pkl$/, /\.k$/, /\.ncl$/].map((names) => ({
     names,
     markers: [networking],
@@ -40,7 +42,10 @@ const languages: readonly Language[] = [
   },
 ]
 
-/** Returns a skipped entry, with a digest of the content, for each file that may generate networking objects. */
+/**
+ * Returns a skipped entry, with a digest of the content, for each file that may generate networking objects or hold
+ * their settings. The entry's `id` is the path from `root`, by which a diff matches the file across revisions.
+ */
 export function generatorSources(paths: readonly string[], root: string): readonly Skipped[] {
   return languages.flatMap(({ names, markers, hasImports }) => {
     const files = paths

@@ -1,5 +1,5 @@
 // Parses kustomization files, to find the local files and remote resources that they refer to. kustomizer.ts uses that
-// to render them offline.
+// to render them offline, by omitting the remote resources and charts. Also has two general helpers for paths.
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path'
@@ -13,7 +13,10 @@ export interface Kustomization {
   readonly fields: Fields
   /** The existing local files and directories that its fields name, as absolute paths. */
   readonly uses: readonly string[]
-  /** The resources and charts that would be downloaded. Those that cannot be omitted, such as patches, come first. */
+  /**
+   * Everything that kustomize would download: URLs, and charts as `chart NAME`. URLs that cannot be omitted, such as
+   * those of patches, come first, because an error message quotes the first entry.
+   */
   readonly remote: readonly string[]
   /** The fields without the remote resources and charts, or `undefined` if rendering may still need a download. */
   readonly offline: Fields | undefined
@@ -60,8 +63,8 @@ export function readKustomization(directory: string): Kustomization | undefined 
 }
 
 /**
- * Applies the `edits` of Flux or Argo CD to a kustomization. Lists are appended to, maps are merged, and other fields
- * are replaced.
+ * Adds `edits` to a kustomization. These are the fields that a Flux or Argo CD object sets on top of the file, such as
+ * `namespace` and `patches`. Lists are appended to, maps are merged, and other fields are replaced.
  */
 export function withEdits({ file, fields }: Kustomization, edits: Fields): Kustomization {
   const merged = Object.entries(edits).map(([key, value]) => {
@@ -88,11 +91,11 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
   const withoutRemotes: Record<string, unknown> = { ...fields }
   for (const key of resourceFields) withoutRemotes[key] = listOf(fields[key]).filter((path) => !isRemote(path))
   withoutRemotes['helmCharts'] = charts.filter((chart) => !chart.isRemote).map(({ entry }) => entry)
-  const usesPlugins = ['generators', 'helmChartInflationGenerator'].some((key) => fields[key] !== undefined)
+  const usesGenerators = ['generators', 'helmChartInflationGenerator'].some((key) => fields[key] !== undefined)
   // Only resources and charts can be omitted. A remote path in another field, such as a patch, cannot.
   const hasOtherRemotePath = paths.filter(isRemote).length > remoteResources.length
-  // Generator plugins are not analysed, so next to Helm charts they count as something that may download.
-  const needsDownload = hasOtherRemotePath || (usesPlugins && charts.length > 0)
+  // `helmCharts` makes kubectl run with Helm enabled. A generator, which is not analysed, may then fetch a chart.
+  const needsDownload = hasOtherRemotePath || (usesGenerators && charts.length > 0)
   const absolutePaths = [...paths.map((path) => resolve(directory, path)), ...charts.map(({ path }) => path)]
   return {
     file,

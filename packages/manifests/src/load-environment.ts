@@ -26,12 +26,18 @@ import { createWorkspace } from './workspace.ts'
  */
 export interface EnvironmentOptions {
   readonly allowsDownloads?: boolean | undefined
+  /** Values for Flux's `${…}` variables. They override those that the environment declares. */
   readonly variables?: Release['variables']
+  /** Further `.gitignore` patterns of paths to skip. */
   readonly exclude?: readonly string[] | undefined
+  /** The default namespace, unless the environment declares one. */
   readonly namespace?: string | undefined
 }
 
-/** The name of the ConfigMap that is generated from the environment's `controller.config`. */
+/**
+ * An environment declares the settings of ingress-nginx in `controller.config`. The controller takes its settings from
+ * a ConfigMap, so `loadEnvironment` generates one with this name.
+ */
 const configMapName = { namespace: 'kubewire', name: 'ingress-nginx-controller' }
 
 /** Returns the ingress controller options that the environment declares. */
@@ -61,7 +67,8 @@ export function excludedBy(
 /**
  * Renders the environment's sources, and the Flux and Argo CD objects in them.
  *
- * @throws InputError when a source does not exist or does not render
+ * @throws InputError when a declared source does not exist or does not render. A chart that fails for lack of a
+ * dependency, and a Flux or Argo CD object that fails, are listed in the result's `skipped` instead.
  */
 export function loadEnvironment(
   environment: Environment,
@@ -98,7 +105,8 @@ export function loadEnvironment(
       namespace,
       hooks,
     )
-    // A file that was read but is not a manifest does not count as rendered, so it is removed from `readPaths`.
+    // `readPaths` lists the files and charts that the environment is rendered from. A file that is not a manifest
+    // contributed nothing, so it is left out.
     const nonManifests = new Set(
       input.skipped?.flatMap(({ name, reason }) => (reason === 'not-manifest' ? resolve(name) : [])),
     )
@@ -106,6 +114,7 @@ export function loadEnvironment(
       ...input,
       readPaths: output.readPaths.filter((path) => !nonManifests.has(path)).map((path) => relative(root, path)),
       unresolvedVariables: [...new Set(output.files.flatMap(({ text }) => unresolvedVariables(text)))].sort(),
+      // The Helm values whose changes `diff` ignores.
       harmlessValues: config.settings.diff?.harmlessValues ?? [],
       podCidrs: environment.networks?.pods ?? [],
     }
@@ -120,9 +129,9 @@ export function loadEnvironment(
 
 /** The files of a repository. It starts empty, so that only the directories that are deployed are read. */
 interface LazyTree extends Pick<Repository, 'tree' | 'files'> {
-  /** Adds the files and kustomizations below a directory. Rendering calls it for each directory that is deployed. */
+  /** Adds the files and kustomizations below a directory. Rendering calls it for each plain directory deployed. */
   readonly explore: (directory: string) => void
-  /** The sources of other generators, such as Jsonnet, that `explore` has come across. */
+  /** The files that `explore` has found and that another tool turns into manifests, such as Jsonnet files. */
   readonly generatorSources: readonly Skipped[]
 }
 
@@ -134,6 +143,7 @@ function createLazyTree(config: Config, isExcluded: (path: string) => boolean): 
   const kustomizations: string[] = []
   const generatorSources: Skipped[] = []
   const explore = (directory: string): void => {
+    // The last argument receives what `walk` skips. Its `hasSubdirectories` is unused in a recursive walk.
     const found = walk(
       join(shownRoot, relative(root, directory)),
       { recursive: true },
@@ -147,10 +157,10 @@ function createLazyTree(config: Config, isExcluded: (path: string) => boolean): 
 }
 
 /**
- * Like `loadEnvironment`, for callers such as lint and tests, which must not pass when a source was not rendered.
+ * Like `loadEnvironment`, but stricter, so that lint and tests do not pass merely because nothing was rendered.
  *
- * @throws InputError also when a chart needs a download, or when the result is empty and no problem or skipped remote
- * source or release explains that
+ * @throws InputError also when a declared chart failed for lack of a dependency, or when there are no objects. Having
+ * no objects is accepted if a problem is reported, or a remote source or a Flux or Argo CD object was skipped.
  */
 export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>): Input {
   const [environment] = args
@@ -160,7 +170,7 @@ export function loadWholeEnvironment(...args: Parameters<typeof loadEnvironment>
 /** Applies the checks of `loadWholeEnvironment` to an input that is already rendered, and returns it. */
 export function checkedWhole({ name }: Environment, input: Input): Input {
   const { objects, problems, skipped = [] } = input
-  // A declared chart that fails is skipped only if it lacks a dependency that was not downloaded.
+  // The reason `chart` means a missing dependency here: any other failure of a declared chart has already thrown.
   const chart = skipped.find(({ reason }) => reason === 'chart')
   if (chart !== undefined)
     throw new InputError(`environment ${name}: ${chart.why}; its dependencies need --allow-downloads`)

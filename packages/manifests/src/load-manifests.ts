@@ -32,10 +32,10 @@ export interface ManifestOptions {
  * kubewire.yaml. Returns the input for `lint`, `explain` and `diff` of `@kubewire/analysis`.
  *
  * Charts and kustomizations are rendered by the `helm` and `kubectl` on `PATH`. If a directory is itself a chart or
- * kustomization, only its rendered output is read. Anything that could not be rendered is listed in the result's
- * `skipped`.
+ * kustomization, only its rendered output is read. A chart or kustomization that is only found below one of `paths`,
+ * and that cannot be rendered, is reported in the result instead of causing an exception.
  *
- * @throws InputError when a path cannot be read or rendered, or there is no object
+ * @throws InputError when one of `paths` itself cannot be read or rendered, or there is no object
  * @example
  * const { findings } = lint(loadManifests('k8s/overlays/production'))
  */
@@ -44,8 +44,8 @@ export function loadManifests(paths: string | URL | readonly (string | URL)[], o
 }
 
 /**
- * Like `loadManifests`, but also returns the environment that was read. A kustomization in `paths` fetches its remote
- * parts unless `allowsDownloads` is false.
+ * Like `loadManifests`, but also returns the kubewire.yaml environment that was read, if any. One default differs: if
+ * `allowsDownloads` is unset, a kustomization that `paths` names directly does fetch its remote bases.
  */
 export function loadPaths(
   paths: string | URL | readonly (string | URL)[],
@@ -53,6 +53,8 @@ export function loadPaths(
 ): { readonly input: Input; readonly environment?: Environment } {
   const all = [paths].flat().map((path) => (typeof path === 'string' ? path : fileURLToPath(path)))
   const config = all.length === 1 ? configAt(all[0] ?? '') : undefined
+  // Throws if `values`, `set` or `release` is given and none of the listed paths is a chart. With a kubewire.yaml the
+  // list is empty, because that file sets the values of its charts.
   checkChartValues(options, config ? [] : all)
   if (config !== undefined) {
     const environment = chooseEnvironment(config, options.env)
@@ -60,6 +62,7 @@ export function loadPaths(
   }
   if (options.env !== undefined) throw new ArgumentError('env needs one path: a kubewire.yaml, or its directory')
   const kustomize = all.filter((path) => kustomizationFile(path) !== undefined)
+  // `loadFiles` takes options that are named after command-line flags: `--filename`, `--kustomize` and so on.
   const input = loadFiles({
     ...options,
     filename: all.filter((path) => !kustomize.includes(path)),

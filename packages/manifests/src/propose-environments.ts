@@ -28,8 +28,8 @@ const chartContents = ['/templates/', '/charts/', '/crds/']
 interface Candidate {
   readonly source: EnvironmentSource
   /**
-   * Another source includes this one if rendering it reads all these files, such as this one's kustomization.yaml. A
-   * candidate without any is always kept.
+   * The paths that identify this source, such as its kustomization.yaml. If rendering another source reads all of them,
+   * this one is part of that source and is not proposed. A candidate with an empty list is always proposed.
    */
   readonly definingFiles: readonly string[]
 }
@@ -58,7 +58,7 @@ export function proposeEnvironments(
     ({ text, name }) => isManifest(text) && !basename(name).startsWith('kustomization.'),
   )
   const kustomizations = tree.kustomizations.flatMap((one) => readKustomization(one) ?? [])
-  // First the directories that bootstrap a cluster, which are always kept.
+  // First the directories that Flux or Argo CD starts from, such as `clusters/prod`, which are always kept.
   for (const path of bootstrapDirectories(root, manifests, kustomizations))
     selection.add({ source: { directory: relativePath(path) }, definingFiles: [] })
 
@@ -70,7 +70,8 @@ export function proposeEnvironments(
   }))
   for (const candidate of candidates.sort((a, b) => b.fileCount - a.fileCount)) selection.add(candidate)
 
-  // Charts come last: one environment for each values file, inside or outside the chart, and one for the defaults.
+  // Charts come last, with one environment for each values file, inside or outside the chart. A chart that has such
+  // files gets one for its defaults too, if they render valid objects and no earlier source has read the chart.
   const possibleValuesFiles = tree.files.filter(
     (file) => !manifests.includes(file) && !selection.hasRead(file.name) && /\.ya?ml$/.test(file.name),
   )
@@ -125,8 +126,9 @@ function isIncluded({ definingFiles }: Candidate, readPaths: ReadonlySet<string>
 }
 
 /**
- * Returns the directories that bootstrap a cluster: each contains a Flux or Argo CD object that deploys that same
- * directory, and that no kustomization outside it includes.
+ * Returns the directories that bootstrap a cluster. Each contains the manifest of a Flux or Argo CD object that deploys
+ * that same directory, as `flux-system` does. A manifest does not count if a kustomization outside the directory lists
+ * it.
  */
 function bootstrapDirectories(
   root: string,
@@ -143,7 +145,10 @@ function bootstrapDirectories(
   return new Set(paths)
 }
 
-/** Returns the kustomizations and the plain manifests that no kustomization includes. */
+/**
+ * Returns the kustomizations (except components) and the plain manifests that no kustomization includes. A manifest
+ * counts only if it has a networking, workload, Flux or Argo CD object, and is not next to a kustomization file.
+ */
 function topLevelCandidates(
   tree: Tree,
   manifests: readonly ManifestFile[],
@@ -211,8 +216,8 @@ function isInInnerChart(path: string, chart: string): boolean {
 
 /**
  * Guesses which chart a values file is for. The candidates are the charts that define more than half of its top-level
- * keys. One whose name is in the file's path wins. Otherwise the one that defines the most keys wins, and a tie gives
- * `undefined`.
+ * keys. One whose name is in the file's path wins. Otherwise the one that defines the most keys wins. Returns
+ * `undefined` if there is no candidate, if there is a tie, or if the file seems to be for a remote chart.
  */
 function chartOfValues(
   { name, text }: ManifestFile,
@@ -226,15 +231,15 @@ function chartOfValues(
   const named = matchingCharts.find(({ chart }) => name.includes(basename(resolve(chart))))
   if (named !== undefined) return named.chart
   if (best === undefined || best.knownKeys === second?.knownKeys) return undefined
-  // Several charts are siblings of the file's directory, so each application has its own directory. This values.yaml
-  // then probably belongs to a remote chart.
+  // If `apps/a` and `apps/b` are charts, each application evidently has its own directory. `apps/c/values.yaml` is then
+  // probably for a remote chart rather than for one of these.
   const neighbours = [...keysByChart.keys()].filter((chart) => resolve(chart, '..') === resolve(name, '../..'))
   return basename(name) === 'values.yaml' && neighbours.length > 1 ? undefined : best.chart
 }
 
 /**
  * Turns sources into environments, each named by the shortest unique suffix of its path. A directory of manifests that
- * contains a chart's values.yaml joins that chart's environment.
+ * contains a chart's values.yaml joins that chart's environment. If no suffix is unique, a number is appended.
  */
 function withNames(all: readonly EnvironmentSource[]): ProjectSettings['environments'] {
   const companionDirectories = ({ values }: EnvironmentSource): readonly EnvironmentSource[] =>
@@ -266,7 +271,8 @@ function suffixOf(parts: readonly string[], length: number): string {
 
 function shortestUniqueSuffix(parts: readonly string[], all: readonly (readonly string[])[]): string | undefined {
   const others = all.filter((other) => other !== parts)
-  // Go one past the end, where the whole of `prod` is compared with the longer `eu-prod`.
+  // `['prod']` and `['eu', 'prod']` both give `prod` at length 1. Going one past the end lets the first keep that name,
+  // because at length 2 the second gives `eu-prod`.
   for (let length = 1; length <= parts.length + 1; length++) {
     const suffix = suffixOf(parts, length)
     if (others.every((other) => suffixOf(other, length) !== suffix)) return suffix

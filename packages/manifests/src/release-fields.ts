@@ -1,5 +1,6 @@
-// Classifies the fields of a Flux or Argo CD spec. A field is "handled" if rendering applies it, or "harmless" if it
-// cannot affect networking. Any other field is "unread", and is reported as not evaluated.
+// Kubewire renders what a Flux or Argo CD object deploys, but does not implement every field of its spec. This file
+// classifies the fields. A field is "handled" if rendering applies it, or "harmless" if it cannot affect networking.
+// Any other field is "unread", and the user is told that it was not evaluated.
 // Source: the API references of kustomize.toolkit.fluxcd.io/v1, helm.toolkit.fluxcd.io/v2 and argoproj.io/v1alpha1.
 import { hasSyncOption } from './argo.ts'
 import { type Fields, fieldsOf, isEmpty, listOf, stringsOf } from './fields.ts'
@@ -62,15 +63,17 @@ const fieldsByKind: { readonly [kind: string]: KnownFields } = {
   },
 }
 
-// Reports whether an image override names the ingress controller. Such an override matters, because the controller's
-// version determines the defaults for snippets.
+// Reports whether an image override names ingress-nginx or Kubewire's replacement for it, ingress-ts. Such an override
+// matters, because the controller's version determines the defaults for nginx snippet annotations.
 const namesIngressController = (images: unknown): boolean =>
   stringsOf(images).some((image) => /ingress-(?:nginx|ts)/.test(image))
-// With `preserveValues`, a value that is deleted from the spec stays in the cluster. With `disableHooks`, the hook
-// objects that are rendered here are not deployed.
+// Reports whether a HelmRelease's `install` or `upgrade` options make the cluster differ from the rendered output. With
+// `preserveValues`, a value that is deleted from the spec stays in effect. With `disableHooks`, Helm hooks are rendered
+// but not deployed.
 const altersRelease = (action: unknown): boolean =>
   fieldsOf(action)['preserveValues'] === true || fieldsOf(action)['disableHooks'] === true
 
+// `*` is the wildcard kind of an `ignoreDifferences` rule.
 const networkingKind = /^(?:\*|Service|Ingress|Gateway|\w+Route|NetworkPolicy)$/
 
 /** The conditions under which a field that is listed as harmless does matter. */
@@ -90,8 +93,9 @@ const exceptions: { readonly [path: string]: (value: unknown, spec: Fields) => b
 }
 
 /**
- * Reports whether a release's unread fields may change its objects of `kind`. A networking kind always counts. Other
- * kinds count only if a field other than `ignoreDifferences` is unread.
+ * Reports whether the `unread` fields of a spec may change the deployed objects of `kind`. The list must not be empty.
+ * `ignoreDifferences` is unread only if it names a networking kind, so on its own it counts only for those kinds. Any
+ * other unread field may change every kind.
  */
 export function mayAlter(unread: readonly string[], kind: string): boolean {
   return networkingKind.test(kind) || unread.some((path) => path !== 'spec.ignoreDifferences')

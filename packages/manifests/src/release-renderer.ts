@@ -5,6 +5,7 @@
 // - A path is "standalone" if it was read or rendered although no Flux or Argo CD object is known to deploy it. If one
 //   turns out to, that object's rendering replaces the standalone result.
 // - A "bootstrap" release deploys the directory that contains its own manifest, as Flux's `flux-system` does.
+// - A "declared" source is one that the repository's kubewire.yaml lists.
 
 import { join, resolve } from 'node:path'
 import { type Input, InputError, type ManifestFile, type Skipped } from '@kubewire/analysis'
@@ -37,13 +38,16 @@ export interface RenderedTree {
   readonly files: ManifestFile[]
   readonly skipped: Skipped[]
   readonly problems: Problem[]
-  /** The Flux and Argo CD objects that were followed or are already in `skipped`, by `printRef`. */
+  /** The Flux and Argo CD objects that were followed, successfully or not, each as `Kind namespace/name`. */
   readonly followed: Set<string>
-  /** How each directory, file and Flux or Argo CD release is deployed, by its ID. */
+  /**
+   * Descriptions whose changes a diff reports. For a Flux or Argo CD object, it is the source, such as `./apps of
+   * GitRepository main`. For a path, it is whether anything includes that path.
+   */
   readonly origins: Map<string, string>
   /** The absolute paths of the values files that releases use. */
   readonly valuesFiles: Set<string>
-  /** The absolute paths of the files and charts that were rendered, or whose values are in `skipped`. */
+  /** The absolute paths of the files and charts that were rendered, and of the inputs of the jobs that failed. */
   readonly readPaths: string[]
   /** The Helm templates of the charts that were rendered. */
   readonly templates: NonNullable<Input['templates']>[number][]
@@ -67,7 +71,7 @@ export interface Job {
    * nothing else includes it.
    */
   readonly reason: 'kustomization' | 'chart' | 'release'
-  /** Whether kubewire.yaml names it. A failure is then an error, rather than a skipped entry. */
+  /** Whether kubewire.yaml names it. A failure then throws, unless its cause is a chart's missing dependency. */
   readonly isDeclared?: boolean
 }
 
@@ -91,8 +95,8 @@ export class ReleaseRenderer {
   /** Directories and files that have been rendered or read, or that belong to the directory of a release. */
   readonly #done = new Set<string>()
   /**
-   * The files that were read as plain manifests rather than through a release, by absolute path. An entry is removed
-   * when a release turns out to deploy the file.
+   * The output of each standalone file, kustomization or chart, by absolute path. An entry is removed when a release
+   * turns out to deploy the path.
    */
   readonly #standaloneFiles = new Map<string, ManifestFile>()
   /** Directories that failed to render on their own. */
@@ -105,7 +109,10 @@ export class ReleaseRenderer {
   readonly #bootstraps = new Set<string>()
   readonly #repository: Repository
   readonly #options: RepositoryRenderOptions
-  /** Whether kustomizations can be rendered. Without kubectl, their files are read as plain manifests. */
+  /**
+   * False if the tree has kustomizations at construction and kubectl is not installed. Their files are then read as
+   * plain manifests.
+   */
   readonly hasKubectl: boolean
 
   constructor(repository: Repository, options: RepositoryRenderOptions) {
@@ -137,6 +144,7 @@ export class ReleaseRenderer {
   /** Renders the queued releases, and those found in their output, until none is left. */
   follow(): void {
     for (;;) {
+      // The predicate selects what to take first: a bootstrap release may modify the manifests of queued releases.
       const batch = this.#queue.take((ready) => this.#isBootstrap(ready) && this.#changesFiles(ready.release))
       if (batch.length === 0) return
       this.render(this.#registerBatch(batch))
@@ -151,6 +159,7 @@ export class ReleaseRenderer {
     const bootstraps: string[] = []
     for (const ready of batch) {
       const { release } = ready
+      // The same release may be defined in several files, so its position is not part of the key.
       const key = JSON.stringify({ ...release, position: undefined })
       followed.add(release.name)
       origins.set(idOfRelease(release), release.origin ?? '')
@@ -181,6 +190,7 @@ export class ReleaseRenderer {
     const hasParameters = [edits, variables, helm].some((parameter) => parameter !== undefined)
     if (hasParameters || unread.length > 0) return true
     const path = sourcePath(this.#repository, release) ?? ''
+    // The output also differs if Flux's ignore patterns (`spec.ignore` or `.sourceignore`) drop one of the files.
     return contentsOf(this.#repository, path, release).some(ignoredBy(this.#repository, release))
   }
 
@@ -191,12 +201,14 @@ export class ReleaseRenderer {
       const { release, reason } = job
       const isSlow = true
       this.#options.progress?.(`rendering ${at + 1} of ${jobs.length}: ${release.name}`, isSlow)
+      // A declared source may also be deployed by a Flux or Argo CD object, whose rendering must then replace this one.
       const isDeclaredManifest = job.isDeclared === true && !release.isChart
       const isStandalone = reason !== 'release' || isDeclaredManifest
       const files = this.#tryOrSkip(job, () => parts.map((part) => this.#add(part, release, { isStandalone }))) ?? []
       const [firstFile] = files
       if (firstFile === undefined) continue
-      // `extra` has the objects that Argo CD creates itself, such as the Namespace. They take the first file's name.
+      // `extra` has the objects that Argo CD creates itself, such as the Namespace. They take the first file's name,
+      // but not its `sources`, the files in which a kustomization's objects are defined.
       for (const object of release.extra ?? [])
         this.result.files.push({ ...firstFile, sources: [], text: JSON.stringify(object) })
       this.#reportUnevaluatedFields(job, files)

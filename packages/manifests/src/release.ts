@@ -5,9 +5,9 @@ import type { Fields } from './fields.ts'
 
 /** One directory or chart to render. */
 export interface Release {
-  /** The object that defines the release, as formatted by `printRef`, or else the source's path. */
+  /** The Flux or Argo CD object that defines the release, as `Kind namespace/name`, or else the source's path. */
   readonly name: string
-  /** The file that contains that object, or the kustomization that renders it. */
+  /** Where that object comes from: its manifest, or the kustomization or chart whose output contains it. */
   readonly position?: Position
   /** The source's path, relative to the repository root. */
   readonly path?: string | undefined
@@ -27,23 +27,27 @@ export interface Release {
   readonly postRenderers?: readonly Fields[]
   /** Whether to skip components and values files that do not exist. */
   readonly ignoresMissing?: boolean
+  /** Whether the subdirectories of a plain directory (one that is neither a chart nor a kustomization) are read. */
   readonly isRecursive?: boolean | undefined
   /** Argo CD's globs for the files of a plain directory. */
   readonly include?: string | undefined
   readonly exclude?: string | undefined
   /**
-   * The `.gitignore` patterns of a Flux source, relative to the repository root. `''` means those of `.sourceignore`.
+   * The `spec.ignore` of a Flux source: `.gitignore` patterns, relative to the repository root. If it is `''`, the
+   * repository's `.sourceignore` file applies instead. If it is `undefined`, nothing is ignored.
    */
   readonly sourceIgnore?: string | undefined
   /** Flux's `postBuild` variables. */
   readonly variables?: { readonly [name: string]: string } | undefined
   readonly helm?: {
+    /** Helm's release name. */
     readonly release: string
     readonly namespace?: string | undefined
     /** The values files, relative to the repository root. */
     readonly files: readonly string[]
     /** The text of further values files, in order. */
     readonly values: readonly string[]
+    /** `KEY=VALUE` arguments for `--set` and `--set-string`. */
     readonly set: readonly string[]
     readonly setString: readonly string[]
   }
@@ -54,11 +58,11 @@ export interface Release {
    * not fetch that source, but assumes that its path is in this checkout.
    */
   readonly origin?: string
-  /** The paths of the spec fields that are set but not evaluated. */
+  /** The fields that the object sets and that may matter, but that rendering ignores, such as `spec.kubeConfig`. */
   readonly unread?: readonly string[]
-  /** The spec without the fields that cannot affect networking. */
+  /** The object's spec without the fields that cannot affect networking. A diff compares it to detect changes. */
   readonly relevant?: unknown
-  /** Why the release cannot be rendered as it would be deployed. */
+  /** If set, the release is not rendered, and this is the reason to report, such as `it uses a plugin`. */
   readonly obstacle?: string | undefined
 }
 
@@ -71,7 +75,7 @@ export type ObjectLookup = (
 
 /** The Flux or Argo CD object that defines a release. */
 export interface Owner {
-  /** The object as formatted by `printRef`. */
+  /** The object as `Kind namespace/name`. */
   readonly ref: string
   readonly name: string
   readonly namespace: string
@@ -83,5 +87,5 @@ export interface Owner {
  */
 export const isRoot = (path: string): boolean => /^\.?\/?$/.test(path)
 
-/** Escapes the commas in a value for Helm's `--set`. */
+/** Escapes the commas in a value for Helm's `--set`, except those that are already escaped. */
 export const escapeCommas = (value: unknown): string => String(value).replaceAll(/(?<!\\),/g, '\\,')

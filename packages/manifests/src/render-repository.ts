@@ -18,8 +18,8 @@ import { idOf, localPath, type Repository, shownPath, sourcePath, type Tree } fr
 import type { Workspace } from './workspace.ts'
 
 /**
- * Renders everything that no other part of the repository includes. A part that fails is recorded as skipped, with the
- * reason.
+ * Renders the manifests, kustomizations and charts that nothing else in the tree includes, and what they deploy. One
+ * that fails is reported in the result, with the reason.
  */
 export function renderTree(workspace: Workspace, tree: Tree, options: RepositoryRenderOptions): RenderedTree {
   const root = repositoryRoot(tree.directory)
@@ -32,7 +32,7 @@ export function renderTree(workspace: Workspace, tree: Tree, options: Repository
 /**
  * Renders the given sources, and follows the Flux and Argo CD objects in them. Nothing else is read.
  *
- * @throws InputError when one of the sources themselves does not render
+ * @throws InputError when one of `sources` does not render, unless it is a chart that lacks a dependency
  */
 export function renderSources(
   repository: Repository,
@@ -66,7 +66,7 @@ class Discovery {
   readonly #renderer: ReleaseRenderer
   /**
    * The directories that Flux and Argo CD objects deploy, as found in the repository's files before anything is
-   * rendered.
+   * rendered. An object that lies inside the directory that it deploys does not count, because rendering starts there.
    */
   readonly #releaseDirectories: readonly string[]
   /**
@@ -92,7 +92,8 @@ class Discovery {
       const path = sourcePath(repository, release)
       return path === undefined || isInside(release.file, path) ? [] : path
     })
-    // The Flux Kustomizations that no other release deploys are the entry points of the clusters.
+    // The Flux Kustomizations that no other release deploys are the entry points of the clusters. A release's name has
+    // the form `Kind namespace/name`.
     const entries = releases.filter(
       ({ name, file }) => name.startsWith('Kustomization ') && !this.#isInReleaseDirectory(file),
     )
@@ -101,6 +102,7 @@ class Discovery {
 
   run(): RenderedTree {
     const { tree, kustomizer, files } = this.#repository
+    // Without kubectl, kustomizations are disregarded, so their files are read as plain manifests.
     const directories = this.#renderer.hasKubectl ? tree.kustomizations : []
     // The absolute paths of everything that some kustomization refers to.
     const referenced = new Set(directories.flatMap((directory) => kustomizer.at(directory)?.uses ?? []))
@@ -118,7 +120,7 @@ class Discovery {
     const isIncluded = (path: string): boolean => referenced.has(path) || this.#renderer.isDone(path)
 
     this.#renderManifests(plainFiles, topLevel)
-    this.#readBases(topLevel)
+    this.#fallBackToBases(topLevel)
     // Render the charts that nothing has deployed, with their default values.
     this.#renderAlone(
       tree.charts.filter((chart) => !isIncluded(resolve(chart)) && !isLibraryChart(chart)),
@@ -149,8 +151,8 @@ class Discovery {
     this.#renderAlone(topLevel.filter(isPendingRoot), 'kustomization')
     this.#renderer.follow()
 
-    // Then render the `#releaseDirectories` that this did not reach. Kustomizations that contain releases go one at a
-    // time, because each may deploy one of the others.
+    // What remains lies in a directory that a Flux or Argo CD object names, but was not rendered through it.
+    // Kustomizations that contain such objects go one at a time, because each may deploy one of the others.
     this.#readFiles(plainFiles, isPending)
     for (const directory of topLevel.filter(isPending).filter(containsReleases)) {
       this.#renderer.follow()
@@ -205,10 +207,11 @@ class Discovery {
   }
 
   /**
-   * If every top-level kustomization failed, renders their bases instead. If a base renders, the failures become
-   * errors, because the bases are not what is deployed.
+   * If every top-level kustomization failed, renders their bases instead, so that there is something to analyse. If a
+   * base renders, the top-level failures move from `skipped` to `problems` as errors, so that the user does not mistake
+   * the bases for what is deployed.
    */
-  #readBases(topLevel: readonly string[]): void {
+  #fallBackToBases(topLevel: readonly string[]): void {
     const { skipped, problems, files } = this.#renderer.result
     const { kustomizer } = this.#repository
     const failed = skipped.filter(({ reason }) => reason === 'kustomization')

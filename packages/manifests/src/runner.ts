@@ -9,7 +9,10 @@ import { manifestLimits } from '@kubewire/kube-model/manifest'
 export interface Exit {
   readonly stdout: string
   readonly stderr: string
-  /** Absent if the program succeeded. `code` is a system error such as `ENOENT`, or the exit status. */
+  /**
+   * Absent if the program succeeded. `code` is a system error such as `ENOENT`, the exit status, or `null` if a signal
+   * ended the program.
+   */
   readonly failure?: { readonly code: string | number | null; readonly message: string } | undefined
 }
 
@@ -29,7 +32,8 @@ interface Job {
 
 const timeoutMs = 300_000
 
-// The worker's code is a string, so that the bundle needs no separate file for it.
+// The worker's code is a string, so that the bundle needs no separate file for it. The worker runs up to `limit` jobs
+// at once, posts each result to `port`, and then increments the shared counter `finished`.
 const threadSource = `
 const { workerData: { port, finished, limit } } = require('node:worker_threads')
 const { execFile } = require('node:child_process')
@@ -61,8 +65,8 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
   // The worker increments this counter after each result, which wakes the caller from `Atomics.wait`.
   const finished = new Int32Array(new SharedArrayBuffer(4))
   let thread: { readonly worker: Worker; readonly port: MessagePort } | undefined
-  // The first job is held back. If no second one is started before it is awaited, it runs synchronously and no worker
-  // is needed.
+  // While there is no worker, a single job is held back. If it is awaited before a second one is started, it runs
+  // synchronously, which saves starting the worker.
   let heldJob: Job | undefined
   let nextJobId = 0
 
@@ -89,9 +93,8 @@ export function createRunner(limit: number = availableParallelism()): ProgramRun
       const exit = exits.get(job.id)
       if (exit !== undefined) return exit
       const { message } = (thread && receiveMessageOnPort(thread.port)) ?? {}
-      // A running program ends within `timeoutMs`, so twice that without any result means that the worker is not
-      // working.
       if (message !== undefined) exits.set(message.id, message)
+      // A program is stopped after `timeoutMs`, so if no result arrives in twice that time, the worker has failed.
       else if (Atomics.wait(finished, 0, finishedCount, 2 * timeoutMs) === 'timed-out')
         throw new Error(`${job.program} was never started`)
     }

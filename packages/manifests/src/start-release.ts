@@ -53,12 +53,13 @@ export interface Repository {
 export interface ReleasePart {
   /** The absolute path of the file or directory. For a remote chart, it is made up from the release's name. */
   readonly inputPath: string
-  /** The files and charts that it is rendered from; default: `inputPath`. */
+  /** The absolute paths of the files and charts that it is rendered from; default: `inputPath`. */
   readonly reads?: readonly string[]
   /** Waits for the rendering, and returns the manifests. */
   readonly file: () => ManifestFile
   /** The remote parts that are not rendered, such as a kustomization's remote base or a chart's dependency. */
   readonly skipped?: readonly Skipped[]
+  /** For a chart: waits for the rendering, and lists its template files with whether each produced output. */
   readonly templates?: () => NonNullable<Input['templates']>
 }
 
@@ -88,8 +89,8 @@ export const shownPath = ({ tree }: Repository, path: string): string =>
 export const idOf = ({ tree }: Repository, path: string): string => relative(tree.directory, path) || '.'
 
 /**
- * Returns the files and kustomizations that a release of a plain directory covers, before `include` and `exclude`
- * apply.
+ * Returns the files and kustomizations that a release deploys from `path`, a "plain" directory: one that is neither a
+ * chart nor a kustomization. Argo CD's `include` and `exclude` globs are not applied yet.
  */
 export function contentsOf(
   { tree, files }: Repository,
@@ -97,8 +98,8 @@ export function contentsOf(
   { isRecursive, helm }: Release,
 ): readonly string[] {
   if (!isInside(path, resolve(tree.directory))) return []
-  // Flux builds the kustomizations below the directory, whereas Argo CD reads their files. Only Argo CD releases have
-  // `helm` set for a plain directory.
+  // Flux builds the kustomizations below the directory, whereas Argo CD reads their files. An Argo CD release always
+  // has `helm` set, even for a plain directory. A directory that kubewire.yaml names is treated like Flux's.
   const isFlux = helm === undefined
   const kustomizations = isFlux ? tree.kustomizations.map((directory) => resolve(directory)) : []
   const below = kustomizations.filter((directory) => isInside(directory, path))
@@ -141,7 +142,7 @@ export function startRelease(
   if (path === undefined) throw new InputError('its source is not in this repository')
   // A source that is a file is a packaged chart.
   if (!isDirectory(path)) return [chartPart(repository, path, release)]
-  // `imageParameters` are the overrides that Argo CD reads from `.argocd-source` files in the directory.
+  // `imageParameters` are the image overrides that Argo CD reads from `.argocd-source` files in the directory.
   const helm = release.helm && { ...release.helm, setString: [...release.helm.setString, ...imageParameters(path)] }
   // A directory can be both a chart and a kustomization. It is then rendered as a chart if the release has Helm
   // settings.
@@ -180,7 +181,8 @@ export function kustomizationPart(
       ...renderedFile(repository, directory, text()),
       ...sourcePositionsOf({ resources }, shownPath(repository, directory)),
     }),
-    // A remote base is not rendered, so a diff compares hashes of the local settings that would apply to it.
+    // `omitted` lists the remote bases and charts that were not downloaded. `part` is the URL or chart name, and
+    // `settings` has the local patches and values for it. A diff compares hashes of these in place of the objects.
     skipped: omitted.map(({ part, digest, settings }) => ({
       name: `${part} in ${shownPath(repository, directory)}`,
       id: `${part} in ${idOf(repository, directory)}`,
@@ -221,7 +223,8 @@ export function chartPart(repository: Repository, directory: string | undefined,
       directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
     return { ...renderedFile(repository, inputPath, text), ...(locate && { locate }) }
   }
-  // A missing dependency has a `path` if it is elsewhere in the repository. The others are not rendered.
+  // A dependency that is missing from `charts/` is still rendered if it is elsewhere in the repository, at its `path`.
+  // The others are reported as skipped.
   const skipped = missingDependencies
     .filter(({ path }) => path === undefined)
     .flatMap((dependency) => skippedDependency(repository, release, dependency, inputPath, values) ?? [])
@@ -272,8 +275,8 @@ function prepareLocalChart(
       source: { chart: copyInto(workspace.directory(), directory), updatesDependencies: true },
       missingDependencies: [],
     }
-  // If kubewire.yaml defines the environment, render the chart without the dependencies that it would have to download.
-  // Otherwise, render it unchanged.
+  // `explore` is set only when rendering an environment of kubewire.yaml. In that case, render the chart without the
+  // dependencies that it would have to download. Otherwise, render it unchanged.
   const isEnvironment = explore !== undefined
   const missingDependencies = isEnvironment ? absentDependencies(directory, root) : []
   return {

@@ -9,9 +9,14 @@ import { parsedFiles, releaseValues } from './release-values.ts'
 import { localPath, type Repository } from './start-release.ts'
 
 /**
- * Returns digests of the release's inputs, the host names in them, and the namespace in which it may create
- * NetworkPolicies (`*` for any). `digest` covers all inputs, and `values` has one digest for each value.
+ * Summarizes a release from the text of its inputs:
  *
+ * - `digest` is one hash of them all.
+ * - `values` has a hash for each Helm value, spec field and so on, so that a diff can name the one that changed.
+ * - `hosts` lists the host names that they mention.
+ * - `policiesIn` is the namespace in which the release may create NetworkPolicies, or `*` for any.
+ *
+ * @param path - the release's chart or directory, or `undefined` if it is not in the repository
  * @param isDeployed - whether a Flux or Argo CD object or kubewire.yaml names the release. If none does, it is not
  * known where the release is installed, so its policies are not reported.
  */
@@ -32,8 +37,8 @@ export function unrenderedContent(
     sourceTexts.some((text) => /^kind: *NetworkPolicy/m.test(text)) || values.some((text) => /networkPolic/i.test(text))
   const hosts = hostsIn([...sourceTexts, ...values, ...(helm?.set ?? []), ...(helm?.setString ?? [])].join('\n'))
   return {
-    // Users' snapshots of `routes()` contain this digest, so its inputs must stay the same. `relevant` is the release's
-    // spec without the fields that cannot affect networking.
+    // Users store this digest in test snapshots, so the list must not change. `relevant` is the spec without
+    // the fields that cannot affect networking, and `remote` is its chart if that is not in the repository.
     digest: digestOf([
       release.relevant,
       release.remote,
@@ -47,6 +52,7 @@ export function unrenderedContent(
       release,
       values,
       parsedFiles(
+        // Documentation is not deployed.
         files.filter((file) => !file.endsWith('.md')),
         path ?? '',
       ),
@@ -57,8 +63,8 @@ export function unrenderedContent(
 }
 
 /**
- * Returns the files and directories of the chart or kustomization at `path`. If it cannot be rendered, a diff compares
- * their content instead.
+ * Returns the paths that make up the source at `path`: for a kustomization, all local files and charts that it uses,
+ * and otherwise `path` itself.
  */
 export function sourcePaths({ kustomizer }: Repository, path: string | undefined): readonly string[] {
   if (path === undefined) return []

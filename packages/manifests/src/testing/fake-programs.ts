@@ -19,22 +19,28 @@ export interface ProgramRun {
   readonly values?: readonly string[]
 }
 
-/** The result of `findFiles` with summaries for assertions. Paths are relative to the repository root. */
+/**
+ * The result of `findFiles`, with summaries for assertions. The temporary repository's root is removed from the paths
+ * in `files`, `skipped`, `problems`, `runs`, `progress` and `skips`.
+ */
 export interface FindResult extends FoundFiles {
   readonly runs: readonly ProgramRun[]
+  /** The progress messages of slow steps, such as `rendering 1 of 2: NAME`. */
   readonly progress: readonly string[]
   /**
-   * The Services found, sorted and separated by spaces. Each is `cluster:namespace/name`, without the parts that it
-   * lacks.
+   * The Services found, sorted and separated by spaces. Each is `cluster:namespace/name`. The cluster and namespace are
+   * those that rendering assigned to the Service's file, and are omitted if it has none.
    */
   readonly services: string
-  /** The skipped entries, each as `reason id`. */
+  /** The skipped entries, each as `reason id`, or as `reason name` if it has no `id`. */
   readonly skips: readonly string[]
 }
 
 /**
- * Reads a repository as `-R -f .` does, unless `values` override that. The programs in `missing` act as if not
- * installed.
+ * Writes `files` to a temporary repository, and reads it as the command line does with `--recursive --filename .`.
+ *
+ * @param values - command-line flags that override or add to these
+ * @param missing - the programs that act as if not installed
  */
 export function find(files: Files, values: Partial<FileValues> = {}, missing: readonly string[] = []): FindResult {
   return inRepository(files, (root) => {
@@ -72,7 +78,7 @@ function servicesIn({ text, name, cluster, namespace }: FoundFiles['files'][numb
 
 function fakeStart(runs: ProgramRun[], missing: readonly string[]): Workspace['start'] {
   return (program, args) => {
-    // helm's arguments end with the release name and the chart, and kubectl's with the directory.
+    // `target` is helm's chart or kubectl's directory. For helm, the argument before it is the release name.
     const [release = '', target = ''] = args.slice(-2)
     try {
       if (missing.includes(program)) return () => ({ stdout: '', stderr: '', failure: { code: 'ENOENT', message: '' } })

@@ -4,12 +4,15 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 
 /**
- * File contents by path: a text, one or more objects, or a symbolic link. A path may start with `../`, to lie outside
- * the repository.
+ * File contents by path: a text, one or more objects to write as YAML documents, or a symbolic link. A path may start
+ * with one `../`, to lie outside the repository.
  */
 export type Files = { readonly [path: string]: string | object | { readonly linkTo: string } }
 
-/** Calls `use` with the root of a git work tree that has these files, and removes them afterwards. */
+/**
+ * Writes the files to a temporary directory, calls the synchronous function `use` with its path, and removes it. A stub
+ * `.git` makes the directory count as a repository root, although git itself cannot use it.
+ */
 export function inRepository<T>(files: Files, use: (root: string) => T): T {
   const tempDirectory = realpathSync(mkdtempSync(join(tmpdir(), 'repository-')))
   const root = join(tempDirectory, 'repository')
