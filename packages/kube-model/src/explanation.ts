@@ -1,4 +1,5 @@
-// The tree of steps that the DNS, packet and HTTP request simulators return, and the function that prints it.
+// An explanation is a trace of how a DNS query, a packet or an HTTP request would be handled, as a tree of steps. The
+// project's simulators return one. This file defines the type and prints it.
 
 import { escapeLine } from './escape-line.ts'
 import { type ObjectRef, printRef } from './objects/meta.ts'
@@ -25,7 +26,10 @@ export interface Explanation {
   readonly kind?: 'plugin' | 'detail'
   /** For a DNS plugin, its name. */
   readonly name?: string
-  /** For a DNS plugin, its result: `next`, `drop`, `stream`, or a response code such as `NXDOMAIN`. */
+  /**
+   * For a DNS plugin, its result: a response code such as `NXDOMAIN`, `next` (the query goes to the next plugin),
+   * `drop` (no response), or `stream` (a response in several messages).
+   */
   readonly result?: string
 }
 

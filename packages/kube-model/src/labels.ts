@@ -4,6 +4,7 @@
 /** One requirement of a selector. A selector matches if all its requirements do. */
 export interface Requirement {
   readonly key: string
+  /** `a=b` and `a!=b` become `in` and `notin` with one value. `absent` is `!a`, and `gt` and `lt` compare integers. */
   readonly operator: 'in' | 'notin' | 'exists' | 'absent' | 'gt' | 'lt'
   readonly values: readonly string[]
 }
@@ -24,6 +25,8 @@ export interface LabelSelector {
   }[]
 }
 
+// In the label key `example.com/tier`, the prefix is `example.com` (at most 253 characters) and the name is `tier` (at
+// most 63).
 const namePattern = /^[A-Za-z0-9](?:[A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$/
 const prefixPattern = /^[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?$/
 
@@ -114,6 +117,7 @@ function meetsRequirement({ operator, values }: Requirement, value: string | und
   }
 }
 
+// Tries these forms in turn: `a in (b,c)` or `a notin (b,c)`, a comparison such as `a=b` or `a>1`, `!a`, and `a`.
 function parseRequirement(text: string): Requirement | undefined {
   const set = /^(\S+)\s+(in|notin)\s*\(([^()]*)\)$/.exec(text)
   if (set)

@@ -1,5 +1,5 @@
-// Helpers with which the generators read their options: dropping `undefined` values, copying, and warning about
-// misspelt names.
+// Helpers for reading the options of a generator, a function such as `generateNginx` that turns Kubernetes objects into
+// configuration. They drop `undefined` values, copy options, and warn about misspelt names.
 
 import { nearestWord } from './nearest-word.ts'
 import type { Problem } from './problem.ts'
@@ -17,6 +17,7 @@ export function copyKnownOptions<T extends object>(options: T, known: readonly s
   return copyOf(Object.fromEntries(Object.entries(options).filter(([name]) => known.includes(name)))) as T
 }
 
+// Copies arrays and plain objects, without `undefined` properties. Anything else, such as a function or Map, is shared.
 function copyOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyOf)
   if (value?.constructor !== Object) return value
@@ -26,6 +27,8 @@ function copyOf(value: unknown): unknown {
 /**
  * Returns a warning for each option name that looks like a typo of a known one. Other unknown names are ignored, since
  * they may be the caller's own.
+ *
+ * @param code - the code that identifies these warnings
  */
 export function misspeltOptions(options: object, known: readonly string[], code: string): readonly Problem[] {
   const folded = known.map(foldName)
@@ -34,6 +37,7 @@ export function misspeltOptions(options: object, known: readonly string[], code:
     const given = foldName(name)
     // Also recognize a known option with `Name` appended, such as `ingressClassName` for `ingressClass`.
     const withoutSuffix = folded.find((option) => given === `${option}name`)
+    // The last argument is the maximum edit distance. It is lower for short names, which resemble others by chance.
     const nearest = nearestWord(given, folded, name.length > 5 ? 2 : 1) ?? withoutSuffix
     if (nearest === undefined) return []
     const message = `unknown option, did you mean ${known[folded.indexOf(nearest)]}?`
@@ -48,6 +52,7 @@ export function misspeltOptions(options: object, known: readonly string[], code:
   })
 }
 
+// Makes names compare equal regardless of case, `-` and `_`, such as `ingress-class` and `ingressClass`.
 function foldName(name: string): string {
   return name.toLowerCase().replaceAll(/[-_]/g, '')
 }

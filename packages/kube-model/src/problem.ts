@@ -32,7 +32,7 @@ export interface Problem {
   readonly missing?: ObjectRef
   /** The other object in a conflict. */
   readonly related?: ObjectRef
-  /** The key in the controller's ConfigMap that would allow the value. */
+  /** The key in the ingress controller's ConfigMap that would allow the value. */
   readonly needsSetting?: string
   /** A stable identifier that distinguishes causes with the same code, such as `TooLarge`. */
   readonly reason?: string
@@ -72,6 +72,7 @@ export function printProblem(problem: Problem): string {
 export function quoteFound(found: unknown): string {
   const text = typeof found === 'string' ? found : (JSON.stringify(found) ?? String(found))
   const cut = text.length > 80 ? `${text.slice(0, 79)}…` : text
+  // `JSON.stringify` does not escape DEL, the C1 control characters, or the Unicode line and paragraph separators.
   return JSON.stringify(cut).replaceAll(
     /[\u007f-\u009f\u2028\u2029]/g,
     (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,

@@ -1,6 +1,5 @@
-// Checks the JSON types of an object's fields against the API field tables, and reports every mismatch and unknown
-// field with its path. It is for tools that read manifests, and never throws. mini-apiserver instead reports only the
-// first mismatch, with Go's message (`decode-json.ts`).
+// Checks an object from a manifest against the schema of its Kubernetes API type, and reports every value of the wrong
+// JSON type and every unknown field, with its path. The schemas are in tables/, and `messageOf` looks one up by name.
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
@@ -40,15 +39,16 @@ export interface CheckedShape {
 /**
  * Checks an object's fields recursively against an API type.
  *
- * @param typeName - the type's name in the field tables, such as `core.Service`
+ * @param typeName - the API group and type, such as `core.Service`
  */
 export function checkShape(value: JsonObject, typeName: string): CheckedShape {
   return toCheckedShape(decodeFields(value, typeName, { messageOf, toStoredForm: false }))
 }
 
 /**
- * Like `checkShape`, but Services, Ingresses and the other kinds in `networkTypes` are also normalized to the form in
- * which an API server would store them.
+ * Like `checkShape`, but a ConfigMap, Secret, Service, EndpointSlice, Ingress or IngressClass is also normalized as an
+ * API server would store it, for example without empty optional fields. For these, `value.kind` selects the schema and
+ * `typeName` is not used.
  */
 export function checkStoredShape(value: JsonObject, typeName: string): CheckedShape {
   const decoded = decodeNetworkObject(value)
@@ -59,11 +59,13 @@ function toCheckedShape({ object, misfits, unknown }: DecodedFields): CheckedSha
   return {
     object,
     misfits: misfits.map(({ steps, key, type, value }) => ({
+      // `key` is set if the value is an entry of a map, as in `metadata.labels["app"]`.
       path: printFieldPath(steps) + (key === undefined ? '' : `[${JSON.stringify(key)}]`),
       expected: describeType(type),
       found: value,
     })),
     unknown: unknown
+      // A null field counts as absent, so it is not reported.
       .filter(({ value }) => value !== null)
       .map(({ steps, name, known }) => {
         const meant = nearestWord(name, [...known.keys()])

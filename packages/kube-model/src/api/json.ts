@@ -1,5 +1,5 @@
-// Types and helpers for untyped JSON, used by the validators and mini-apiserver. The accessors never throw: a missing
-// value or one of the wrong type gives an empty result.
+// Types and helpers for untyped JSON, such as a Kubernetes object that has not been validated yet. The `…At` accessors
+// never throw: a missing value or one of the wrong type gives an empty result.
 
 /** Any JSON value. */
 export type Json = string | number | boolean | null | Json[] | JsonObject
@@ -60,7 +60,7 @@ export function copyJson<T extends Json | undefined>(value: T): T {
   return copy as T
 }
 
-/** Freezes a JSON value recursively, so that a stored object can be shared without copying. */
+/** Freezes a JSON value recursively, so that it can be shared without copying. It skips any object already frozen. */
 export function freezeJson<T extends Json>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     for (const item of Object.values(value)) if (item !== undefined) freezeJson(item)

@@ -1,5 +1,6 @@
-// Validates Ingresses and IngressClasses as kube-apiserver 1.37 does (`pkg/apis/networking/validation`), for
-// mini-apiserver and the manifest checks.
+// Validates Ingresses and IngressClasses, with the messages of kube-apiserver 1.37 (`pkg/apis/networking/validation`).
+// It is used to check manifests, and by mini-apiserver, this project's API server. A `…Problem` function returns an
+// error message, or `undefined` if the value is valid.
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
@@ -82,6 +83,7 @@ function ruleErrors(rule: JsonObject, path: string): FieldError[] {
   return errors
 }
 
+// What the URL path of an `Exact` or `Prefix` rule must not contain or end with.
 const badSequences = ['//', '/./', '/../', '%2f', '%2F']
 const badSuffixes = ['/..', '/.']
 
@@ -127,6 +129,7 @@ function backendErrors(backend: JsonObject, path: string): FieldError[] {
   const port = objectAt(service, 'port')
   const number = numberAt(port, 'number')
   const portName = textAt(port, 'name')
+  // As in the API server, the port number 0 counts as absent.
   if (number && portName !== '') errors.push(invalidValue(path, '', 'cannot set both port name & port number'))
   else if (portName !== '') {
     for (const problem of portNameProblems(portName))

@@ -1,5 +1,6 @@
-// Defaults and validates EndpointSlices as kube-apiserver 1.37 does (`pkg/apis/discovery`), for mini-apiserver and the
-// manifest checks.
+// Defaults and validates EndpointSlices, following kube-apiserver 1.37 (`pkg/apis/discovery`). It is used to check
+// manifests, and by mini-apiserver, this project's API server. A `…Problem` function returns an error message, or
+// `undefined` if the value is valid.
 
 import { parseIp } from '../ip.ts'
 import type { ApiObject } from './api-object.ts'
@@ -37,12 +38,12 @@ function reorderPortKeys(slice: ApiObject): void {
  * gives the function the signature of mini-apiserver's validators.
  */
 export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
-  const type = textAt(slice, 'addressType')
+  const addressType = textAt(slice, 'addressType')
   const errors: FieldError[] = []
-  if (type === '') errors.push(required('addressType'))
-  else if (!addressTypes.includes(type)) errors.push(notSupported('addressType', type, addressTypes))
-  if (old && textAt(old, 'addressType') !== type) {
-    errors.push(invalidValue('addressType', type, 'field is immutable'))
+  if (addressType === '') errors.push(required('addressType'))
+  else if (!addressTypes.includes(addressType)) errors.push(notSupported('addressType', addressType, addressTypes))
+  if (old && textAt(old, 'addressType') !== addressType) {
+    errors.push(invalidValue('addressType', addressType, 'field is immutable'))
   }
   errors.push(...portErrors(objectsAt(slice, 'ports')))
   const endpoints = objectsAt(slice, 'endpoints')
@@ -54,7 +55,7 @@ export function validateSlice(slice: ApiObject, _context: unknown, old?: ApiObje
     })
   }
   endpoints.forEach((endpoint, i) => {
-    errors.push(...endpointErrors(endpoint, `endpoints[${i}]`, type))
+    errors.push(...endpointErrors(endpoint, `endpoints[${i}]`, addressType))
   })
   return errors
 }
@@ -83,34 +84,34 @@ function portErrors(ports: readonly JsonObject[]): FieldError[] {
   })
 }
 
-function endpointErrors(endpoint: JsonObject, path: string, type: string): FieldError[] {
+function endpointErrors(endpoint: JsonObject, path: string, addressType: string): FieldError[] {
   const addresses = textsAt(endpoint, 'addresses')
   const field = `${path}.addresses`
   if (addresses.length === 0) return [required(field)]
   return [
-    ...addresses.flatMap((address, i) => addressErrors(address, field, `${field}[${i}]`, type)),
+    ...addresses.flatMap((address, i) => addressErrors(address, field, `${field}[${i}]`, addressType)),
     ...hostnameErrors(endpoint, path),
     ...nodeAndHintErrors(endpoint, path),
   ]
 }
 
 /** Validates one address. As in the API server, a wrong IP family is reported for the whole list. */
-function addressErrors(address: string, listPath: string, addressPath: string, type: string): FieldError[] {
-  if (type === 'FQDN') {
+function addressErrors(address: string, listPath: string, addressPath: string, addressType: string): FieldError[] {
+  if (addressType === 'FQDN') {
     const problem = subdomainProblem(address)
     return problem === undefined ? [] : [invalidValue(addressPath, address, problem)]
   }
   const ip = parseIp(address)
   if (!ip) return [invalidValue(addressPath, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')]
-  if (type === 'IPv4' && ip.family !== 4) return [invalidValue(listPath, address, 'must be an IPv4 address')]
-  if (type === 'IPv6' && ip.family !== 6) return [invalidValue(listPath, address, 'must be an IPv6 address')]
+  if (addressType === 'IPv4' && ip.family !== 4) return [invalidValue(listPath, address, 'must be an IPv4 address')]
+  if (addressType === 'IPv6' && ip.family !== 6) return [invalidValue(listPath, address, 'must be an IPv6 address')]
   const problem = specialAddressProblem(ip.text)
   return problem === undefined ? [] : [invalidValue(addressPath, address, problem)]
 }
 
 /**
  * Returns the error message if an address is unspecified, loopback or link-local, and so cannot be an endpoint
- * (`ValidateNonSpecialIP`).
+ * (Kubernetes' `ValidateNonSpecialIP`). The checks compare text, so `address` must be an IP in canonical form.
  */
 export function specialAddressProblem(address: string): string | undefined {
   if (address === '0.0.0.0' || address === '::') return `may not be unspecified (${address})`

@@ -1,4 +1,4 @@
-// Parses and prints field paths as they appear in problems and lint findings, such as `spec.rules[0].host` or
+// Parses and prints field paths as they appear in error messages and warnings, such as `spec.rules[0].host` or
 // `metadata.annotations["example.org/a"]`.
 
 import type { FieldPath } from './document.ts'
@@ -16,7 +16,7 @@ export function parseFieldPath(text: string): FieldPath {
   })
 }
 
-/** Prints a path of field names and indexes. It does not quote map keys. */
+/** Prints a path of field names and indexes. It does not quote keys, so one with a dot does not parse back. */
 export function printFieldPath(steps: FieldPath): string {
   return steps
     .map((step, index) => {

@@ -14,7 +14,8 @@ interface Entry {
  * Returns one result for each key that a mapping repeats with a different value, in file order. Only the last value of
  * a repeated key is searched for nested repetitions.
  *
- * @param start - the offset of `text` in its YAML stream, which may have several documents
+ * @param root - the parse tree of `text`, which is one YAML document. A node's `start` and `end` are offsets in `text`.
+ * @param start - the offset of `text` in its YAML stream, which is added to the offsets in the results
  */
 export function findRepeatedKeys(
   root: YamlNode,
@@ -35,7 +36,8 @@ export function findRepeatedKeys(
       const last = entries.pop() as Entry
       const earlier = entries.find((entry) => !isEqual(entry.value.value, last.value.value))
       if (earlier) found.push({ path: [...path, name], offset: offsetOf(last), earlierOffset: offsetOf(earlier) })
-      // The keys under a merge key (`<<`) belong to the enclosing mapping.
+      // The keys under a merge key belong to the enclosing mapping, so the path stays the same. The parser names each
+      // merge key (`<<`) `mergeKeyPrefix` plus a serial number.
       visit(last.value, name.startsWith(mergeKeyPrefix) ? path : [...path, name])
     }
   }

@@ -1,10 +1,10 @@
-// The Gateway API status conditions that the resolver produces, and the error type (`Fault`) from which they are built.
+// Builds the status conditions of Gateway API objects, such as `Accepted` and `ResolvedRefs`, from errors (`Fault`).
 // status.ts later adds `observedGeneration` and `lastTransitionTime`.
 import type { ObjectRef } from '../objects/meta.ts'
 
 /**
  * An error that keeps an object from being accepted, resolved or programmed. It supplies the reason and message of a
- * condition.
+ * condition. The optional fields are details for diagnostics, such as lint findings.
  */
 export interface Fault {
   /** The condition's reason, as the Gateway API defines it. */
@@ -18,11 +18,11 @@ export interface Fault {
   readonly isTooLarge?: boolean
   /** The referenced object, if the cause is a missing ReferenceGrant. */
   readonly ungranted?: ObjectRef
-  /** True if different labels on the route's Namespace could allow it to attach. */
+  /** True if a route cannot attach, and a listener selects the allowed namespaces by label. */
   readonly dependsOnLabels?: boolean
 }
 
-/** A status condition, without `observedGeneration` and `lastTransitionTime`. */
+/** A status condition. One that reports no error also has a `reason`, which equals its type, and an empty `message`. */
 export interface Condition extends Fault {
   readonly type: string
   readonly status: 'True' | 'False'
@@ -43,7 +43,7 @@ export function isTrue(conditions: readonly Condition[], type: string): boolean 
   return conditions.some((candidate) => candidate.type === type && candidate.status === 'True')
 }
 
-/** Distinguishes a `Fault` from a successful result. */
+/** Distinguishes a `Fault` from a successful result, which therefore must not have a `reason` property. */
 export function isFault(value: unknown): value is Fault {
   return typeof value === 'object' && value !== null && 'reason' in value
 }

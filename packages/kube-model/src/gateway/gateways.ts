@@ -2,8 +2,9 @@
 // the Gateway API resolver (resolve.ts), before routes are attached. A `Fault` is the reason and message of a failed
 // condition, and a listener's `fault` is the one that keeps it from serving traffic.
 //
-// `wellFormed` returns the objects that match their CRD's schema, oldest first. In that order, listeners reserve their
-// socket (address and port) and hostname, so a newer listener that conflicts with them is rejected.
+// Gateways are resolved oldest first, each followed by its ListenerSets. In that order, listeners reserve their socket
+// (address and port) and hostname, and a later listener that conflicts with a reservation is rejected. `wellFormed`
+// sorts objects by age, and drops those that are malformed according to their CRD's schema.
 
 import { groupBy } from '../group-by.ts'
 import type { Gateway, GatewayClass, ListenerSet } from '../objects/gateway.ts'
@@ -64,8 +65,8 @@ function resolveGatewayObjects(
 }
 
 /**
- * Returns the error in a Gateway's parameters or addresses, if any. A Gateway of a rejected class is rejected too,
- * unless the option `checkParameters` accepts the parameters that apply to that Gateway.
+ * Returns the error in a Gateway's parameters or addresses, if any. The parameters include those of its class. If they
+ * are invalid and the class is itself rejected, the error points to the class.
  */
 function validateGateway(
   { options }: ReferenceContext,
@@ -82,8 +83,9 @@ function validateGateway(
 }
 
 /**
- * Returns the reservations for the listeners of a rejected Gateway. They do not occupy sockets, so those go into a
- * throwaway map. They still reserve their hostnames, so that a mistake does not let another namespace take over a host.
+ * Returns the reservations to use for the listeners of a rejected Gateway. Such listeners must not occupy sockets, so
+ * `acceptedBySocket` is a throwaway map. They still reserve their hostnames, so that a Gateway's mistake does not let
+ * another namespace take over its hosts.
  */
 function hostnamesOnly({ hostnameOwners }: SocketReservations): SocketReservations {
   return { acceptedBySocket: new Map(), hostnameOwners }
@@ -167,6 +169,7 @@ function resolveListenerSets(
   reservations: SocketReservations,
 ): ResolvedListenerSets {
   const result: ResolvedListenerSets = { listenerSets: [], setListeners: [], waitingListeners: [] }
+  // Without `allowedListeners`, a Gateway allows no ListenerSets: `{}` matches no namespace.
   const allowedNamespaces = gateway.object.spec?.allowedListeners?.namespaces ?? {}
   for (const set of sets) {
     const ref = refOf(set, 'ListenerSet')
@@ -207,8 +210,9 @@ function resolveClientCertificate(
 }
 
 /**
- * Builds the `Accepted` condition from the listeners. If some are invalid, it is true only if `isUsable` is true for at
- * least one listener.
+ * Builds the `Accepted` condition of a Gateway or ListenerSet. If some listeners are invalid, it is still true as long
+ * as one passes `isUsable`. For a Gateway, that listener only has to be accepted, even if it lacks a certificate. For a
+ * ListenerSet, it has to be able to serve traffic.
  */
 function acceptedCondition(
   listeners: readonly ResolvedListener[],

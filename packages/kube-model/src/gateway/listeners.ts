@@ -3,8 +3,8 @@
 //
 // A "socket" is a string that identifies the address and port on which a listener receives traffic, such as
 // `shop/gw:443`; several Gateways may share one. Each listener reserves its hostname on its socket, and conflicts with
-// the reservations of earlier objects. The `options` describe the data plane, such as whether it `servesStreams` (TLS,
-// TCP and UDP listeners).
+// the reservations of earlier objects. The `options` describe the proxy that serves the traffic (the data plane), such
+// as whether it supports TLS, TCP and UDP listeners (`servesStreams`).
 
 import { type Gateway, gatewayGroup, type Listener } from '../objects/gateway.ts'
 import { keyOf, type ObjectRef, printRef, refOf } from '../objects/meta.ts'
@@ -17,7 +17,7 @@ import { noValidCa, type ReferenceContext, resolveCaBundles } from './references
 import type { ResolvedListener } from './resolution.ts'
 import { isStreamListener } from './route-kinds.ts'
 
-/** The sockets and hostnames that listeners of higher precedence have already taken. */
+/** The sockets and hostnames that the listeners of earlier Gateways and ListenerSets have already taken. */
 export interface SocketReservations {
   /** The protocol and hostnames of the accepted listeners, by socket. */
   readonly acceptedBySocket: Map<string, SocketReservation>
@@ -39,6 +39,8 @@ const isHttp = ({ protocol }: Listener): boolean => protocol === 'HTTP' || proto
 /**
  * Resolves the listeners of a Gateway or of one of its ListenerSets, and records their sockets and hostnames in
  * `reservations`.
+ *
+ * @param owner - the Gateway or ListenerSet that defines `listeners`
  */
 export function resolveListeners(
   context: ReferenceContext,
@@ -65,6 +67,7 @@ export function resolveListeners(
     const clientCas =
       validation &&
       resolveCaBundles(context, refOf(gateway, 'Gateway'), validation.caCertificateRefs, 'InvalidCACertificateKind')
+    // One usable CA bundle is enough to accept the listener. An invalid one is still a reference error.
     const clientCaError = clientCas?.caBundles.length === 0 ? noValidCa(clientCas.fault) : undefined
     const rejection = withListenerPath(conflict ?? validateProtocol(context, listener) ?? socketError ?? clientCaError)
     const referenceError = certificates.fault ?? clientCas?.fault ?? kinds.fault ?? certificates.missingSecretError
@@ -93,7 +96,8 @@ export function resolveListeners(
       routes: [],
     }
   })
-  // Reserve only now, for the listeners of later objects. `portConflict` compares those of this object directly.
+  // Reserve only after the loop, so that the reservations affect only later objects. Within one object, the order of
+  // the listeners gives no precedence.
   for (const listener of resolved) reserve(reservations, listener)
   return resolved
 }
@@ -101,7 +105,7 @@ export function resolveListeners(
 interface ListenerSockets {
   /** The socket on which the listener is served, or the empty string if the data plane cannot serve it. */
   readonly socket: string
-  /** The socket at which its clients arrive even then. The listener reserves its hostname there. */
+  /** The socket that its clients reach, whether or not it is served. The listener reserves its hostname there. */
   readonly arrivalSocket: string | undefined
   /** Why the data plane cannot serve the listener. */
   readonly socketError?: Fault
@@ -139,7 +143,8 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
       message: `protocol ${quoteFound(protocol)} is not supported: use HTTP${options.servesStreams ? ', HTTPS, TLS, TCP or UDP' : ' or HTTPS'}`,
     }
   if (port < 1 || port > 65_535) return { reason: 'PortUnavailable', message: `${port} is not a valid port` }
-  // A TLS listener must pass TLS through, unless the data plane can also terminate it.
+  // A TLS listener must pass TLS through, unless the data plane can also terminate it. Any other listener must have the
+  // default mode, `Terminate`.
   const mode = protocol === 'TLS' ? 'Passthrough' : 'Terminate'
   const allowsAnyMode = protocol === 'TLS' && options.terminatesTls
   if (!allowsAnyMode && (tls?.mode ?? 'Terminate') !== mode)
@@ -154,7 +159,7 @@ function validateProtocol({ options }: ReferenceContext, listener: Listener): Fa
  *
  * - Within one Gateway or ListenerSet, conflicting listeners are all rejected. The exception is an HTTP or HTTPS
  *   listener, which keeps its port against a TLS or TCP listener.
- * - Between objects, the one with higher precedence wins.
+ * - Between objects, the earlier one wins. `reservation` is what earlier objects hold on the listener's socket.
  */
 function portConflict(
   { options }: ReferenceContext,
@@ -190,10 +195,10 @@ function portConflict(
 /**
  * Returns a conflict if the listener would take a host from an older route, or if the controller rejects its hostname.
  * These conflicts are known only once the routes are attached. resolve.ts then resolves the listeners a second time,
- * with a `taken` function that returns them.
+ * with a `taken` function that returns them. In the first pass, `taken` returns no route conflicts.
  */
 function routeHostConflict({ taken }: ReferenceContext, ref: ObjectRef, object: Listener): Fault | undefined {
-  // Sort the messages, so that every replica writes the same status.
+  // Sort the messages, so that every replica of the controller writes the same status.
   const [message] = taken(listenerId({ ref, object }))
     .map((conflict) => conflict.message)
     .sort()

@@ -1,5 +1,6 @@
-// The options and result types of the Gateway API resolver, `resolveGateways`. A data plane such as nginx-gen generates
-// its configuration from the result.
+// The options and result types of the Gateway API resolver, `resolveGateways`, which attaches routes to listeners and
+// computes status conditions. The configuration of the proxy (the data plane), such as nginx, is generated from the
+// result.
 //
 // A `Fault` is the reason and message of a failed status condition. A "socket" is a string that identifies the address
 // and port on which a listener receives traffic; several Gateways may share one.
@@ -46,15 +47,18 @@ export interface ResolveOptions {
    */
   readonly reachedSocketOf?: (gateway: Gateway, listener: Listener) => string | undefined
   readonly checkCertificate?: (secret: Secret) => string | undefined
-  /** Checks the latest version of a Secret whose earlier version is still being served. */
+  /**
+   * Returns an error if a Secret was updated with an unusable certificate. The data plane then keeps serving the last
+   * good version, so the error is only reported.
+   */
   readonly checkRenewal?: (secret: Secret) => string | undefined
   readonly checkCaBundle?: (configMap: ConfigMap) => string | undefined
   readonly checkRegex?: (pattern: string) => string | undefined
   /** Checks the ExtensionRef filters that apply to one backend of a rule. By default, all are rejected. */
   readonly checkExtensions?: (namespace: string, references: readonly GatewayReference[]) => Fault | undefined
   /**
-   * Reports whether valid ExtensionRef filters request unverified TLS. This applies only to a backend without a
-   * BackendTLSPolicy.
+   * Reports whether these ExtensionRef filters ask for TLS to the backend without verifying its certificate. A
+   * BackendTLSPolicy for the backend takes precedence.
    */
   readonly skipsVerification?: (namespace: string, references: readonly GatewayReference[]) => boolean
   /** Whether the ExternalAuth filter is supported, for HTTP and without `forwardBody`. The default is false. */
@@ -89,7 +93,7 @@ export interface GatewayResolution {
   readonly policies: readonly ResolvedPolicy[]
 }
 
-/** An object with its conditions. `gatewayStatusUpdates` adds `Programmed`, because that depends on the data plane. */
+/** An object with its conditions. `Programmed` depends on the data plane, so it is added later, with the status. */
 export interface Resolved<T> {
   readonly ref: ObjectRef
   readonly object: T
@@ -122,9 +126,9 @@ export interface ResolvedListener extends Resolved<Listener> {
   /** The error that keeps the listener from serving traffic, if any. */
   readonly fault: Fault | undefined
   /**
-   * The socket on which this listener reserves its hostname, even while it is invalid, so that a less specific listener
-   * does not receive those requests. Absent if the hostname belongs to an earlier listener, an older route, or another
-   * namespace that owns the host.
+   * The socket on which this listener reserves its hostname. Even an invalid listener does so: requests for its
+   * `a.example.com` must not go to a listener for `*.example.com` instead. Absent if the hostname already belongs to an
+   * earlier listener, an older route or another namespace.
    */
   readonly heldSocket?: string | undefined
   readonly routes: readonly ResolvedRoute[]
@@ -139,8 +143,8 @@ export interface ResolvedRoute {
   readonly object: GatewayRoute
   readonly hostnames: readonly string[]
   /**
-   * Invalid rules are omitted, unless they have a filter that may restrict access. Those remain and fail their
-   * requests.
+   * Invalid rules are omitted, unless they have a filter that may restrict access. Such a rule remains and fails its
+   * requests, so that they do not reach another rule that lacks the restriction.
    */
   readonly rules: readonly ResolvedRule[]
   readonly parents: readonly { readonly parentRef: GatewayReference; readonly conditions: readonly Condition[] }[]

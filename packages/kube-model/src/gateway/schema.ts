@@ -1,6 +1,6 @@
-// Checks Gateway API objects against the structure of their CRDs: types, required fields and list limits. The resolver
-// does this first, because manifests have not been validated by an API server, and a cluster may have other versions of
-// the CRDs.
+// Checks Gateway API objects against the structure of their CRDs: types, required fields and list limits. This is done
+// before an object is used, because manifests have not been validated by an API server, and a cluster may have other
+// versions of the CRDs.
 
 import { compareText } from '../deep-equal.ts'
 import { creationTimeMs, type KubeObject, keyOf } from '../objects/meta.ts'
@@ -9,7 +9,8 @@ import type { GatewayKind } from '../snapshot.ts'
 
 /**
  * A schema. A RegExp describes a string, and a pair describes a list as `[item, maxItems]`. In an object, the suffix
- * `!` marks a required field, and the key `*` matches any field.
+ * `!` marks a required field, and the key `*` matches any field. An `integer` must not be negative, and `any` accepts
+ * every value.
  */
 type Shape =
   | 'string'
@@ -70,8 +71,8 @@ const filter: Shape = {
     maxAge: 'integer',
   },
   extensionRef: typedReference,
-  // No field is required here. A malformed route would be ignored, whereas a rule with an incomplete auth filter must
-  // deny requests.
+  // No field is required here, because a missing one would make the whole route `Malformed` and so ignored. A rule with
+  // an incomplete auth filter must instead remain, and deny its requests.
   externalAuth: {
     protocol: 'string',
     backendRef: { group: 'string', kind: 'string', namespace: 'string', name: 'string', port: 'integer' },
@@ -99,6 +100,7 @@ function route(match: Shape): Shape {
   }
 }
 
+// The spec fields that TLSRoute, TCPRoute and UDPRoute share.
 const streamRoute = {
   parentRefs: [{ ...reference, sectionName: 'string', port: 'integer' }, 32],
   'rules!': [{ name: 'string', backendRefs: [{ ...reference, port: 'integer', weight: 'integer' }, 16] }, 16],
@@ -146,13 +148,14 @@ const specs: { readonly [K in GatewayKind]: Shape } = {
   },
 }
 
-/** A violation of an object's CRD schema. Only the reason `Malformed` prevents the object from being resolved. */
+/** A violation of an object's CRD schema. With the reason `Malformed`, and only then, the object is ignored. */
 export interface SchemaFault {
   readonly reason: 'Malformed' | 'InvalidName' | 'TooMany' | 'UnknownField'
   readonly path: string
   readonly message: string
 }
 
+// Keyed by object identity, so an object must not be modified after it has been checked.
 const errorCache = new WeakMap<KubeObject, readonly SchemaFault[]>()
 
 /** Checks an object's name and spec against its CRD's structure. The CEL validation rules are not evaluated. */
@@ -165,7 +168,10 @@ export function gatewaySchemaFaults(
   return errors
 }
 
-/** Returns the objects that are not `Malformed`, in order of precedence: oldest first, then by namespace and name. */
+/**
+ * Returns the objects that are not `Malformed`, in order of precedence: oldest first, then by namespace and name. An
+ * object without a creation time, as in a manifest, counts as the newest.
+ */
 export function wellFormed<T extends KubeObject>(kind: GatewayKind, objects: Iterable<T> = []): readonly T[] {
   return [...objects]
     .filter((object) => gatewaySchemaFaults(kind, object).every(({ reason }) => reason !== 'Malformed'))

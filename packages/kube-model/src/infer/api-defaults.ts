@@ -51,6 +51,7 @@ function serviceDefaults(service: Service): Service {
     }),
   )
   const hasClusterIp = clusterIPs !== undefined && clusterIPs[0] !== 'None' && clusterIPs[0] !== ''
+  // Unless `ipFamilies` is given, it follows from the cluster IPs. A headless Service has none to derive it from.
   const families = hasClusterIp ? clusterIPs.map((ip) => (ip.includes(':') ? 'IPv6' : 'IPv4')) : undefined
   const primaryIp = clusterIP ?? clusterIPs?.[0]
   const filled: { -readonly [key in keyof typeof spec]: (typeof spec)[key] } = Object.assign({}, spec, { type })
@@ -79,6 +80,7 @@ function sliceDefaults(slice: EndpointSlice): EndpointSlice {
   }
 }
 
+// Moves `stringData` into `data` as base64. For a key in both, `stringData` wins.
 function secretDefaults(secret: Secret): Secret {
   const { stringData, ...rest } = secret as Secret & { readonly stringData?: { readonly [key: string]: string } }
   if (stringData == null) return secret

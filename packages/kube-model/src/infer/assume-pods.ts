@@ -17,6 +17,7 @@ export interface AssumedPod {
   /** Absent if the Pod is known to have only an address of the other family. */
   readonly ipv4?: string
   readonly ipv6?: string
+  /** True if `ipv4` and `ipv6` are placeholders, because the input has no address for the Pod. */
   readonly isAddressAssumed: boolean
   readonly isReady: boolean
   readonly isTerminating: boolean
@@ -42,8 +43,8 @@ interface Workload extends KubeObject {
 const maxReplicas = 50
 
 /**
- * Lists the Pods among the objects and those that their workloads would create, by namespace and name. Completed Pods
- * are omitted.
+ * Lists the Pods among the objects and those that their workloads would create, ordered by the namespace and name of
+ * the Pod or workload. Pods that have completed, or are pending without an IP, are omitted.
  *
  * - A DaemonSet gets one Pod on each Node, or a single one if there are no Nodes.
  * - Any other workload gets at most 50. They have no node, unless the template names one or uses `hostNetwork`.
@@ -53,8 +54,9 @@ export function assumedPods(objects: readonly KubeObject[]): readonly AssumedPod
   const pods: AssumedPod[] = []
   const usedIps = new Set(objects.map((object) => (object as Pod).status?.podIP))
   const allocateAddressIndex = (key: string): number => {
-    // Finding a free address in a nearly full range is slow, so very large inputs get consecutive addresses beyond it.
-    // Otherwise `stableNumber` hashes the key to an unused index, so that a Pod's address rarely depends on other Pods.
+    // `stableNumber` hashes the key (`namespace/name`) to an unused index, so that a Pod's address rarely depends on
+    // other Pods. That is slow once the placeholder range (`addressCount` addresses) is nearly full, so further Pods
+    // get consecutive addresses beyond the range.
     const isNearlyFull = usedIps.size > addressCount * 0.75
     const index = isNearlyFull
       ? addressCount + usedIps.size
@@ -141,6 +143,7 @@ function statefulSetLabels(podName: string, index: number): { readonly [key: str
 function podOf(pod: Pod, origin: KubeObject, name: string, context: PodContext): AssumedPod {
   const { spec = {}, metadata = {} } = pod
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+  // Sidecars keep running, unlike other init containers, so their ports count too.
   const ports = [...(spec.containers ?? []), ...sidecars].flatMap((container) => container.ports ?? [])
   const named = ports.flatMap(({ name: portName, containerPort, protocol }): [string, number][] => {
     if (portName === undefined || containerPort === undefined) return []

@@ -13,8 +13,8 @@ export function isPodGone({ status = {} }: Pod): boolean {
 
 /**
  * Reports whether a Pod is ready. The `Ready` condition decides if present, since it already reflects the readiness
- * gates. Otherwise the Pod must be running and meet its gates. A running Pod without any conditions is assumed to be
- * ready.
+ * gates. Otherwise the Pod must be running. If it has no conditions at all, as in a handwritten manifest, that is
+ * enough. If it has some, it must also meet its readiness gates.
  */
 export function isPodReady({ spec = {}, status = {} }: Pod): boolean {
   const { phase = 'Running', conditions = [] } = status

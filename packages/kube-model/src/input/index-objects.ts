@@ -1,13 +1,15 @@
-// Builds a snapshot from the result of `readObjects`, for the generators. A kind whose objects are unchanged keeps its
-// collection from the previous snapshot, so a caller can detect that with one identity comparison.
+// Builds a snapshot, which has one collection of objects for each kind, and finds the objects that differ between two
+// collections. A kind whose objects are unchanged keeps its collection from the previous snapshot, so a caller can
+// detect that with one identity comparison.
 
 import { groupBy } from '../group-by.ts'
 import { type KubeObject, keyOf, objectKey } from '../objects/meta.ts'
 import { type ClusterSnapshot, type ObjectCollection, snapshotKinds } from '../snapshot.ts'
 
 /**
- * Indexes objects by kind and name, ignoring Gateway API objects. No two objects of a kind may have the same namespace
- * and name.
+ * Indexes objects by kind, namespace and name. `snapshotKinds` names the collection of each kind, such as `services`
+ * for Service. Other kinds, including those of the Gateway API, are ignored. No two objects of a kind may have the same
+ * namespace and name.
  *
  * @param before - the previous snapshot, whose unchanged collections are reused
  */
@@ -23,8 +25,8 @@ export function indexObjects(objects: readonly KubeObject[], before?: ClusterSna
 }
 
 /**
- * Returns an array with `size` and `get` added, because copying an array is many times faster than copying another
- * iterable.
+ * Builds an iterable collection with `size` and `get`. It is an array underneath, because callers copy collections, and
+ * copying an array is many times faster than copying another iterable.
  */
 function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject> {
   let byKey: ReadonlyMap<string, KubeObject> | undefined
@@ -37,7 +39,7 @@ function collectionOf(list: readonly KubeObject[]): ObjectCollection<KubeObject>
   })
 }
 
-/** Compares two collections by object identity. A changed object appears in both `gone` and `added`. */
+/** Compares two collections by object identity. An update puts the old version in `gone` and the new in `added`. */
 export function changedObjects<T>(
   before: Iterable<T>,
   after: Iterable<T>,

@@ -1,5 +1,6 @@
-// Reads the input of `generateRules`, `generateNginx` and `createResolver` into validated objects with defaults. Their
-// output carries real traffic, so addresses and endpoints are inferred only with `isPreview`.
+// Reads manifests or cluster objects into validated objects with defaults. They are the input of the "generators",
+// which build kube-proxy rules, nginx configuration and DNS records. Because those carry real traffic, what a cluster
+// would add to manifests, such as addresses and endpoints, is inferred only with the option `isPreview`.
 //
 // The input is flattened into items, one for each object as it was given. Reading an item gives an `ItemResult`, also
 // called a reading: the decoded `object` or, if it is unusable, the reason (`unread`). Two readings have the same
@@ -36,11 +37,11 @@ export interface ReadObjects {
   readonly problems: readonly Problem[]
   /** Warnings about objects that are used although an API server would reject them. `completeProblems` reports them. */
   readonly invalid: readonly Problem[]
-  /** True if objects were only updated since the previous result, with none added or removed. */
+  /** If true, no object was added or removed since the previous result. If false, that is unknown. */
   readonly hasSameNames: boolean
   /**
-   * True if `isPreview` is off, the source text has no problems, and no object is defined twice. The fast path
-   * (`replacedObjects`) requires this.
+   * True if `isPreview` is off, the source text has no problems, and no object is defined twice. Only then can the
+   * next call take the fast path, which swaps updated objects into this result.
    */
   readonly isPlain: boolean
   /** The result for each input object, kept so that the next call can reuse it. */
@@ -52,12 +53,12 @@ export interface ReadObjects {
 /**
  * Returns the objects as an API server would store them, and an error for each unusable one.
  *
- * If an object is defined twice, the last version counts even if it is unusable, because the earlier one may lack its
- * access restrictions. However, an invalid version without restrictions does not replace one that has them.
+ * If an object is defined twice, the last version counts even if it is unusable, because using the earlier one
+ * could drop an access restriction that the last one adds. The exception is a version that an API server would reject
+ * and that has no restrictions: it does not replace a version that has them.
  *
  * @param checks - the calling generator's own checks of each object
- * @param before - an earlier result for the same `checks`. Objects that are identical to its objects are not read
- * again.
+ * @param before - an earlier result for the same `checks`, whose readings are reused for unchanged items
  */
 export function readObjects(
   source: ObjectSource,
@@ -186,7 +187,8 @@ export function completeProblems(
     ({ code }) => code !== 'MODEL_DUPLICATE_KEY' && code !== 'MODEL_DUPLICATE_OBJECT',
   )
   const byObject = groupBy(invalid.length === 0 ? [] : aboutValues, ({ object }) => printRef(object))
-  // A warning is covered if the object already has an error, or a problem at or above the warning's path.
+  // A warning is covered if the object already has an error, or a problem whose path is a prefix of the warning's, as
+  // `spec.ports` is of `spec.ports[0].name`.
   const isCovered = ({ object, path }: Problem): boolean =>
     (byObject.get(printRef(object)) ?? []).some(
       (other) =>

@@ -1,5 +1,5 @@
 // Object metadata, references and keys, used by all packages. The types are structural and readonly, so parsed JSON or
-// YAML and client-node's classes satisfy them without copying.
+// YAML and the classes of @kubernetes/client-node satisfy them without copying.
 
 /** An object's `metadata` (apimachinery's `meta/v1` ObjectMeta), with the fields that this project reads. */
 export interface ObjectMeta {
@@ -34,14 +34,14 @@ export interface KubeObject {
 }
 
 /**
- * A parameter type for an object of any kind. It accepts both literals with extra fields such as `spec`, and
- * client-node's classes.
+ * A parameter type for an object of any kind. The first member accepts client-node's classes, which have no index
+ * signature. The second accepts literals with extra fields such as `spec`, which TypeScript would otherwise reject.
  */
 export type AnyObject = KubeObject | (KubeObject & { readonly [field: string]: unknown })
 
 /**
- * Identifies the object that a problem or trace step is about. With a `kind` such as `Corefile` or `File`, it
- * identifies a file.
+ * Identifies the object that an error, a warning or a step of a trace is about. It can also identify something outside
+ * Kubernetes, such as a file, with a `kind` such as `Corefile` or `File`.
  */
 export interface ObjectRef {
   readonly kind: string
@@ -62,7 +62,7 @@ export function keyOf(object: KubeObject): ObjectKey {
   return objectKey(object.metadata?.namespace, object.metadata?.name ?? '')
 }
 
-/** Returns a reference to an object, for problems and traces. Pass `kind` if the object may lack one. */
+/** Returns a reference to an object. Pass `kind` if the object may lack one. */
 export function refOf(object: KubeObject, kind: string = object.kind ?? 'Object'): ObjectRef {
   const { namespace, name = '' } = object.metadata ?? {}
   return namespace ? { kind, namespace, name } : { kind, name }

@@ -1,6 +1,10 @@
-// The schema of the apps/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
-// lists the fields of one type as `name:protobufNumber type`; ../parse-table.ts explains the notation. Source:
-// k8s.io/api 0.37 apps/v1 types.go.
+// The schema of the apps/v1 API types, for decoding and patching objects. Each entry lists the fields of one type as
+// `name:protobufNumber type`, which ../parse-table.ts parses. Source: k8s.io/api 0.37 apps/v1 types.go.
+//
+// - Before a type: `*` is a Go pointer and `[]` a list. `core.` and `meta.` refer to types of core/v1 and meta/v1.
+// - After a type: `!` means always serialized (no `omitempty`).
+// - For strategic merge patch: `~type` makes the field `type` a list's merge key, and `#` is the retainKeys strategy.
+// - For server-side apply: `@type` makes the field `type` a list's map key.
 
 export const appsTypes: { readonly [type: string]: string } = {
   DaemonSet: 'metadata:1 meta.ObjectMeta!; spec:2 DaemonSetSpec!; status:3 DaemonSetStatus!',

@@ -1,11 +1,13 @@
-// The schema of the core/v1 API types, with which mini-apiserver and the manifest checks decode objects. Each entry
-// lists the fields of one type as `name:protobufNumber type`, which ../parse-table.ts parses. Source: k8s.io/api 0.37
-// core/v1 types.go.
+// The schema of the core/v1 API types, for decoding and patching objects. Service, ConfigMap, Secret and the other
+// types missing here are in core-network.ts. Each entry lists the fields of one type as `name:protobufNumber type`,
+// which ../parse-table.ts parses. Source: k8s.io/api 0.37 core/v1 types.go.
 //
-// - Before a type: `*` is a pointer, `[]` a list and `{}` a map. `<Type:1` inlines the fields of another type.
+// - Before a type: `*` is a Go pointer, `[]` a list and `{}` a map. `<Type:1` inlines the fields of another type.
 // - After a type: `!` means always serialized (no `omitempty`).
 // - For strategic merge patch: `~key` is the merge key (`~` alone merges as a set), and `#` is retainKeys.
 // - For server-side apply: `@a|b` are the list map keys (`@` alone makes a set), and `%` is atomic.
+//
+// For example, `env:7 []EnvVar~name@name` is protobuf field 7, a list that both kinds of patch merge by `name`.
 
 export const coreTypes: { readonly [type: string]: string } = {
   AWSElasticBlockStoreVolumeSource: 'volumeID:1 string!; fsType:2 string; partition:3 int; readOnly:4 bool',
