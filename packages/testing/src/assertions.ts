@@ -1,5 +1,5 @@
-// Collects the matchers of the DNS, Service and Ingress simulators and those of match-reach.ts. `matchers` is for
-// jest's `expect.extend`, and `assertThat` offers the same checks to test runners without `expect`.
+// The test matchers that check a simulated cluster's DNS, Service rules, Ingress routing and end-to-end connectivity.
+// `matchers` is for jest's `expect.extend`, and `assertThat` offers the same checks to test runners without `expect`.
 
 import { AssertionError } from 'node:assert'
 import { dnsMatchers } from '@kubewire/dns-core/testing'
@@ -11,6 +11,8 @@ import { toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
 /**
  * All matchers, for jest. Importing this package declares their types. With vitest, import `@kubewire/testing/vitest`.
+ *
+ * Arguments name objects as `KIND/NAMESPACE/NAME`, such as `deploy/shop/web`, followed by `:PORT` where needed.
  *
  * A matcher throws, even under `.not`, if an argument is malformed, a name is unknown, or the manifests do not
  * determine the result.
@@ -65,8 +67,8 @@ export const matchers: {
    */
   readonly toIsolate: typeof toIsolate
   /**
-   * Asserts that a URL denies a client without a password, session or client certificate. Under `satisfy: any`, give the
-   * client's address as the option `from`.
+   * Asserts that a URL denies a client without a password, session or client certificate. If the Ingress has the
+   * annotation `satisfy: any`, an allowed address needs no login, so give the client's address as the option `from`.
    *
    * @example
    * assertThat(cluster).toRequireLogin('https://shop.example.org/admin')

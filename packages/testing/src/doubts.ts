@@ -18,8 +18,8 @@ import type { IngressUnderTest } from '@kubewire/nginx-gen/testing'
  * - Part of the input, such as a Helm chart, was not rendered.
  * - The response is a 503 because the backend's Pods are not in the files.
  *
- * `controller` is the simulated ingress controller, and `isServed` says whether one of its rules matches the request.
- * `isComplete` declares that the files are the whole cluster.
+ * `controller` is the simulated ingress controller, `trace` records how it handled the request, and `isServed` says
+ * whether one of its rules matches the request. `isComplete` declares that the files are the whole cluster.
  */
 export function servingDoubt(
   input: Input,
@@ -31,9 +31,11 @@ export function servingDoubt(
 ): string | undefined {
   const { kind, targets } = decideRequest(controller.model, request, trace)
   const service = targets[0]?.backend.service
+  // The controller has a doubt if a rule that belongs to another controller may serve the host.
   const controllerDoubt = controller.doubt?.(request, trace, isServed)
   if (controllerDoubt !== undefined) return controllerDoubt
-  // A test that names an ingress class is about that controller only, so other routes to the host do not matter.
+  // `requestUncertainty` looks for other products' routing objects and for unrendered input. A test that names an
+  // ingress class is about that controller only, so it skips this check.
   const routingDoubt = ingress?.ingressClass === undefined ? requestUncertainty(input, request, isServed) : undefined
   if (routingDoubt !== undefined) return routingDoubt
   if (isComplete || kind !== 'no-endpoints') return undefined
@@ -55,18 +57,21 @@ export async function answerDoubt(
   { isMet, namesObject }: { readonly isMet?: boolean; readonly namesObject?: boolean } = {},
 ): Promise<string | undefined> {
   const [name = '', type = 'A'] = queryText.trim().split(/\s+/)
+  // The name of a Service contains `SERVICE.NAMESPACE.svc.`. For any other name, both parts are empty.
   const [, service = '', namespace = ''] = /([^.]+)\.([^.]+)\.svc\./.exec(name) ?? []
   // Among the names of Services, only those of headless ones depend on Pods, which the files may lack.
   if (service !== '') {
     const isHeadless = input.snapshot.services.get(service, namespace)?.spec?.clusterIP === 'None'
     if (!isHeadless) return undefined
+    // Missing Pods cast doubt only on an unexpected reply. A reply that the test expected is accepted.
     return isComplete || isMet ? undefined : missingPodsDoubt(input, { kind: 'Service', namespace, name: service })
   }
   const { outcome, steps = [] } = await traceQuery(input, corefile, name, type)
-  // A forwarded query certainly does not resolve to a Service or Pod, because their addresses come from the cluster's
-  // own zone.
+  // The reply to a forwarded query is unknown. A test that expects a Service or Pod still has a certain result: it
+  // fails, because their addresses come from the cluster's own zone.
   if (outcome === 'forwarded') return namesObject ? undefined : 'the query is forwarded to a server outside the cluster'
-  // The CoreDNS plugin k8s_gateway finds no address for an object without a status.
+  // The CoreDNS plugin k8s_gateway reads addresses from the status of objects. If it answered NXDOMAIN
+  // (`isDeniedByGateway`), the cause may be only that the manifests have no status.
   return steps.some(isDeniedByGateway) && lacksStatus(input)
     ? 'k8s_gateway takes addresses from the status of objects, which the files lack'
     : undefined
@@ -84,7 +89,7 @@ function lacksStatus({ objects }: Input): boolean {
   })
 }
 
-/** Returns a doubt if the Service's selector matches no Pod or workload in the files. */
+/** Returns a doubt if loading the files found no running Pod for the Service's selector (warning `CLI_NO_PODS`). */
 function missingPodsDoubt({ problems }: Input, service: ObjectRef): string | undefined {
   return problems.some(({ code, object }) => code === 'CLI_NO_PODS' && printRef(object) === printRef(service))
     ? `the Pods of ${printRef(service)} are not in the files; pass isComplete if there are none`

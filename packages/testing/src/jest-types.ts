@@ -1,5 +1,6 @@
 // Declares the types of the matchers that `expect.extend(matchers)` adds under jest. The declarations compile whether
-// or not jest or vitest is installed.
+// or not jest or vitest is installed. The matchers check a cluster that `loadCluster` simulates from manifests. Their
+// arguments name objects as `KIND/NAMESPACE/NAME`, such as `deploy/shop/web`.
 
 import type { ExpectedReply } from '@kubewire/dns-core/cases'
 import type { SimulatedRequest } from '@kubewire/nginx-gen'
@@ -9,9 +10,9 @@ import type { LoginOptions, ReachOptions } from './match-reach.ts'
 
 declare global {
   namespace jest {
-    // The methods are declared here instead of inherited, so that a project can declare them too: its declarations
-    // become overloads instead of errors. vitest extends this interface, so each signature must equal the one that is
-    // declared for vitest.
+    // A user's project may declare these methods too. TypeScript merges such duplicates into overloads, whereas
+    // inherited methods could conflict with them, so they are listed here instead of inherited from `Assertions`.
+    // vitest extends this interface, so each signature must equal the one that is declared for vitest.
     interface Matchers<R> {
       /**
        * Asserts the reply of cluster DNS to the query `NAME. TYPE`. It must be awaited.
@@ -24,7 +25,8 @@ declare global {
        *
        * @param from - `deploy/shop/web`, `pod/shop/web-0`, an address or `node`
        * @param to - `svc/shop/api:80` or `10.96.4.4:80`, optionally followed by `/udp` or `/sctp`
-       * @param landsOn - all targets, such as `deploy/shop/api:8080`; or `rejected`, `dropped` or `untouched`
+       * @param landsOn - all targets, such as `deploy/shop/api:8080`; or `rejected`, `dropped` or `untouched` (no DNAT)
+       * @param options.isSourceRewritten - if set, also asserts whether the connection is masqueraded (SNAT)
        */
       toDeliver(from: string, to: string, landsOn: string, options?: { readonly isSourceRewritten?: boolean }): void
       /**
@@ -53,8 +55,8 @@ declare global {
   }
 }
 
-// Declares the matchers for the `expect` of @jest/globals. The published declaration file may augment this module even
-// if it is not installed.
+// The `expect` of @jest/globals takes its types from the module `expect`, so the matchers are declared there too. If
+// that module is not installed, TypeScript rejects the declaration in a source file, but not in the published .d.ts.
 // biome-ignore lint/suspicious/noTsIgnore: it is an error only where the module is not installed
 // @ts-ignore
 declare module 'expect' {

@@ -24,7 +24,10 @@ import { printNginx, printRules, printZones } from './snapshots.ts'
 
 /** Options of `loadCluster`: how to read the files, and settings of the cluster that the files do not describe. */
 export interface LoadOptions {
-  /** The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. */
+  /**
+   * The environment to read, if the path is a kubewire.yaml or its directory; default: the only one. That file
+   * describes a repository's environments, such as staging and production.
+   */
   readonly env?: string
   /** The namespace of objects that name none, and of a chart's release; default `default`. */
   readonly namespace?: string
@@ -70,7 +73,7 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
   readonly input: Input
   /** The objects of the kinds that affect networking, as they were read. */
   readonly objects: readonly KubeObject[]
-  /** The options that `toReach` passes to `explain`. */
+  /** The settings with which `toReach`, `toIsolate` and `toRequireLogin` simulate a connection. */
   readonly explainOptions: ExplainOptions
   /**
    * Returns the node's iptables rules, for a snapshot test. Addresses that the simulation made up appear as the names
@@ -100,7 +103,7 @@ export interface ClusterUnderTest extends PacketSetup, DnsUnderTest, IngressUnde
  * overlay.
  *
  * Instead of paths, it also accepts objects such as those of cdk8s or client-node, YAML or JSON text, and nested arrays
- * of these. A string is text if it has a line break or starts with `{`, and no such path exists.
+ * of these. A string counts as a path if that path exists, or if it has no line break and does not start with `{`.
  *
  * @throws InputError when something cannot be read or rendered, an API server would reject it, or there is no object
  * @example
@@ -141,10 +144,13 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
   const { node = nodes[0] ?? 'node-1' } = options
   if (nodes.length > 0 && !nodes.includes(node))
     throw new InputError(`expected a node among ${nodes.join(', ')}, found ${node}`)
+  // `isReadKind` keeps the kinds that are simulated. It checks the API group too, so a Knative Service is dropped.
   const objects = input.objects.filter(isReadKind)
   const { corefile = corefileOf(snapshot).text } = options
+  // If the test names an ingress class, the simulation assumes that no other ingress controller serves the same hosts.
   const isClassGiven = options.ingress?.ingressClass !== undefined
-  // Builds and caches the simulated ingress controller for `input`, or for a variant with other creation times.
+  // Builds the simulated ingress controller, once for each argument. The argument is `input`, or a copy of it whose
+  // objects have other creation times (see `inOtherOrders` below).
   const controllerOf = oncePer((variant: Input) =>
     ingressOf(variant.objects.filter(isReadKind), findController(input, options.ingress).options, isClassGiven),
   )
@@ -154,9 +160,10 @@ function clusterOf(loaded: Input, options: LoadOptions): ClusterUnderTest {
     ...dnsOf(objects, { corefile }),
     ...controller,
     // The oldest object wins a routing conflict, but manifests have no creation time. This gives a controller for each
-    // other creation order that could matter for the host.
+    // other creation order that could matter for the host, and `toServe` throws if their results differ.
     inOtherOrders: ({ host }) => otherCreationOrders(input, host.replace(/:\d+$/, '').toLowerCase()).map(controllerOf),
-    // `doubt` and `doubtAbout` return why an HTTP or DNS result is inconclusive, if it is (see doubts.ts).
+    // `doubt` (for HTTP) and `doubtAbout` (for DNS) return a reason if the manifests do not determine the result, for
+    // example because they lack a Service's Pods. The matcher then throws.
     doubt: (request, trace, isServed) => servingDoubt(input, options, controller, request, trace, isServed),
     doubtAbout: (query, assertion) => answerDoubt(input, corefile, isComplete, query, assertion),
     input,

@@ -1,6 +1,6 @@
 // The matchers `toReach`, `toRequireLogin` and `toIsolate`. They follow a connection through DNS, Service rules,
 // NetworkPolicy and routes with the `explain` functions of `@kubewire/analysis`. If the manifests do not determine the
-// result, they throw, with or without `.not`.
+// result, they throw, with or without `.not`. `from` names the client, such as `deploy/shop/web` or an address.
 
 import { explain, printDiagnosis, type Question } from '@kubewire/analysis'
 import { explainAnyPath, explainAuth } from '@kubewire/analysis/internal'
@@ -16,7 +16,7 @@ export type LoginOptions = Pick<Question, 'from' | 'method' | 'headers'>
 
 /**
  * Passes if the client reaches the destination. Throws if the verdict is `unknown` or `partly` (only some connections
- * succeed), or if the Service is not in the input.
+ * succeed), or if the destination is a Service that is not in the loaded manifests.
  */
 export async function toReach(
   cluster: ClusterUnderTest,
@@ -34,8 +34,8 @@ export async function toReach(
   // The message lists the steps of the connection (`hops`) only if it succeeds. A failure is explained by its cause.
   const message = (): string =>
     printDiagnosis({ ...diagnosis, hops: verdict === 'reaches' ? hops : [], notes: [], assumptions: [] }).trimEnd()
-  // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. An empty `field` means
-  // that the cause of the failure is the Service as a whole.
+  // A connection to a misspelt Service fails too, which would satisfy `.not`. Throw instead. `cause` names the object
+  // and the field that made the connection fail, and its `field` is empty if the Service as a whole is at fault.
   const service = cause?.object?.kind === 'Service' && cause.field === '' ? cause.object : undefined
   if (service !== undefined && !cluster.input.snapshot.services.get(service.name, service.namespace))
     throw new Error(`${printRef(service)} is not in the input`)
@@ -66,7 +66,8 @@ export function toIsolate(cluster: ClusterUnderTest, from: string, to: string): 
   if (cluster?.input === undefined) throw new Error('expected the result of loadCluster')
   if (typeof from !== 'string' || typeof to !== 'string')
     throw new Error(`expected a client and a Service or workload, found ${quoteFound([from, to])}`)
-  // This diagnoses the most open of all network paths, so `fails` means that every path fails.
+  // `explainAnyPath` considers every port, address and route to the destination, and reports the most open one. The
+  // verdict `fails` therefore means that all of them fail.
   const diagnosis = explainAnyPath(cluster.input, { from, to }, cluster.explainOptions)
   const message = (): string => printDiagnosis({ ...diagnosis, notes: [] }).trimEnd()
   if (diagnosis.verdict === 'unknown') throw new Error(`expected a certain verdict, found ${message()}`)

@@ -1,4 +1,5 @@
-// Reads the first argument of `loadCluster`: either paths, or objects and manifest text.
+// Reads the Kubernetes manifests that a test passes to `loadCluster`, which simulates a cluster from them. They are
+// given either as paths, or as objects and YAML or JSON text.
 
 import { existsSync } from 'node:fs'
 import { InputError, readManifests } from '@kubewire/analysis'
@@ -12,7 +13,9 @@ import { loadPaths, validateObject } from '@kubewire/manifests/internal'
 /**
  * Loads manifests from paths, or from objects and manifest text. `source` may be one value or nested iterables of them.
  *
- * @throws InputError when paths are mixed with other input, or there is no object
+ * @returns `input`, which holds the parsed objects and the problems found in them; for the path of a kubewire.yaml,
+ * also the environment that was selected from that file
+ * @throws InputError when paths are mixed with other input, an object is malformed, or nothing is found
  */
 export function readSource(source: unknown, options: ManifestOptions): ReturnType<typeof loadPaths> {
   const parts = flatten(source, [])
@@ -21,6 +24,7 @@ export function readSource(source: unknown, options: ManifestOptions): ReturnTyp
   if (path !== undefined)
     throw new InputError(`expected either paths or objects and YAML text, found both: ${quoteFound(String(path))}`)
   const input = readManifests(manifestFiles(parts), { namespace: options.namespace ?? '', validate: validateObject })
+  // A source that yields only problems or skipped objects (found, but not analysed) does not count as empty.
   if (input.objects.length + input.problems.length + (input.skipped?.length ?? 0) === 0)
     throw new InputError('expected Kubernetes objects, found none')
   return { input }
@@ -68,17 +72,19 @@ function manifestFiles(parts: readonly unknown[]): readonly { readonly name: str
 }
 
 /**
- * Prints objects as JSON lines, so that they are validated like files and client-node's dates become strings. Throws
- * `InputError` for an invalid object.
+ * Prints objects as JSON, one per line, so that they are validated like files. This also turns the `Date` values of
+ * @kubernetes/client-node into strings. Throws `InputError` for a malformed object, such as one without a kind.
  */
 function printObjects(source: ObjectSource): string {
+  // `sourceItems` unpacks lists such as a ServiceList, and `typedObject` gives an item without a kind that of its list.
+  // `receivedObjects` normalizes the results and reports the unusable ones.
   const { items, problems: sourceProblems } = sourceItems(source)
   const { objects, problems } = receivedObjects(items.map(typedObject))
   const errors = [...sourceProblems, ...problems].filter(({ severity }) => severity === 'error')
   if (errors.length > 0) throw new InputError(errors.map(printProblem).join('\n'))
   return objects
     .map((object) =>
-      // The items of a client-node list have no `apiVersion`.
+      // The items of a client-node list have no `apiVersion`, so use the current version of their kind.
       JSON.stringify({ ...object, apiVersion: object.apiVersion ?? builtInVersions.get(object.kind ?? '') }),
     )
     .join('\n')

@@ -1,6 +1,8 @@
-// Prints the generated iptables rules, DNS zones and nginx configuration for the snapshot methods of `loadCluster`. The
-// text is the same on every run. Manifests usually lack Pod and Service addresses, so the simulation assumes some;
-// these are printed as the names of their objects.
+// Prints the iptables rules, DNS zones and nginx configuration of a cluster that is simulated from manifests, for
+// snapshot tests such as jest's `toMatchSnapshot`. The text is the same on every run. Manifests usually lack Pod and
+// Service addresses, so the simulation assumes some; rules and zones show these as the names of their objects.
+//
+// `input.snapshot` is unrelated to snapshot tests: it holds the cluster's objects, indexed by kind and name.
 
 import { ArgumentError, type Input } from '@kubewire/analysis'
 import { forwardZones, isReadKind, proxyOptionsOf, startClusterDns } from '@kubewire/analysis/internal'
@@ -22,6 +24,7 @@ export function printRules(input: Input, node: string, family: IpFamily): string
  */
 export function printZones(input: Input, corefile: string): string {
   const { snapshot } = input
+  // The zones are read from a temporary in-process DNS server.
   const { server } = startClusterDns(snapshot, { text: corefile, fileName: 'Corefile' })
   try {
     const text = forwardZones(server).map(printZone).join('\n')
@@ -33,7 +36,7 @@ export function printZones(input: Input, corefile: string): string {
 
 /**
  * Returns the `server` blocks of nginx.conf for one host, or for all hosts if `host` is `undefined`. Throws
- * `ArgumentError` for an unknown host.
+ * `ArgumentError` for an unknown host. `model` is the ingress controller's configuration, before it is rendered.
  */
 export function printNginx(model: Model, host: string | undefined): string {
   const hosts = model.servers.map((server) => server.host)
@@ -49,6 +52,7 @@ export function printNginx(model: Model, host: string | undefined): string {
       const names = printConfig(
         node.children.filter((child) => child.kind === 'directive' && child.name === 'server_name'),
       )
+      // `names` is text such as `server_name "shop.example.org";`.
       return names.split(/[\s;"]+/).some((name) => wanted.includes(name))
     })
   return printConfig(servers)
@@ -60,14 +64,17 @@ export function printNginx(model: Model, host: string | undefined): string {
  */
 function replaceAssumedAddresses(text: string, { objects, snapshot, problems }: Input): string {
   const names = new Map<string | undefined, string>()
+  // Derives the simulation's Pods from the Pod and workload manifests. `isReadKind` keeps the kinds that are simulated,
+  // and `appliedObjects` adds defaults and drops duplicates, as `kubectl apply` would.
   const pods = assumedPods(appliedObjects(objects.filter(isReadKind)))
   for (const pod of pods.filter(({ isAddressAssumed }) => isAddressAssumed))
     for (const ip of [pod.ipv4, pod.ipv6]) names.set(ip, `pod/${pod.namespace}/${pod.name}`)
+  // Loading the manifests reports `CLI_ASSUMED_ADDRESS` for each Service whose cluster IP is assumed.
   for (const { object } of problems.filter(({ code }) => code === 'CLI_ASSUMED_ADDRESS')) {
     const service = snapshot.services.get(object.name, object.namespace) ?? {}
     for (const ip of service.spec?.clusterIPs ?? []) names.set(ip, `svc/${keyOf(service)}`)
   }
-  // Assumed IPv6 addresses all start with `fd00:10:`.
+  // Matches every IPv4 address, and the IPv6 addresses that start with `fd00:10:`, as all assumed ones do.
   return text.replaceAll(/\b(?:\d+\.){3}\d+\b|\bfd00:10:[\da-f:]+/g, (ip) =>
     names.has(ip) ? `<${names.get(ip)}>` : ip,
   )

@@ -1,4 +1,7 @@
-// Importing this file adds the matchers to vitest's `expect`: `import '@kubewire/testing/vitest'`.
+// Importing this file adds the matchers to vitest's `expect`: `import '@kubewire/testing/vitest'`. They check a cluster
+// that is simulated from manifests: `await expect(loadCluster('k8s/')).toReach('deploy/shop/web', 'svc/shop/db:5432')`.
+// Objects are named as `KIND/NAMESPACE/NAME`. The first three imports add `toAnswer` (DNS), `toDeliver` (Service rules)
+// and `toServe` (Ingress).
 
 import '@kubewire/dns-core/testing/vitest'
 import '@kubewire/iptables-gen/testing/vitest'
@@ -6,10 +9,7 @@ import '@kubewire/nginx-gen/testing/vitest'
 import { expect } from 'vitest'
 import { type LoginOptions, type ReachOptions, toIsolate, toReach, toRequireLogin } from './match-reach.ts'
 
-/**
- * The matchers that follow a connection end to end. This entry also adds the DNS, Service and Ingress matchers of the
- * generator packages.
- */
+/** The matchers that follow a connection end to end. */
 export interface ReachMatchers {
   /**
    * Asserts that a client reaches a URL or port through DNS, Service rules, NetworkPolicy and routes. With `.not`,
@@ -21,7 +21,7 @@ export interface ReachMatchers {
   toReach(from: string, to: string, options?: ReachOptions): Promise<void>
   /**
    * Asserts that a client cannot reach the Pods of a Service or workload on any port, address, Ingress or
-   * route. It throws, also with `.not`, if that is not known or if either end is not in the input.
+   * route. It throws, even with `.not`, if the manifests do not determine the result or lack either end.
    *
    * @param from - as for `toReach`
    * @param to - `svc/shop/db` or `sts/shop/db`
@@ -29,7 +29,8 @@ export interface ReachMatchers {
   toIsolate(from: string, to: string): void
   /**
    * Asserts that a URL denies a client without a password, a session or a client certificate. It throws, even with
-   * `.not`, if that is not known. Under `satisfy: any`, give the client's address as `from`.
+   * `.not`, if the manifests do not determine the result. If the Ingress has the annotation `satisfy: any`, an allowed
+   * address needs no login, so give the client's address as `options.from`.
    */
   toRequireLogin(url: string, options?: LoginOptions): void
 }
