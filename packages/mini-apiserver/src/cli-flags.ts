@@ -6,14 +6,17 @@ export interface CliOptions {
   readonly listen: string
   readonly writeKubeconfig: string | undefined
   readonly isPlainHttp: boolean
+  /** The unparsed `--fault` rules. Each describes a failure to inject, such as a stalled watch, to test a client. */
   readonly faults: readonly string[]
-  /** Whether `POST /__faults` is served. */
+  /** Whether clients can inject such failures at run time, with `POST /__faults`. */
   readonly allowsFaults: boolean
   readonly serviceCidrs: readonly string[]
   readonly token: string | undefined
   /** Maps tokens to the names of unprivileged users. */
   readonly users: { readonly [token: string]: string }
+  /** Whether the server generates EndpointSlices from Services and Pods. */
   readonly runsEndpointSlices: boolean
+  /** Additional names and addresses for the server's TLS certificate. */
   readonly hosts: readonly string[]
   readonly help: boolean
 }
@@ -69,6 +72,7 @@ export function parseCliFlags(argv: readonly string[]): { readonly options: CliO
   }
 }
 
+/** Splits `TOKEN=NAME` at the first `=`. Without one, the text is both the token and the name. */
 function splitPair(text: string): [string, string] {
   const at = text.indexOf('=')
   return at < 0 ? [text, text] : [text.slice(0, at), text.slice(at + 1)]

@@ -11,19 +11,21 @@ import type { ServerState } from './server-state.ts'
 import { createStorage } from './storage/storage.ts'
 import type { Tokens } from './users.ts'
 
-/** The subset of `MiniApiServerOptions` that the state needs. The options are documented there. */
+/** The subset of `MiniApiServerOptions` that the state needs. That type documents each option in full. */
 export interface StateOptions {
   readonly serviceCidrs?: readonly string[]
   readonly historySize?: number
   readonly firstVersion?: number
   readonly bookmarkIntervalMs?: number
+  /** Whether a watch accepts `sendInitialEvents`. */
   readonly hasWatchList?: boolean
+  /** The maximum number of objects in one page of a list. 0 means unlimited. */
   readonly pageCap?: number
   readonly clock?: Clock
   readonly random?: () => number
 }
 
-/** Creates the state. Throws if a Service CIDR is invalid. */
+/** Creates the state. `tokens` maps bearer tokens to their users. Throws if a Service CIDR is invalid. */
 export function createState(options: StateOptions, tokens: Tokens): ServerState {
   const random = options.random ?? Math.random
   const serviceCidrs = options.serviceCidrs ?? ['10.96.0.0/12', 'fd00:10:96::/112']
@@ -42,7 +44,8 @@ export function createState(options: StateOptions, tokens: Tokens): ServerState 
     hasWatchList: options.hasWatchList ?? true,
     pageCap: options.pageCap ?? 0,
   }
-  // Create the collections now, so that their history starts at the first version.
+  // `collection` creates a resource's store on first use, and a watch cannot start before that creation. Create the
+  // stores now, so that every built-in kind can be watched from the server's first resourceVersion.
   for (const kind of builtInKinds) storage.collection(kind.storage)
   // The `kubernetes` Service gets the first usable address of the primary Service CIDR.
   const range = parseCidr(serviceCidrs[0] ?? '')

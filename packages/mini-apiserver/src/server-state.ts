@@ -1,5 +1,5 @@
-// The state that all handlers and controllers share: the storage, the served kinds, the clock, the random source, and
-// the pools of cluster IPs and node ports.
+// The state that all handlers and controllers of the API server share, and three helpers for writing objects: they
+// create the context for defaulting and validation, a `metadata.uid`, and a name for `metadata.generateName`.
 
 import type { Clock } from './clock.ts'
 import type { KindRegistry } from './kinds/kind-registry.ts'
@@ -14,7 +14,9 @@ export interface ServerState {
   readonly clock: Clock
   /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
+  /** The cluster IPs and node ports that Services are allocated from. */
   readonly pools: ServicePools
+  /** Maps bearer tokens to their users. */
   readonly tokens: Tokens
   /** The interval between the bookmarks of a watch. */
   readonly bookmarkIntervalMs: number
@@ -46,13 +48,14 @@ export function writeContext(
 /** Returns a version 4 UUID made from `random`. */
 export function makeUid(random: () => number): string {
   const hex = Array.from({ length: 32 }, () => Math.floor(random() * 16).toString(16))
-  // RFC 9562: digit 12 is the version, and digit 16, from 8 to b, marks the variant.
+  // RFC 9562: the hex digit at index 12 is the version. The one at index 16 marks the variant, and is 8, 9, a or b.
   hex[12] = '4'
   hex[16] = (8 + Math.floor(random() * 4)).toString(16)
   const text = hex.join('')
   return `${text.slice(0, 8)}-${text.slice(8, 12)}-${text.slice(12, 16)}-${text.slice(16, 20)}-${text.slice(20)}`
 }
 
+/** The characters that Kubernetes uses for random suffixes. There are no vowels, so that a suffix is not a word. */
 const nameLetters = 'bcdfghjklmnpqrstvwxz2456789'
 
 /**

@@ -3,7 +3,8 @@
 //
 // - By default, they are deleted after it, unless they have another owner.
 // - With `Orphan` propagation, only their references are removed.
-// - With `Foreground`, the owner remains until all of them are gone, whatever their `blockOwnerDeletion`.
+// - With `Foreground`, they are deleted first, even if they have another owner. The owner remains until all of them are
+//   gone, whatever their `blockOwnerDeletion`.
 //
 // References to owners that never existed do not cause a deletion.
 
@@ -13,7 +14,7 @@ import type { ServerState } from '../server-state.ts'
 import type { StorageChange } from '../storage/collection.ts'
 import { deleteObject, foregroundFinalizer, orphanFinalizer, removeObject } from '../verbs/delete.ts'
 
-/** The collection and key of a stored object. */
+/** Locates a stored object. `resource` is its collection, such as `pods`. `key` is `namespace/name` or `name`. */
 interface StorageRef {
   readonly resource: string
   readonly key: string
@@ -29,22 +30,22 @@ export function runGarbageCollector(state: ServerState): () => void {
   // The terminating owners that have an orphan or foreground finalizer, by uid.
   const terminatingOwners = new Map<string, StorageRef>()
   // The uids of the deleted or terminating owners that are waiting to be processed. A zero-delay timer processes them.
-  const dirty = new Set<string>()
-  let cancel: (() => void) | undefined
+  const queuedOwners = new Set<string>()
+  let cancelTimer: (() => void) | undefined
 
   const processOwner = (uid: string): void => {
     const dependentRefs = [...(dependents.get(uid)?.values() ?? [])]
     const owner = terminatingOwners.get(uid)
     if (owner) finalizeOwner(state, owner, uid, dependentRefs)
-    // An owner that is not terminating has already been deleted.
+    // A queued owner that is not in `terminatingOwners` is treated as deleted.
     else for (const ref of dependentRefs) collectDependent(state, ref, uid)
   }
-  const markDirty = (uid: string): void => {
-    dirty.add(uid)
-    cancel ??= state.clock.after(0, () => {
-      cancel = undefined
-      const uids = [...dirty]
-      dirty.clear()
+  const enqueueOwner = (uid: string): void => {
+    queuedOwners.add(uid)
+    cancelTimer ??= state.clock.after(0, () => {
+      cancelTimer = undefined
+      const uids = [...queuedOwners]
+      queuedOwners.clear()
       for (const ownerUid of uids) processOwner(ownerUid)
     })
   }
@@ -54,7 +55,7 @@ export function runGarbageCollector(state: ServerState): () => void {
       dependents.get(uid)?.delete(`${resource} ${key}`)
       if (dependents.get(uid)?.size === 0) dependents.delete(uid)
       // A terminating owner may have been waiting for this dependent to be deleted.
-      if (!after && terminatingOwners.has(uid)) markDirty(uid)
+      if (!after && terminatingOwners.has(uid)) enqueueOwner(uid)
     }
     for (const uid of ownersOf(after)) {
       dependents.set(uid, (dependents.get(uid) ?? new Map<string, StorageRef>()).set(`${resource} ${key}`, ref))
@@ -65,15 +66,15 @@ export function runGarbageCollector(state: ServerState): () => void {
     const waitsForDependents = finalizers.includes(orphanFinalizer) || finalizers.includes(foregroundFinalizer)
     if (after && deletionTimestamp !== undefined && waitsForDependents) {
       terminatingOwners.set(uid, { resource, key })
-      markDirty(uid)
+      enqueueOwner(uid)
     } else terminatingOwners.delete(uid)
-    if (!after && dependents.has(uid)) markDirty(uid)
+    if (!after && dependents.has(uid)) enqueueOwner(uid)
   }
   const trackChange = (resource: string, change: ObjectChange): void => {
     trackAsDependent(resource, change)
     trackAsOwner(resource, change)
   }
-  // Rebuilds the maps from the stored objects, at startup and after the storage is rolled back.
+  // Rebuilds the maps from the stored objects, at startup and after a simulated etcd restore (a rollback).
   const rebuildIndexes = (): void => {
     dependents.clear()
     terminatingOwners.clear()
@@ -85,7 +86,7 @@ export function runGarbageCollector(state: ServerState): () => void {
   rebuildIndexes()
   const stops = [state.storage.subscribe(trackChange), state.storage.onRollBack(rebuildIndexes)]
   return () => {
-    cancel?.()
+    cancelTimer?.()
     for (const stop of stops) stop()
   }
 }
@@ -113,7 +114,8 @@ function finalizeOwner(state: ServerState, owner: StorageRef, uid: string, depen
   storeOrRemove(state, kind, { ...object, metadata: { ...metadata, ...(kept.length > 0 ? { finalizers: kept } : {}) } })
 }
 
-// Deletes a dependent of a deleted owner. If it has another existing owner, only the dangling references are removed.
+// Deletes a dependent of the deleted owner `uid`. A dependent that has another existing owner is kept, and only loses
+// its references to owners that do not exist.
 function collectDependent(state: ServerState, ref: StorageRef, uid: string): void {
   const references = findObject(state, ref)?.object.metadata.ownerReferences ?? []
   // A storage key is `namespace/name`, or only the name for a cluster-scoped object.

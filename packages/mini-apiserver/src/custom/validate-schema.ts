@@ -70,6 +70,7 @@ function textCauses(value: Json, schema: Schema, path: string): FieldError[] {
   const { pattern, minLength, maxLength, format } = schema
   const causes: FieldError[] = []
   const addCause = (rule: string) => causes.push(invalidValue(path, value, `${path} in body should ${rule}`))
+  // The length is counted in Unicode code points, although the "Too long" message says "bytes".
   const length = [...value].length
   if (typeof maxLength === 'number' && length > maxLength) {
     causes.push({
@@ -86,7 +87,7 @@ function textCauses(value: Json, schema: Schema, path: string): FieldError[] {
   return causes
 }
 
-// A pattern that is valid in Go but not in JavaScript accepts every value.
+// CRD patterns are written in Go's regular expression syntax. A pattern that JavaScript cannot compile is not enforced.
 function matchesPattern(pattern: string, value: string): boolean {
   try {
     return new RegExp(pattern, 'u').test(value)
@@ -147,6 +148,7 @@ function objectCauses(value: Json, schema: Schema, path: string): FieldError[] {
   return causes
 }
 
+/** Checks the keywords that combine schemas: `allOf`, `anyOf`, `oneOf` and `not`. */
 function combinedCauses(value: Json, schema: Schema, path: string): FieldError[] {
   const matches = (part: Json) => isObject(part) && validateSchema(value, part, path).length === 0
   const listOf = (key: string): Json[] => (Array.isArray(schema[key]) ? schema[key] : [])

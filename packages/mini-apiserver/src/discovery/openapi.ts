@@ -22,11 +22,11 @@ export function openApiResponse(state: ServerState, request: ApiRequest, path: s
   return kinds.length === 0 ? undefined : documentResponse(kinds, request)
 }
 
-// Caches the hash of each document until the served kinds change, because kubectl requests the index before every
-// write.
+// The v3 index lists a hash of each document. The hashes are cached, because kubectl requests the index before every
+// write. They are valid for one `revision`, a counter that grows when the served kinds change, as with a new CRD.
 const hashes = new WeakMap<ServerState, { readonly revision: number; readonly byGroupVersion: Map<string, string> }>()
 
-function hashOfGroup(state: ServerState, group: string, version: string): string {
+function hashOfGroupVersion(state: ServerState, group: string, version: string): string {
   const { revision } = state.kinds
   const known = hashes.get(state)
   const cache = known?.revision === revision ? known : { revision, byGroupVersion: new Map<string, string>() }
@@ -44,12 +44,12 @@ function indexResponse(state: ServerState, request: ApiRequest): ApiResponse {
     for (const version of versionsOf(state, group)) {
       const groupVersion = group === '' ? `api/${version}` : `apis/${group}/${version}`
       paths[groupVersion] = {
-        serverRelativeURL: `/openapi/v3/${groupVersion}?hash=${hashOfGroup(state, group, version)}`,
+        serverRelativeURL: `/openapi/v3/${groupVersion}?hash=${hashOfGroupVersion(state, group, version)}`,
       }
     }
   }
-  // COMPAT: the index is JSON sent as text/plain, and is revalidated by date instead of ETag. The date is derived from
-  // the revision of the kind registry.
+  // COMPAT: the index is JSON sent as text/plain, and is revalidated by date instead of ETag. The date only has to
+  // change when the served kinds do, so it is an arbitrary day plus one second for each revision.
   const modified = new Date(Date.UTC(2026, 0, 1) + state.kinds.revision * 1000).toUTCString()
   const headers = { 'content-type': 'text/plain; charset=utf-8', 'last-modified': modified }
   if (request.headers['if-modified-since'] === modified) return { kind: 'empty', status: 304, headers }
@@ -69,6 +69,7 @@ function openApiDocument(kinds: readonly ApiKind[]): JsonObject {
   return { openapi: '3.0.0', info: { title: 'Kubernetes', version: 'v1.37.2' }, paths, components: { schemas } }
 }
 
+/** Returns the OpenAPI v2 (Swagger) document, which has the schemas of all kinds and no operations. */
 function swaggerDocument(state: ServerState): JsonObject {
   const kinds = state.kinds.all()
   return {

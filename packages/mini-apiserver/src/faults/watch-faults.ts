@@ -1,6 +1,6 @@
-// Implements the injected faults of watch streams. Each fault is a filter that watch-stream.ts puts between the watch
-// and the connection. It passes on, changes, repeats or drops frames. A frame is one watch event, sent as a line of
-// JSON. `next` is where a filter writes: the next filter, or the connection. fault-kinds.ts describes each kind.
+// Disturbs watch streams on purpose, so that tests can check how a client recovers. A frame is one watch event, sent as
+// a line of JSON. Each fault is a filter between the watch and the connection, which passes on, changes, repeats or
+// drops frames. A filter writes to `next`: the next filter, or the connection. fault-kinds.ts lists all faults.
 
 import type { JsonObject } from '@kubewire/kube-model/internal/api'
 import { expired } from '../api-status.ts'
@@ -37,7 +37,8 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
     if (passedFrames < frames) {
       passedFrames++
       next.frame(frame)
-      // A fault that ends the stream acts now, without waiting for another frame.
+      // After the last frame that may pass, a fault in `streamEndingFaults` acts at once. It ignores its argument, so
+      // the frame is not sent twice. Any other fault waits for the next frame.
       const endsNow = passedFrames >= frames && endsStream
       if (!endsNow) return
     }
@@ -49,7 +50,7 @@ export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
 /** The faults that end the stream without using the frame that triggers them. */
 const streamEndingFaults: readonly string[] = ['dropWatch', 'reset', 'gone', 'futureVersion']
 
-/** Reports whether the fault acts at the start of a watch, without waiting for a frame. */
+/** Reports whether the fault needs no frame to trigger it, so that the caller must start it with `applyAtStart`. */
 export function appliesAtStart({ kind, frames = 0 }: FaultRule): boolean {
   return frames === 0 && (streamEndingFaults.includes(kind) || kind === 'splitFrames')
 }
@@ -75,7 +76,8 @@ function filterOf(rule: FaultRule, next: FaultOutput): FrameFilter {
         next.raw(text.slice(0, Math.floor(text.length / 2)))
         next.reset()
       }
-    // The versions in these two errors are arbitrary.
+    // These two send an ERROR event: 410 for a resourceVersion that is too old, and 504 for one that the server has not
+    // reached. The numbers in the errors are arbitrary resourceVersions.
     case 'gone':
       return () => endWith(next, expired('too old resource version: 1 (1000)').status)
     case 'futureVersion':
@@ -103,7 +105,8 @@ function endWith(next: FaultOutput, status: JsonObject): void {
   next.end()
 }
 
-// Returns a filter that applies a fault once, to the first suitable event, and then passes everything on.
+// Returns a filter that applies a fault once, and then passes everything on. Bookmarks do not trigger the fault. The
+// exception is `earlyEndBookmark`: a real bookmark that comes first cancels it.
 function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
   let isDone = false
   let previous: WatchEvent | undefined
@@ -119,8 +122,8 @@ function oneTimeFilter(rule: FaultRule, next: FaultOutput): FrameFilter {
 }
 
 /**
- * Applies a one-time fault, and returns whether it is done. `joinFrames` and `reorder` hold back the first frame, and
- * send it as `previous` together with the second.
+ * Applies a one-time fault to `frame`. Returns false if the fault needs another frame, and is then called again with
+ * this one as `previous`. Until then, `joinFrames` and `reorder` hold the frame back.
  */
 function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | undefined, next: FaultOutput): boolean {
   switch (rule.kind) {
@@ -137,7 +140,7 @@ function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | un
     case 'reorder':
       if (!previous) return false
       // Two events of the same object keep their order.
-      if (nameOf(previous) === nameOf(frame)) {
+      if (objectKeyOf(previous) === objectKeyOf(frame)) {
         next.frame(previous)
         next.frame(frame)
       } else {
@@ -148,7 +151,7 @@ function applyOnce(rule: FaultRule, frame: WatchEvent, previous: WatchEvent | un
     case 'staleEvent':
       // Wait for two consecutive events of one object, and then repeat the older one.
       next.frame(frame)
-      if (!previous || nameOf(previous) !== nameOf(frame)) return false
+      if (!previous || objectKeyOf(previous) !== objectKeyOf(frame)) return false
       next.frame({ ...previous, type: 'MODIFIED' })
       return true
     case 'earlyEndBookmark':
@@ -192,11 +195,15 @@ function malformedLine({ kind }: FaultRule, { object }: WatchEvent, next: FaultO
     case 'hugeLine':
       return line({ type: 'BOOKMARK', object: { ...object, filler: 'x'.repeat(20_000_000) } })
     default:
+      // Every fault that inserts a line has a case above. This fallback is a well-formed bookmark.
       return next.encode({ type: 'BOOKMARK', object })
   }
 }
 
-/** Returns a bookmark that falsely marks the end of the initial events, at the version of this event. */
+/**
+ * Returns a bookmark, at the resourceVersion of this event, that falsely tells a client that used `sendInitialEvents`
+ * that it has received all existing objects.
+ */
 function earlyEnd({ object }: WatchEvent): WatchEvent {
   const { resourceVersion } = object['metadata'] as JsonObject
   const metadata = { resourceVersion, annotations: { 'k8s.io/initial-events-end': 'true' } }
@@ -208,7 +215,7 @@ function endsInitialEvents({ type, object }: WatchEvent): boolean {
   return type === 'BOOKMARK' && annotations?.['k8s.io/initial-events-end'] === 'true'
 }
 
-function nameOf({ object }: WatchEvent): string {
+function objectKeyOf({ object }: WatchEvent): string {
   const { namespace = '', name = '' } = (object['metadata'] ?? {}) as { namespace?: string; name?: string }
   return `${namespace}/${name}`
 }

@@ -1,4 +1,5 @@
-// The server's HTTP or HTTPS listener. For fault injection, it can also reset all connections and go down for a while.
+// The server's HTTP or HTTPS listener. So that tests can simulate an outage, it can also reset all connections and stop
+// listening for a while.
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
@@ -70,6 +71,7 @@ export async function listen(options: ListenOptions, handle: RequestHandler): Pr
   }
 }
 
+/** Creates a server and binds it. `sockets` is kept up to date with its open connections, for the caller to reset. */
 async function openServer(options: ListenOptions, handle: RequestHandler, sockets: Set<Socket>): Promise<Server> {
   const { certificate, address, port } = options
   const handler = (message: IncomingMessage, response: ServerResponse): void => {
@@ -81,6 +83,7 @@ async function openServer(options: ListenOptions, handle: RequestHandler, socket
   }
   const server: Server = certificate ? createTlsServer({ ...certificate }, handler) : createServer(handler)
   server.keepAliveTimeout = 120_000
+  // 0 disables Node's time limit for receiving a request.
   server.requestTimeout = 0
   server.on('connection', (socket: Socket) => {
     sockets.add(socket)

@@ -25,7 +25,7 @@ export interface ServeRequestOptions {
   readonly faults: FaultRules
   /** Whether to serve `/__faults`, through which clients inject faults. */
   readonly allowsFaults: boolean
-  /** Called for each request once its response has started. */
+  /** Called once a response has started. It is not called for a request that a fault leaves unanswered. */
   readonly onRequest?: (seen: RecordedRequest) => void
 }
 
@@ -56,8 +56,9 @@ export async function serveRequest(
   response: ServerResponse,
 ): Promise<void> {
   const url = parseUrl(message.url ?? '/')
-  // An invalid URL gets no faults, and a placeholder so that its 400 error can be written like any other response.
+  // `take` returns the fault rules that match this request, and counts the request against their limits.
   const rules = url ? options.faults.take(faultContextOf(message, url)) : []
+  // An invalid URL is replaced by a placeholder, so that its 400 error can be written like any other response.
   const context: RequestContext = { state, options, message, response, url: url ?? new URL('http://server/'), rules }
   const staysUnanswered = await applyConnectionFaults(context)
   if (staysUnanswered) return
@@ -72,6 +73,7 @@ export async function serveRequest(
   })
 }
 
+/** Returns the attributes of a request that fault rules match on. */
 function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRules['take']>[0] {
   const userAgent = message.headers['user-agent'] ?? ''
   const method = message.method ?? 'GET'
@@ -90,14 +92,14 @@ async function applyConnectionFaults({ rules, message, response, state }: Reques
     return true
   }
   const skew = rules.find(({ kind }) => kind === 'clockSkew')
-  // `by` is the skew in milliseconds.
+  // A `clockSkew` fault shifts the `Date` header by `skew.by` milliseconds, one hour by default.
   if (skew) response.setHeader('date', new Date(state.clock.nowMs() + (skew.by ?? 3_600_000)).toUTCString())
   return rules.some(({ kind }) => kind === 'hang')
 }
 
 /**
- * Reports whether this fault's `afterMs` delays the whole response. Watch faults apply their delay to the stream
- * instead.
+ * Reports whether the server waits for this fault's `afterMs` before it handles the request. The listed faults reset
+ * the connection or replace the response: `throttle` with a 429, `expired` with a 410, `garbage` with a web page, etc.
  */
 function isRequestDelay({ kind }: FaultRule): boolean {
   return ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection'].includes(
@@ -112,6 +114,7 @@ async function responseOf({ state, options, message, url, rules }: RequestContex
   }
   const user = userOf(message.headers.authorization, state.tokens, options.trustsAnonymous)
   if (!user) return statusResponse(unauthorized())
+  // `faultyQuery` removes `limit` or the selectors from the query, if a fault tells the server to ignore them.
   const request = apiRequest(message, url, faultyQuery(rules, url.searchParams), user)
   const isFaultApiRequest = options.allowsFaults && isFaultPath(url.pathname)
   return isFaultApiRequest
@@ -146,6 +149,7 @@ function formatFor(result: ApiResponse, accept: string | undefined): ResponseFor
   return isNegotiated ? negotiate(accept, result.kind === 'watch') : plainFormat
 }
 
+/** JSON, with no conversion to a Table or to PartialObjectMetadata. */
 const plainFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
 function renderOptions(
@@ -194,6 +198,7 @@ function writeSlowly(
   else step()
 }
 
+/** Reads `includeObject`, which selects how much of its object each row of a Table response contains. */
 function includeOf(query: URLSearchParams): IncludeObject {
   const value = query.get('includeObject')
   return value === 'Object' || value === 'None' ? value : 'Metadata'

@@ -37,7 +37,9 @@ export const endpointSlice: ApiKind = defineKind({
   group: 'discovery.k8s.io',
   kind: 'EndpointSlice',
   plural: 'endpointslices',
+  // The name of the upstream Go type, which selects the fields that are decoded.
   type: 'discovery.EndpointSlice',
+  // `metadata.generation` counts changes of the labels as well as changes outside `metadata`.
   hasGeneration: true,
   generationAlsoTracks: 'labels',
   columns: [
@@ -87,6 +89,7 @@ function validateEndpoints(object: ApiObject): FieldError[] {
     for (const [key, list] of lists) {
       list.forEach((address, j) => {
         const ip = textAt(address, 'ip')
+        // An endpoint must not have a "special" address: an unspecified, loopback or link-local one.
         const problem = parseIp(ip)
           ? specialAddressProblem(ip)
           : 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'

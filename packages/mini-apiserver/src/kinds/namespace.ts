@@ -20,6 +20,7 @@ export const namespace: ApiKind = defineKind({
   verbs: allVerbs.filter((verb) => verb !== 'deletecollection'),
   subresources: [{ name: 'finalize', verbs: ['update'] }, statusSubresource],
   selectable: { 'status.phase': phase },
+  // A field selector can use `status.phase` and `metadata.name`, but not `metadata.namespace`.
   isNamespaceSelectable: false,
   columns: [nameColumn, { name: 'Status', type: 'string', cell: phase }, ageColumn],
   rules: {
@@ -27,6 +28,7 @@ export const namespace: ApiKind = defineKind({
       object['spec'] = { finalizers: ['kubernetes'] }
       object['status'] = { phase: 'Active' }
     },
+    // An ordinary update cannot change `spec.finalizers`. Clients must use the `finalize` subresource for that.
     prepareUpdate: (object, old) => {
       object['spec'] = copyJson(objectAt(old, 'spec'))
     },

@@ -5,12 +5,15 @@ import { type ApiObject, isObject, type JsonObject, objectAt, textAt, textsAt } 
 import { mayReadPath, mayUseResource, type Tokens, type User } from '../users.ts'
 import { type ApiKind, defineKind, type KindDefinition } from './define-kind.ts'
 
-/** Defines a review kind. `statusOf` computes the `status` of the response. */
+/**
+ * Defines a review kind. `statusOf` computes the `status` of the response from the submitted review, the user who sent
+ * it, and the server's map of bearer tokens to users.
+ */
 function review(
   group: string,
   kind: string,
   statusOf: (object: ApiObject, user: User, tokens: Tokens) => JsonObject,
-  more: Partial<KindDefinition> = {},
+  overrides: Partial<KindDefinition> = {},
 ): ApiKind {
   return defineKind({
     group: `${group}.k8s.io`,
@@ -20,10 +23,15 @@ function review(
     isNamespaced: false,
     verbs: ['create'],
     review: (object, user, { tokens }) => ({ ...object, status: statusOf(object, user, tokens) }),
-    ...more,
+    ...overrides,
   })
 }
 
+/**
+ * Returns the status of an access review. The server has a fixed policy instead of RBAC: an administrator may do
+ * everything, and other authenticated users may only read health, version and discovery, and create self-reviews. Every
+ * allowed request gets the same `reason` text, even if the user is not an administrator.
+ */
 function accessStatus(spec: JsonObject, user: User): JsonObject {
   const resource = spec['resourceAttributes']
   const path = objectAt(spec, 'nonResourceAttributes')
@@ -34,8 +42,8 @@ function accessStatus(spec: JsonObject, user: User): JsonObject {
 }
 
 /**
- * Returns the user that a SubjectAccessReview is about. An unknown user is an administrator only if it is in
- * `system:masters`.
+ * Returns the user that a SubjectAccessReview is about. If no token belongs to that name, the user is an
+ * administrator only if `spec.groups` includes `system:masters`.
  */
 function namedUser(spec: JsonObject, tokens: Tokens): User {
   const name = textAt(spec, 'user')

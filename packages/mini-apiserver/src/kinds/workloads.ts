@@ -1,5 +1,5 @@
-// Defines the Deployment, ReplicaSet, StatefulSet and DaemonSet kinds, with their defaults, validation and `kubectl
-// get` columns. No controller creates Pods for them.
+// Defines the Deployment, ReplicaSet, StatefulSet and DaemonSet kinds, with their defaults, validation and
+// `kubectl get` columns. This server only stores them: it runs no controller that creates their Pods.
 
 import { type LabelSelector, matchesSelector, printSelector, selectorOf } from '@kubewire/kube-model'
 import {
@@ -105,6 +105,7 @@ function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
   const selector = hasSelector ? selectorOf(objectAt(workloadSpec, 'selector') as LabelSelector) : undefined
   const causes: FieldError[] = []
   if (!hasSelector) causes.push(required('spec.selector'))
+  // `selector` is a list of requirements. A missing, invalid or empty selector is also reported as a mismatch.
   if (!selector || selector.length === 0 || !matchesSelector(selector, labels)) {
     const detail = '`selector` does not match template `labels`'
     const message = `Invalid value: ${JSON.stringify(labels ?? null)}: ${detail}`
@@ -116,6 +117,7 @@ function validateSelectorAndTemplate(object: ApiObject): FieldError[] {
   return causes
 }
 
+/** Defines an apps/v1 kind, which has the `scale` and `status` subresources unless `definition` lists its own. */
 function workload(definition: Partial<KindDefinition> & { readonly kind: string; readonly plural: string }): ApiKind {
   return defineKind({
     group: 'apps',
@@ -132,6 +134,7 @@ export const deployment: ApiKind = workload({
   kind: 'Deployment',
   plural: 'deployments',
   shortNames: ['deploy'],
+  // A change of the annotations increments `metadata.generation`, as a change of the spec does.
   generationAlsoTracks: 'annotations',
   columns: [
     nameColumn,

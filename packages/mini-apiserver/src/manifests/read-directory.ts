@@ -1,5 +1,5 @@
-// Reads the manifest files below a directory, for follow-directory.ts. It skips hidden names, and YAML files that are
-// not manifests, such as `kustomization.yaml`.
+// Reads the manifest files below a directory, for follow-directory.ts. It skips files and directories whose names start
+// with a dot, and `kustomization.yaml` and `kustomization.yml`, which are not manifests.
 
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
@@ -15,6 +15,7 @@ const maxFileBytes: number = 64 * 1024 * 1024
  */
 export async function readManifestDirectory(directory: string): Promise<ScannedFile[]> {
   try {
+    // This only checks that the directory is readable, because `listFiles` ignores errors.
     await readdir(directory)
   } catch (error) {
     return [{ name: directory, kind: 'unreadable', reason: (error as Error).message }]

@@ -8,7 +8,7 @@ export class JsonPatchError extends Error {
   override readonly name = 'JsonPatchError'
 }
 
-/** The maximum number of operations in one patch, as in kube-apiserver. */
+/** The maximum number of operations in one patch, as in kube-apiserver. The caller must enforce it. */
 export const maxOperations = 10_000
 
 /** Returns a copy of the document with the operations applied. Throws `JsonPatchError` at the first that fails. */
@@ -61,6 +61,7 @@ function applyOperation(
   }
 }
 
+/** Splits a JSON Pointer (RFC 6901) into unescaped keys: `/labels/a~1b` gives `labels` and `a/b`. */
 function parsePointer(path: Json | undefined): string[] {
   if (typeof path !== 'string' || (path !== '' && !path.startsWith('/'))) {
     throw new JsonPatchError(`a path must begin with a slash: ${String(path)}`)
@@ -89,6 +90,7 @@ function add(root: Root, path: readonly string[], value: Json): void {
     return
   }
   const parent = read(root, path.slice(0, -1))
+  // In an array, the index `-` means "append".
   if (Array.isArray(parent)) parent.splice(last === '-' ? parent.length : parseIndex(last, parent.length), 0, value)
   else if (isObject(parent)) setKey(parent, last, value)
   else throw new JsonPatchError(`${path.join('/')} has no parent that could hold it`)

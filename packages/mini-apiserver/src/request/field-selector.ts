@@ -22,9 +22,9 @@ export function parseFieldSelector(text: string, kind: ApiKind): FieldRequiremen
     if (part === '') continue
     const found = /^(.*?)(!=|==|=)(.*)$/s.exec(part)
     if (!found) throw badRequest(`invalid selector: '${text}'; can't understand '${part}'`)
-    const [, field = '', sign, value = ''] = found
+    const [, field = '', operator, value = ''] = found
     checkField(field, kind)
-    requirements.push({ field, isEqual: sign !== '!=', value: unescapeValue(value) })
+    requirements.push({ field, isEqual: operator !== '!=', value: unescapeValue(value) })
   }
   return requirements
 }
@@ -46,8 +46,8 @@ function readField(field: string, object: ApiObject, kind: ApiKind): string {
 function checkField(field: string, kind: ApiKind): void {
   if (field === 'metadata.name' || (field === 'metadata.namespace' && kind.isNamespaceSelectable)) return
   if (Object.hasOwn(kind.selectable, field)) return
-  // kube-apiserver uses the first message for custom resources and for kinds that have their own selectable fields
-  // (`selectorStyle` is `own`), and the second for all other kinds.
+  // kube-apiserver has two messages for an unsupported field. The style `own` marks custom resources and the built-in
+  // kinds with selectable fields of their own, such as Pods with `spec.nodeName`.
   throw badRequest(
     kind.selectorStyle === 'own'
       ? `field label not supported: ${field}`

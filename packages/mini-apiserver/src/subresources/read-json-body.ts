@@ -1,5 +1,5 @@
-// Reads the Binding, Eviction or Scale in the body of a subresource request. These are not served kinds, so
-// `decodeBody` does not apply.
+// Reads the Binding, Eviction or Scale in the body of a subresource request. The general decoder, `decodeBody`, only
+// handles kinds that the server serves as resources of their own, which these three are not.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, unsupportedMediaType } from '../api-status.ts'
@@ -7,7 +7,10 @@ import { decodeText, mediaTypeOf } from '../request/decode-body.ts'
 import { decodeProtobufType } from '../request/protobuf.ts'
 import type { ApiRequest } from '../request/request.ts'
 
-/** Parses the body as JSON, or as protobuf of the given type. An empty body gives an empty object. */
+/**
+ * Returns the body as a JSON object, which is empty for an empty body. If the Content-Type is protobuf, the body is
+ * decoded as `typeName`, such as `autoscaling.Scale`. Throws a 415 error for bad protobuf, and a 400 for bad JSON.
+ */
 export async function readJsonBody(request: ApiRequest, typeName: string): Promise<JsonObject> {
   const body = await request.body()
   if (body.length === 0) return {}

@@ -55,6 +55,7 @@ export function applyObject(
   checkConfiguration(kind, config, request)
   const stored = state.storage.collection(kind.storage).get(storageKey(request.namespace, request.name))
   const live = stored && kind.fromStorage(stored)
+  // The schema of the kind, which determines how each list and map is merged and owned.
   const type = ownedType(kind)
   // An apply owns the fields that it sets, but not the objects and lists that enclose them.
   const withContainers = false
@@ -69,6 +70,7 @@ export function applyObject(
     : config
   // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
+  // Decode the result as this kind. It is already parsed, so it has no duplicate keys to report.
   const duplicateFields: readonly string[] = []
   const decoded = decodeRaw(merged, duplicateFields, kind, options.fieldValidation)
   const applierEntry: FieldOwner = {
@@ -89,10 +91,9 @@ export function applyObject(
   const difference = fieldDifference(live, decoded.object, kind)
   const conflicts = conflictsOf(others, difference.changed, appliedFields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
-  // The other managers lose ownership of two kinds of fields: those that this apply changes (possible only if it is
-  // forced), and those that it removes.
-  const lost = [...[...difference.changed].filter((path) => appliedFields.has(path)), ...difference.removed]
-  const managedFields = printOwners([...others.map((owner) => without(owner, lost)), applierEntry])
+  // The other managers lose ownership of the fields that this apply removes, and of those that a forced apply changes.
+  const lostPaths = [...[...difference.changed].filter((path) => appliedFields.has(path)), ...difference.removed]
+  const managedFields = printOwners([...others.map((owner) => without(owner, lostPaths)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
   const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
   return { object, isCreated: false, warnings: decoded.warnings }
@@ -120,6 +121,7 @@ function schemaProblems(kind: ApiKind, config: JsonObject): string[] {
     return kind.decode(config).unknownFields.map((path) => `.${path}: field not declared in schema`)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
+    // The decoder words its errors as Go's encoding/json does. Reword a type mismatch as `.FIELD: expected TYPE`.
     const match = /cannot unmarshal \w+ into Go struct field \w+\.(\S+) of type (\S+)/.exec(error.message)
     return [match ? `.${match[1]}: expected ${match[2]}` : error.message]
   }

@@ -1,5 +1,7 @@
 // Applies a JSON patch, merge patch or strategic merge patch to an object. `handleResource` then stores the result as
-// an ordinary update. Server-side apply is in apply.ts.
+// an ordinary update. For server-side apply, this file only parses the body, and apply.ts does the rest.
+//
+// The error messages imitate kube-apiserver's, which is why some of them name Go types.
 
 import { type ApiObject, isObject, type Json, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { parseYaml } from '@kubewire/kube-model/manifest'
@@ -110,15 +112,17 @@ function applyPatch(current: ApiObject, patch: Json, type: string, kind: ApiKind
   }
 }
 
-// Converts a decoding error of the patched object into an error of the patch.
+// Converts the 400 error for a patched object that does not decode into the error that kube-apiserver returns. Any
+// other error is returned unchanged.
 //
-// COMPAT: it is a 422 on the field `patch`, without a kind or name. It quotes the patched object. For a strategic
-// merge, it instead quotes the patch as Go prints it.
+// COMPAT: kube-apiserver returns a 422 on the field `patch`, without a kind or name. Its message quotes the patched
+// object or, for a strategic merge patch, the patch itself in Go's notation (`map[key:value]`).
 function asPatchProblem(error: unknown, patched: JsonObject, patch: Json, type: string): unknown {
   if (!(error instanceof ApiStatusError) || error.code !== 400) return error
   // Keep the decoder's own message, without the "cannot be handled as" prefix that `decodeRaw` adds.
   const decodeMessage = /(?:strict decoding error|json: |illegal base64|parsing time).*$/s.exec(error.message)?.[0]
   if (decodeMessage === undefined) return error
+  // The outer `JSON.stringify` only puts the text in quotes.
   const found = JSON.stringify(
     type === strategicType ? printGoValue(patch) : JSON.stringify(withTypeMetaFirst(patched)),
   )
