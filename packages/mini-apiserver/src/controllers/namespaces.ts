@@ -18,13 +18,13 @@ export function runNamespaceController(state: ServerState): () => void {
     })
     timerCancellers.add(cancel)
   }
-  const stop = state.storage.collection('namespaces').subscribe(({ key, before, after }) => {
+  const unsubscribe = state.storage.collection('namespaces').subscribe(({ key, before, after }) => {
     const startedTerminating =
       before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined
     if (startedTerminating) scheduleFinalize(key)
   })
   return () => {
-    stop()
+    unsubscribe()
     for (const cancel of timerCancellers) cancel()
   }
 }
@@ -36,6 +36,7 @@ export function runNamespaceController(state: ServerState): () => void {
 function finalizeNamespace(state: ServerState, name: string): boolean {
   const namespace = state.storage.collection('namespaces').get(name)
   if (!namespace || namespace.metadata.deletionTimestamp === undefined) return true
+  // With no grace period, Pods do not wait to terminate. `uid` and `resourceVersion` would be preconditions.
   const options = {
     isDryRun: false,
     gracePeriodSeconds: 0,
@@ -45,6 +46,7 @@ function finalizeNamespace(state: ServerState, name: string): boolean {
   }
   let isEmpty = true
   for (const kind of state.kinds.all().filter((candidate) => candidate.isNamespaced)) {
+    // Kinds can share a collection, as the core and events.k8s.io Events do, so `fromStorage` converts to this kind.
     const collection = state.storage.collection(kind.storage)
     for (const object of collection.list().filter(({ metadata }) => metadata.namespace === name)) {
       deleteObject(state, kind, kind.fromStorage(object), options)

@@ -8,17 +8,18 @@ import { gatewayGroup, gatewayKinds } from '@kubewire/kube-model/gateway'
  * Install them with `server.apply(...gatewayApiDefinitions())`.
  */
 export function gatewayApiDefinitions(): readonly KubeObject[] {
-  return Object.entries(gatewayKinds).map(([kind, collection]) => ({
+  return Object.entries(gatewayKinds).map(([kind, camelCasePlural]) => ({
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
     metadata: {
-      name: `${collection.toLowerCase()}.${gatewayGroup}`,
+      name: `${camelCasePlural.toLowerCase()}.${gatewayGroup}`,
+      // Kubernetes requires this annotation on a CRD whose group ends in `k8s.io`.
       annotations: { 'api-approved.kubernetes.io': 'unapproved, for tests' },
     },
     spec: {
       group: gatewayGroup,
       scope: clusterScopedKinds.has(kind) ? 'Cluster' : 'Namespaced',
-      names: { kind, plural: collection.toLowerCase() },
+      names: { kind, plural: camelCasePlural.toLowerCase() },
       versions: ['v1', 'v1beta1'].map((name) => ({
         name,
         served: true,

@@ -1,5 +1,6 @@
-// Serves API discovery for `handlePlain`. It supports the legacy documents for each group and version, and aggregated
-// discovery if the `Accept` header requests it.
+// Serves API discovery, from which clients such as kubectl learn the server's groups, versions and resources. The
+// legacy format has one document for each group and version. Aggregated discovery, which a client requests in the
+// `Accept` header, lists all resources in the responses for `/api` and `/apis`.
 
 import { createHash } from 'node:crypto'
 import { compareText } from '@kubewire/kube-model'
@@ -19,13 +20,13 @@ import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
 export function discoveryResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const [root, ...rest] = path.split('/').slice(1)
   if (root === 'api')
-    return rest.length === 0 ? coreRootResponse(state, request) : resourcesOf(state, '', rest[0] ?? '')
+    return rest.length === 0 ? coreRootResponse(state, request) : resourceListResponse(state, '', rest[0] ?? '')
   if (root !== 'apis') return undefined
   if (rest.length === 0) return groupListResponse(state, request)
   const group = rest[0] ?? ''
   if (!state.kinds.hasGroup(group)) return undefined
   if (rest.length === 1) return documentResponse({ kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(state, group) })
-  return resourcesOf(state, group, rest[1] ?? '')
+  return resourceListResponse(state, group, rest[1] ?? '')
 }
 
 /** Serves `/api`, which describes the core group. That group's name is the empty string. */
@@ -56,7 +57,7 @@ function aggregatedVersion(accept: string | undefined): string | undefined {
       parameters.get('as') === 'APIGroupDiscoveryList' && parameters.get('g') === 'apidiscovery.k8s.io'
     const version = parameters.get('v')
     if (isAggregated && (version === 'v2' || version === 'v2beta1')) return version
-    // A clause without `as` requests the legacy format, and the client listed it first.
+    // Media types are taken in the order listed. One without `as`, such as `application/json`, means the legacy format.
     if (!parameters.has('as')) return undefined
   }
   return undefined
@@ -115,7 +116,7 @@ function ownKind({ kind }: ApiKind): JsonObject {
   return { group: '', version: '', kind }
 }
 
-function resourcesOf(state: ServerState, group: string, version: string): ApiResponse {
+function resourceListResponse(state: ServerState, group: string, version: string): ApiResponse {
   const kinds = kindsOf(state, group, version)
   const groupVersion = group === '' ? version : `${group}/${version}`
   if (kinds.length === 0) throw resourceNotFound()
@@ -132,6 +133,7 @@ function resourceEntry(kind: ApiKind): JsonObject {
     verbs: [...kind.verbs],
     ...(kind.shortNames.length === 0 ? {} : { shortNames: [...kind.shortNames] }),
     ...(kind.categories.length === 0 ? {} : { categories: [...kind.categories] }),
+    // An opaque value that clients only compare for equality.
     storageVersionHash: createHash('sha256')
       .update(`${apiVersionOf(kind)}/${kind.kind}`)
       .digest('base64')
@@ -155,7 +157,7 @@ function groupEntry(state: ServerState, group: string): JsonObject {
   return { name: group, versions, preferredVersion: versions[0] ?? {} }
 }
 
-/** Returns the API groups other than core: built-in ones in registry order, then custom ones. */
+/** Returns the API groups other than core: the built-in ones, then those of CRDs. */
 export function groupNames(state: ServerState): string[] {
   return [...new Set(state.kinds.all().map(({ group }) => group))].filter((group) => group !== '')
 }
@@ -183,7 +185,7 @@ function compareVersions(a: string, b: string): number {
 
 const stabilities: { readonly [stage: string]: number } = { alpha: 1, beta: 2, stable: 3 }
 
-/** Parses a version such as `v2beta1`. All parts are 0 for a name that does not have this form. */
+/** Parses a version: `v2beta1` has major 2 and minor 1. All parts are 0 for a name that is not a Kubernetes version. */
 function parseVersion(text: string): { readonly stability: number; readonly major: number; readonly minor: number } {
   const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(text)
   if (!match) return { stability: 0, major: 0, minor: 0 }

@@ -1,10 +1,12 @@
-// The rules for fault injection. `server.faults.inject`, `--fault` and `POST /__faults` add rules, and `serveRequest`
-// applies those that match a request.
+// Stores the rules for fault injection, with which tests make the API server misbehave, and matches them to requests.
+// `server.faults.inject`, `--fault` and `POST /__faults` add rules. A fault's scope is one request (`serverError`), one
+// watch stream (`dropWatch`) or the whole server (`restart`).
 
 import { type FaultKind, scopeOfFault } from './fault-kinds.ts'
 
 /** A fault to inject, and the requests that it applies to. */
 export interface FaultRule {
+  /** The name of the fault. The names in the comments below, such as `slowBody`, are values of this field. */
   readonly kind: FaultKind
   /** Matches only this verb, such as `list`, `watch`, `get` or `create`. */
   readonly verb?: string
@@ -18,13 +20,13 @@ export interface FaultRule {
   readonly skip?: number
   /** The number of requests to affect. Defaults to 1; 0 means all. */
   readonly times?: number
-  /** The number of watch events to send normally first. Defaults to 0. */
+  /** For a watch fault, the number of events to send normally first. Defaults to 0. */
   readonly frames?: number
   /** The delay before the fault takes effect, in milliseconds from the start of the request. Defaults to 0. */
   readonly afterMs?: number
   /** The HTTP status for `serverError`. Defaults to 500. */
   readonly status?: number
-  /** The `Retry-After` header in seconds. 0 omits it. */
+  /** The `Retry-After` header in seconds. 0 omits it. Defaults to 1 for `throttle`, and to 0 for `serverError`. */
   readonly retryAfter?: number
   /** The body for `serverError`: `json` (the default), `html` or `empty`. */
   readonly body?: string
@@ -32,7 +34,7 @@ export interface FaultRule {
   readonly chunk?: number
   /** The interval between writes for `slowBody`. Defaults to 5 ms. */
   readonly everyMs?: number
-  /** The number of versions for `rollback`, or the milliseconds for `clockSkew`. */
+  /** How many resource versions `rollback` goes back, or how far `clockSkew` shifts the `Date` header, in ms. */
   readonly by?: number
   /** How long the server is unreachable during `restart`. Defaults to 0. */
   readonly downMs?: number
@@ -49,8 +51,8 @@ export interface FaultContext {
 /** The active fault rules of a server. */
 export interface FaultRules {
   /**
-   * Adds a rule. A fault of the whole server, such as `restart`, is not stored: it happens immediately, or after
-   * `afterMs`.
+   * Adds a rule. A fault of the whole server, such as `restart`, is not stored and waits for no request: it happens
+   * immediately, or `afterMs` after this call.
    */
   add(rule: FaultRule): void
   clear(): void

@@ -21,7 +21,8 @@ export async function makeCertificate(
   // A bundler exposes a CommonJS module only as `default`, whereas Node also provides named exports.
   const loaded: Selfsigned & { readonly default?: Selfsigned } = await import('selfsigned')
   const { generate } = loaded.default ?? loaded
-  // The types are the GeneralName tags of RFC 5280: 7 is an IP address, and 2 is a DNS name.
+  // The types are the GeneralName tags of RFC 5280: 7 is an IP address, and 2 is a DNS name. A host counts as an IP
+  // address if it has only digits and dots (IPv4), or contains a colon (IPv6).
   const altNames = hosts.map((host) =>
     /^[0-9.]+$|:/.test(host) ? { type: 7 as const, ip: host } : { type: 2 as const, value: host },
   )
@@ -29,6 +30,7 @@ export async function makeCertificate(
     keySize: 2048,
     algorithm: 'sha256',
     extensions: [
+      // The certificate is its own CA: clients trust it through the kubeconfig's `certificate-authority-data`.
       { name: 'basicConstraints', cA: true, critical: true },
       { name: 'keyUsage', digitalSignature: true, keyEncipherment: true, keyCertSign: true, critical: true },
       { name: 'extKeyUsage', serverAuth: true },

@@ -1,5 +1,5 @@
-// Renders a handler's result as HTTP headers and body, for `serveRequest`. It converts to Table or metadata format,
-// prints JSON or YAML, and compresses.
+// Renders the result of an API request as HTTP headers and body, in JSON or YAML, and compresses large bodies. Instead
+// of whole objects, a client can request a Table (the rows that `kubectl get` prints) or only their metadata.
 
 import type { OutgoingHttpHeaders } from 'node:http'
 import { gzipSync } from 'node:zlib'
@@ -25,17 +25,21 @@ export interface RenderedResponse {
 export interface ResponseRenderOptions {
   /** From the `Accept` header. Its `as` is `object` for the objects themselves, or a conversion such as `Table`. */
   readonly format: ResponseFormat
-  /** From `includeObject`: how much of each object a Table row contains. */
+  /** From the `includeObject` query parameter: how much of each object a Table row contains. */
   readonly include: IncludeObject
   readonly isPretty: boolean
   readonly acceptsGzip: boolean
+  /** The current time, for the Age column of a Table. */
   readonly nowMs: number
 }
 
 /** Larger bodies are compressed if the client accepts gzip (apiserver `responsewriters`). */
 const gzipThresholdBytes: number = 128 * 1024
 
-/** Renders any response other than a watch. */
+/**
+ * Renders any response other than a watch. An `object` (whose Kubernetes kind is `of`) or a `list` is converted if the
+ * client requests that. A `document`, such as a `Status`, is never converted.
+ */
 export function renderResponse(
   response: Exclude<ApiResponse, { kind: 'watch' }>,
   options: ResponseRenderOptions,
@@ -69,8 +73,8 @@ function printJson(document: JsonObject, isPretty: boolean): string {
 }
 
 /**
- * Reports whether to indent JSON: if `pretty` requests it, or by default for curl, Wget and browsers (apiserver
- * `isPrettyPrint`).
+ * Reports whether to indent JSON. The `pretty` query parameter decides. Without it, curl, Wget and browsers get
+ * indented JSON (as in kube-apiserver's `isPrettyPrint`).
  */
 export function wantsPretty(pretty: string | null, userAgent: string): boolean {
   if (pretty !== null) return pretty === '1' || pretty === 'true'
@@ -87,15 +91,15 @@ function objectDocument(object: ApiObject, kind: ApiKind, options: ResponseRende
   return as === 'PartialObjectMetadata' ? metadataOf(object, version) : object
 }
 
-// Renders a list. A compact JSON list is assembled from the cached JSON of its items.
+// Renders a list. For speed, unconverted and unindented JSON is assembled from the cached JSON of the items.
 function renderList(list: ObjectList, options: ResponseRenderOptions): RenderedResponse {
   const { format, isPretty, acceptsGzip } = options
-  const isCompactJson = format.as === 'object' && format.mediaType === 'application/json' && !isPretty
-  if (!isCompactJson) return renderDocument(200, listInFormat(list, options), {}, options)
+  const canUseCachedJson = format.as === 'object' && format.mediaType === 'application/json' && !isPretty
+  if (!canUseCachedJson) return renderDocument(200, listInFormat(list, options), {}, options)
   const { kind, metadata, items } = list
   // Drop the closing brace, so that `items` can be appended.
   const head = JSON.stringify({ kind: kind.listKind, apiVersion: apiVersionOf(kind), metadata }).slice(0, -1)
-  // `serialiseItem` omits `kind` and `apiVersion`, which only the items of custom kinds have in a list.
+  // In a Kubernetes list, only custom resources keep their `kind` and `apiVersion`. `serialiseItem` omits the two.
   const texts = items.map(kind.isCustom ? serialise : serialiseItem)
   return encodeResponse(
     200,

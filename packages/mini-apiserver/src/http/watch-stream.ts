@@ -1,6 +1,5 @@
-// Writes the events (*frames*) of a watch to the HTTP response, for `serveRequest`. In the default format, each object
-// is serialized once for all watchers. Injected faults, which tests use to disturb a watch, filter the events before
-// they are written.
+// Writes the events of a watch to the HTTP response. Each event, also called a frame, is one line of JSON. Tests can
+// inject faults to disturb a watch: each fault is a filter that may change, repeat or drop events, or end the stream.
 
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../clock.ts'
@@ -15,14 +14,15 @@ import { serialise } from './serialise.ts'
 import { type IncludeObject, metadataOf, tableOf } from './table.ts'
 
 /**
- * A client is disconnected when this many bytes are waiting to be sent, as kube-apiserver does when a watcher's buffer
- * is full.
+ * A client is disconnected when its unsent output exceeds this many bytes, plus the size of the initial events.
+ * kube-apiserver likewise disconnects a watcher whose buffer is full.
  */
 const maxWaitingBytes: number = 32 * 1024 * 1024
 
 /** The response format and the injected faults of a watch. */
 export interface WatchStreamOptions {
   readonly format: ResponseFormat
+  /** How much of each object a Table row contains. */
   readonly include: IncludeObject
   readonly rules: readonly FaultRule[]
   readonly clock: Clock
@@ -36,6 +36,7 @@ export function startWatchStream(
 ): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-cache, private' })
   response.flushHeaders()
+  // There is no limit until `start` has written the initial events, which it does before the client can read any.
   let limitBytes = Number.POSITIVE_INFINITY
   const output = responseOutput(
     response,
@@ -44,8 +45,6 @@ export function startWatchStream(
   )
   const filtered = withFaults(output, rules, clock)
   const stop = watchResponse.start({ send: filtered.frame, end: filtered.end })
-  // The initial events were just written synchronously, before the client could read any, so they do not count towards
-  // the limit.
   limitBytes = response.writableLength + maxWaitingBytes
   response.on('close', stop)
 }
@@ -61,6 +60,7 @@ function withFaults(output: FaultOutput, rules: readonly FaultRule[], clock: Clo
     const filter = watchFault(rule, next)
     const startMs = clock.nowMs() + (rule.afterMs ?? 0)
     outermost = { ...next, frame: (frame) => (clock.nowMs() < startMs ? next.frame(frame) : filter(frame)) }
+    // Some faults, such as an immediate TCP reset, must act even if no event arrives, so a timer triggers them.
     if (appliesAtStart(rule)) clock.after(rule.afterMs ?? 0, () => applyAtStart(rule, next))
   }
   return outermost
@@ -78,7 +78,8 @@ function frameEncoder(
 ): (frame: WatchEvent) => string {
   let hasColumns = true
   return (frame) => {
-    // An ERROR event has a `Status` instead of an API object, and is never converted.
+    // The client may have requested Tables or only metadata instead of whole objects. An ERROR event is never
+    // converted: it carries a `Status`, for which `eventObject` returns `undefined`.
     const object = eventObject(frame)
     if (!object || format.as === 'object') return frameLine(frame.type, serialise(frame.object))
     if (format.as === 'Table') {

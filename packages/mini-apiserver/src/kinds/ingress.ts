@@ -20,10 +20,11 @@ import type { WriteContext } from './write-context.ts'
 
 const defaultAnnotation = 'ingressclass.kubernetes.io/is-default-class'
 
-// Resets the status of a new Ingress, and gives it the default IngressClass if it has no class. Of several defaults,
-// the newest wins, and then the first by name.
+// Resets the status of a new Ingress. If it has neither `ingressClassName` nor the `kubernetes.io/ingress.class`
+// annotation, it gets the default IngressClass. Of several defaults, the newest wins, and then the first by name.
 function prepareIngress(ingress: ApiObject, context: WriteContext): void {
   const spec = objectAt(ingress, 'spec')
+  // `objectAt` returns an empty object for a missing field, so this adds `spec` if the Ingress lacks it.
   ingress['spec'] = spec
   ingress['status'] = { loadBalancer: {} }
   if (spec['ingressClassName'] !== undefined || ingress.metadata.annotations?.[classAnnotation] !== undefined) return

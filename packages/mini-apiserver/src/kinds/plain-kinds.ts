@@ -4,10 +4,15 @@
 import { pathSegmentProblem, validatePolicyPorts } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, defineKind } from './define-kind.ts'
 
+// RBAC names, such as `system:node`, need not be DNS subdomains. They only have to be valid as a URL path segment.
 const rbac = { group: 'rbac.authorization.k8s.io', rules: { validateName: pathSegmentProblem } } as const
 
 /**
- * The kinds, in the order in which discovery lists them. `type` names the kind's Go type in kube-model's field tables.
+ * The kinds, in the order in which discovery lists them. By default a kind is namespaced, in the core group, and `v1`.
+ *
+ * - `type` names the kind's type in the Kubernetes Go API, which determines the fields that its objects can have.
+ * - `hasStatus` adds the `status` subresource, and `hasGeneration` makes the server maintain `metadata.generation`.
+ * - `deleteReturnsObject` makes a DELETE respond with the object instead of a `Status`.
  */
 export const plainKinds: readonly ApiKind[] = [
   defineKind({

@@ -2,9 +2,9 @@
 // update keeps. The Service kind calls it on each write. Source: kube-apiserver 1.37
 // `pkg/registry/core/service/storage/alloc.go` and `strategy.go`.
 //
-// The functions modify the Service's `spec` in place. `pools` has the cluster's ranges, and the values that stored
-// Services use. `trustsAddresses` accepts addresses and ports outside those ranges. It is set for manifests and
-// `server.apply`, which may have been written for another cluster.
+// The functions modify the Service's `spec` in place. In their `WriteContext`, `pools` has the cluster's Service CIDRs
+// and node port range, and knows which values stored Services use. `trustsAddresses` allows addresses and ports outside
+// those ranges. It is set for objects loaded directly, such as manifests, which may come from another cluster.
 
 import { familyOf } from '@kubewire/kube-model'
 import {
@@ -24,8 +24,8 @@ import type { ServicePools, WriteContext } from './write-context.ts'
 type Family = 'IPv4' | 'IPv6'
 
 /**
- * Prepares an update: copies the allocated values that it omits from the old Service, and drops the fields that do not
- * apply to the new type.
+ * Prepares an update. Allocated values that it omits are copied from the old Service. Fields that do not apply to the
+ * new type are dropped if the update leaves them unchanged.
  */
 export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   const spec = objectAt(service, 'spec')
@@ -44,6 +44,7 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
     const oldNodePorts = nodePortsOf(oldSpec)
     for (const port of objectsAt(spec, 'ports'))
       if (typeof port['nodePort'] === 'number' && oldNodePorts.has(port['nodePort'])) delete port['nodePort']
+    // `externalTrafficPolicy` still applies to a Service with external IPs.
     if (textsAt(spec, 'externalIPs').length === 0) dropUnchanged(spec, oldSpec, ['externalTrafficPolicy'])
   }
   if (type !== 'LoadBalancer') dropUnchanged(spec, oldSpec, ['allocateLoadBalancerNodePorts', 'loadBalancerClass'])
@@ -104,16 +105,16 @@ function keepNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
 
 /**
  * Allocates the missing IP families, cluster IPs and node ports. Returns errors if a requested value is invalid or
- * unavailable.
+ * unavailable, or no cluster IP is free. Throws if no node port is free.
  */
 export function allocateService(service: ApiObject, context: WriteContext, old?: ApiObject): FieldError[] {
   const spec = objectAt(service, 'spec')
   const oldSpec = old && objectAt(old, 'spec')
   if (textAt(spec, 'type') !== 'ExternalName') {
-    const familyCauses = setFamilies(spec, context.pools)
-    if (familyCauses.length > 0) return familyCauses
-    const addressCauses = allocateAddresses(spec, context, oldSpec)
-    if (addressCauses.length > 0) return addressCauses
+    const familyErrors = setFamilies(spec, context.pools)
+    if (familyErrors.length > 0) return familyErrors
+    const addressErrors = allocateAddresses(spec, context, oldSpec)
+    if (addressErrors.length > 0) return addressErrors
   }
   return allocatePorts(spec, context, oldSpec)
 }
@@ -131,7 +132,8 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   const defaultPolicy = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
   const policy = requestedPolicy === '' ? defaultPolicy : requestedPolicy
   const isDualStack = families.length > 1 || requested.length > 1
-  // A downgrade to SingleStack is allowed, and drops the second family and the second cluster IP.
+  // An explicit SingleStack with two families and two cluster IPs is taken as the downgrade of a dual-stack Service. It
+  // is allowed: the second family is dropped below, and `allocateAddresses` then drops the second cluster IP.
   const isDowngrade = requestedPolicy === 'SingleStack' && families.length > 1 && requested.length === families.length
   if (policy === 'SingleStack' && isDualStack && !isDowngrade) {
     const subject = families.length > 1 ? 'IP families' : 'cluster IPs'
@@ -210,10 +212,13 @@ function addressProblem(address: string, pools: ServicePools, trustsAddresses: b
   return pools.isAddressTaken(address) ? 'provided IP is already allocated' : undefined
 }
 
-/** Validates the requested node ports, and allocates the missing ones and the health check port. Throws if none is free. */
+/**
+ * Validates the node ports requested in `spec.ports`. Then allocates the missing ones, and the health check port if it
+ * is needed and missing. Throws if no port is free.
+ */
 function allocatePorts(spec: JsonObject, context: WriteContext, oldSpec?: JsonObject): FieldError[] {
-  const causes = requestedPortCauses(spec, context, oldSpec)
-  if (causes.length > 0) return causes
+  const errors = requestedPortErrors(spec, context, oldSpec)
+  if (errors.length > 0) return errors
   const { pools } = context
   const type = textAt(spec, 'type')
   const ports = objectsAt(spec, 'ports')
@@ -233,7 +238,7 @@ function allocatePorts(spec: JsonObject, context: WriteContext, oldSpec?: JsonOb
 }
 
 /** Returns the error for the first requested node port that the Service cannot have, if there is one. */
-function requestedPortCauses(
+function requestedPortErrors(
   spec: JsonObject,
   { pools, trustsAddresses }: WriteContext,
   oldSpec: JsonObject | undefined,

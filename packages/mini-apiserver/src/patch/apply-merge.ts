@@ -1,5 +1,9 @@
-// The object transformations of server-side apply, for verbs/apply.ts: merging the applied configuration into the live
-// object, and removing the fields that no manager owns any more.
+// The object transformations of server-side apply: merging the applied configuration into the live object, and removing
+// the fields that no manager owns any more.
+//
+// The schema of a value decides how it is merged. `type` describes the value itself, and `field` the struct field that
+// contains it, which has a list's `x-kubernetes-list-map-keys` as `listKeys`. A keyed list identifies its items by
+// those keys, as a Service's `ports` does by `port` and `protocol`.
 
 import {
   copyJson,
@@ -22,8 +26,8 @@ import {
 } from './field-paths.ts'
 
 /**
- * Returns the live object with `config` merged in. Objects are merged by field, keyed lists by element, and sets as a
- * union. Other values are replaced.
+ * Returns the live object with `config` merged in. Objects are merged by field, keyed lists by item, and sets as a
+ * union. Scalars and atomic objects and lists are replaced. A `null` in `config` is ignored.
  */
 export function mergeConfiguration(live: JsonObject, config: JsonObject, type: FieldType): JsonObject {
   const result: JsonObject = { ...live }
@@ -55,6 +59,7 @@ function mergeKeyed(live: readonly Json[], config: readonly Json[], type: FieldT
   const itemType = type.kind === 'list' ? type.of : untyped
   const result = [...live]
   for (const item of config.filter(isObject)) {
+    // The item's keys as text, such as `k:{"port":80,"protocol":"TCP"}`.
     const element = keyElement(item, keys)
     const at = result.findIndex((known) => isObject(known) && keyElement(known, keys) === element)
     if (at >= 0) result[at] = mergeConfiguration(result[at] as JsonObject, item, itemType)
@@ -67,16 +72,15 @@ function mergeKeyed(live: readonly Json[], config: readonly Json[], type: FieldT
 export function withoutPaths(object: JsonObject, paths: Iterable<ManagedFieldPath>, type: FieldType): JsonObject {
   const result = copyJson(object)
   const all = [...paths].sort()
-  // Remove only the outermost paths. If a list element's key field were removed first, the element could no longer be
-  // found.
+  // Remove only the outermost paths. If a list item's key field were removed first, the item could no longer be found.
   const outermost = all.filter((path) => !all.some((other) => isBelow(path, other)))
   for (const path of outermost.reverse()) removePath(result, pathElements(path), type, undefined)
   return result
 }
 
 /**
- * Deletes the value at a path in place. An element is `f:name` for a field, `k:{…}` for an item of a keyed list, or
- * `v:…` for a value in a set.
+ * Deletes the value at a path in place. The path's `elements` are written as in `fieldsV1`: `f:name` for a field,
+ * `k:{…}` for an item of a keyed list, or `v:…` for a value in a set.
  */
 function removePath(
   parent: Json | undefined,

@@ -1,5 +1,7 @@
 // Parses, prints and updates `metadata.managedFields`, which records the manager that owns each field. The create,
 // update and apply handlers use it. Source: structured-merge-diff `merge/update.go`, apiserver `managedfields`.
+//
+// A path (`ManagedFieldPath`) identifies one field by its keys in `fieldsV1`, such as `f:spec` followed by `f:type`.
 
 import {
   type ApiObject,
@@ -24,7 +26,10 @@ export interface FieldOwner {
   readonly fields: ReadonlySet<ManagedFieldPath>
 }
 
-/** Returns the type from which the ownership rules of a kind's fields are read. */
+/**
+ * Returns the schema that says which of a kind's fields are owned as a whole, and which part by part. A built-in kind
+ * is described by its Go struct (a `message`). A custom kind is `untyped`: its objects are maps, and its lists atomic.
+ */
 export function ownedType({ typeName }: ApiKind): FieldType {
   return typeName === undefined ? untyped : { kind: 'message', name: typeName }
 }
@@ -37,6 +42,7 @@ export function ownAllFields(object: ApiObject, kind: ApiKind, manager: string, 
   // The server resets the status of a new object, so the creator does not own it.
   const hasStatus = kind.subresources.some(({ name }) => name === 'status')
   const isInStatus = (path: ManagedFieldPath) => hasStatus && isWithin(path, 'f:status')
+  // `emptyBody` has the fields that even an empty object of this kind has, such as an empty `spec`.
   const { changed } = fieldDifference({ metadata: {}, ...kind.emptyBody }, object, kind)
   const fields = new Set([...changed].filter((path) => !isInStatus(path)))
   if (fields.size === 0) return []
@@ -49,8 +55,8 @@ function isWithin(path: ManagedFieldPath, above: ManagedFieldPath): boolean {
 }
 
 /**
- * Returns the managed fields after an update. The writer takes over the added and changed fields, and removed fields
- * lose their owners.
+ * Returns the managed fields after `writer` updates `old` to `next`, starting from the entries in `owners`. The writer
+ * takes over the added and changed fields, and removed fields lose their owners.
  */
 export function managedFieldsAfterUpdate(
   next: ApiObject,
@@ -86,7 +92,7 @@ export interface FieldDifference {
   readonly removed: ReadonlySet<ManagedFieldPath>
 }
 
-/** Compares two versions of an object, including the paths of their enclosing objects and lists. */
+/** Compares two versions of an object. A nested object or list that is added or removed counts as a path too. */
 export function fieldDifference(before: JsonObject, after: JsonObject, kind: ApiKind): FieldDifference {
   const type = ownedType(kind)
   const withContainers = true
@@ -110,7 +116,7 @@ export function sameSet(a: ReadonlySet<ManagedFieldPath>, b: ReadonlySet<Managed
   return a.size === b.size && [...a].every((path) => b.has(path))
 }
 
-/** Parses `metadata.managedFields`, skipping empty entries. */
+/** Parses `metadata.managedFields`, skipping entries that have neither a manager nor `fieldsV1`. */
 export function parseOwners(entries: readonly JsonObject[] | undefined): FieldOwner[] {
   return (entries ?? [])
     .filter((entry) => textAt(entry, 'manager') !== '' || isObject(entry['fieldsV1']))

@@ -1,5 +1,5 @@
-// Parses and validates the query parameters of list and watch requests, for `handleResource`. The rules are those of
-// apimachinery's ListOptions.
+// Parses and validates the query parameters of list and watch requests, by the rules of apimachinery's ListOptions.
+// Error messages imitate those of kube-apiserver, which is why some name Go's `strconv` functions.
 
 import { forbiddenField, notSupported } from '@kubewire/kube-model/internal/api'
 import { badRequest, type FieldError, internalError, invalid } from '../api-status.ts'
@@ -11,11 +11,12 @@ export interface ListQuery {
   /** 0 means no limit. */
   readonly limit: number
   readonly continueToken: string
-  /** As sent: `''`, `'0'` or a version. */
+  /** As sent: `''` if unset, `'0'` for any version, or a specific version. */
   readonly resourceVersion: string
   readonly resourceVersionMatch: string
   readonly isWatch: boolean
   readonly allowsBookmarks: boolean
+  /** `undefined` if `sendInitialEvents` is absent or empty. Validation treats that differently from `false`. */
   readonly sendsInitialEvents: boolean | undefined
   readonly timeoutSeconds: number | undefined
 }
@@ -31,7 +32,7 @@ export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean)
   const options: ListQuery = {
     labelSelector: query.get('labelSelector') ?? '',
     fieldSelector: query.get('fieldSelector') ?? '',
-    limit: Math.max(0, integer(query.get('limit'))),
+    limit: Math.max(0, parseInteger(query.get('limit'))),
     continueToken: query.get('continue') ?? '',
     resourceVersion: query.get('resourceVersion') ?? '',
     resourceVersionMatch: query.get('resourceVersionMatch') ?? '',
@@ -39,23 +40,23 @@ export function parseListOptions(query: URLSearchParams, isLegacyWatch: boolean)
     allowsBookmarks: isTrue(query.get('allowWatchBookmarks')),
     sendsInitialEvents:
       initialEventsParameter === null || initialEventsParameter === '' ? undefined : isTrue(initialEventsParameter),
-    timeoutSeconds: timeout === null ? undefined : integer(timeout),
+    timeoutSeconds: timeout === null ? undefined : parseInteger(timeout),
   }
-  const causes = options.isWatch ? watchCauses(options) : listCauses(options)
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', causes)
+  const causes = options.isWatch ? watchOptionErrors(options) : listOptionErrors(options)
+  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, /* name */ '', causes)
   checkVersion(options)
   return options
 }
 
 /**
- * Parses a boolean query parameter. Any value other than `false` and `0` is true (Go
- * `runtime.Convert_Slice_string_To_bool`).
+ * Parses a boolean query parameter. An absent one is false. Any value other than `false` and `0` is true, even an empty
+ * one (Source: apimachinery `runtime.Convert_Slice_string_To_bool`).
  */
 export function isTrue(value: string | null): boolean {
   return value !== null && value !== 'false' && value !== '0'
 }
 
-function integer(value: string | null): number {
+function parseInteger(value: string | null): number {
   if (value === null || value === '') return 0
   if (!/^[+-]?[0-9]+$/.test(value)) {
     throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(value)}: invalid syntax`)
@@ -65,7 +66,7 @@ function integer(value: string | null): number {
 
 const matchParameter = 'resourceVersionMatch'
 
-function listCauses({
+function listOptionErrors({
   resourceVersion,
   resourceVersionMatch,
   continueToken,
@@ -90,7 +91,7 @@ function listCauses({
   return causes
 }
 
-function watchCauses({ resourceVersionMatch, continueToken, sendsInitialEvents }: ListQuery): FieldError[] {
+function watchOptionErrors({ resourceVersionMatch, continueToken, sendsInitialEvents }: ListQuery): FieldError[] {
   const causes: FieldError[] = []
   if (sendsInitialEvents !== undefined) {
     if (resourceVersionMatch === '') {
@@ -115,6 +116,6 @@ function checkVersion({ resourceVersion, continueToken, isWatch }: ListQuery): v
   }
   if (/^[0-9]*$/.test(resourceVersion)) return
   const problem = `resourceVersion: Invalid value: ${JSON.stringify(resourceVersion)}: strconv.ParseUint: parsing ${JSON.stringify(resourceVersion)}: invalid syntax`
-  // COMPAT: a watch gets a 500 without a reason, whereas a list gets a 400.
+  // COMPAT: kube-apiserver responds to a watch with a 500 whose `Status` has no `reason`, but to a list with a 400.
   throw isWatch ? internalError(problem) : badRequest(`invalid resource version: ${problem}`)
 }

@@ -7,13 +7,18 @@ import { isTrue } from './list-options.ts'
 /** The options of a create, update or patch. */
 export interface WriteOptions {
   readonly isDryRun: boolean
-  /** The field manager: the `fieldManager` parameter, or else the user agent up to its first slash. */
+  /** The field manager: the `fieldManager` parameter, or else the user agent up to its first slash, or `unknown`. */
   readonly manager: string
   readonly fieldValidation: 'Ignore' | 'Warn' | 'Strict'
+  /** The `force` parameter: whether a server-side apply takes over fields that other managers own. */
   readonly isForced: boolean
 }
 
-/** Parses the query parameters. Throws a 422 error that names `kind` if one is invalid. */
+/**
+ * Parses the query parameters. If one is invalid, throws a 422 error that names `kind`.
+ *
+ * @param isApply - true for a patch that is a server-side apply
+ */
 export function parseWriteOptions(
   query: URLSearchParams,
   kind: 'CreateOptions' | 'UpdateOptions' | 'PatchOptions' | 'DeleteOptions',
@@ -36,7 +41,7 @@ export function parseWriteOptions(
   if (kind !== 'DeleteOptions' && !allowed.includes(validation)) {
     causes.push(notSupported('fieldValidation', validation, allowed))
   }
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind }, '', causes)
+  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind }, /* name */ '', causes)
   return {
     isDryRun: dryRun.length > 0,
     manager: fieldManager === '' ? managerOf(userAgent) : fieldManager,
@@ -54,7 +59,11 @@ export interface DeleteOptions {
   readonly propagationPolicy: string | undefined
 }
 
-/** Combines the options in the body and the query of a DELETE. Throws a 400 or 422 error if one is invalid. */
+/**
+ * Combines the options in the body and the query of a DELETE. The body takes precedence, but either can request a dry
+ * run. Throws a 422 error for an invalid `propagationPolicy` or `dryRun`, and a 400 error, in kube-apiserver's wording,
+ * if `gracePeriodSeconds` in the query is not an integer.
+ */
 export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): DeleteOptions {
   const preconditions = (body['preconditions'] ?? {}) as JsonObject
   const bodyDryRun = (body['dryRun'] ?? []) as readonly unknown[]
@@ -70,7 +79,7 @@ export function parseDeleteOptions(query: URLSearchParams, body: JsonObject): De
     causes.push(notSupported('propagationPolicy', String(policy), ['Background', 'Foreground', 'Orphan']))
   }
   if (dryRun.some((value) => value !== 'All')) causes.push(notSupported('dryRun', String(dryRun[0]), ['All']))
-  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', causes)
+  if (causes.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, /* name */ '', causes)
   const textOf = (key: string) => (typeof preconditions[key] === 'string' ? preconditions[key] : undefined)
   return {
     isDryRun: dryRun.length > 0,

@@ -1,5 +1,6 @@
 // Implements delete for the request handlers and the controllers, with preconditions, grace periods, finalizers and the
-// Terminating phase of Namespaces.
+// Terminating phase of Namespaces. `kind.storage` names the collection that stores a kind's objects, such as `pods`.
+// `toStorage` and `fromStorage` convert an object to and from its stored form.
 
 import { deepEqual } from '@kubewire/kube-model'
 import { type ApiObject, copyJson, type JsonObject, keyOfObject, printTime } from '@kubewire/kube-model/internal/api'
@@ -12,8 +13,8 @@ import type { ServerState } from '../server-state.ts'
 /**
  * Deletes an object. A Namespace, or an object with finalizers or a grace period, is only marked as terminating.
  *
- * @returns the response body. It is the object if that was only marked, or if its kind has `deleteReturnsObject` (as
- * Pod does). Otherwise it is a `Status`.
+ * @returns the response body: the object if it was only marked, or if its kind has `deleteReturnsObject` (as Pod does),
+ * and otherwise a `Status`
  */
 export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObject, options: DeleteOptions): JsonObject {
   checkPreconditions(kind, object, options)
@@ -38,7 +39,7 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
     removeObject(state, kind, object)
     return responseBody(kind, marked)
   }
-  // The removed object has the resourceVersion of its deletion.
+  // A response that contains the object uses the removed copy, because that has the resourceVersion of the deletion.
   const removed = removeObject(state, kind, object) ?? object
   return responseBody(kind, kind.deleteReturnsObject ? removed : object)
 }
@@ -109,6 +110,7 @@ function graceSecondsOf(kind: ApiKind, object: ApiObject, { gracePeriodSeconds }
   const status = object['status'] as JsonObject | undefined
   if (status?.['phase'] === 'Failed' || status?.['phase'] === 'Succeeded') return 0
   const spec = object['spec'] as JsonObject
+  // 30 seconds is the Kubernetes default of `terminationGracePeriodSeconds`.
   const defaultGrace =
     typeof spec['terminationGracePeriodSeconds'] === 'number' ? spec['terminationGracePeriodSeconds'] : 30
   return Math.max(0, gracePeriodSeconds ?? defaultGrace)
@@ -145,7 +147,8 @@ function checkPreconditions(kind: ApiKind, { metadata }: ApiObject, { uid, resou
   }
 }
 
-// Creates the 409 error for a failed precondition. COMPAT: kube-apiserver names the kind here, instead of the resource.
+// Creates the 409 error for a failed precondition.
+// COMPAT: kube-apiserver names the kind here (`Pod`), whereas its other conflict errors name the resource (`pods`).
 function preconditionFailed(kind: ApiKind, name: string, detail: string): ApiStatusError {
   const qualifiedKind = kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`
   return new ApiStatusError({

@@ -22,12 +22,13 @@ export interface UpdateOptions {
   readonly subresource: string
   /** True for a patch, which may omit the resourceVersion even if the kind requires one in a PUT. */
   readonly isPatch: boolean
-  /** The managed fields that an apply has computed. Without them, they are derived from the changes. */
+  /** The `managedFields` that a server-side apply has computed. If omitted, they are derived from the changes. */
   readonly managedFields?: readonly JsonObject[]
 }
 
 /**
- * Replaces an existing object with `body`.
+ * Replaces an existing object with `body`. The hooks in `kind.rules` do the kind-specific steps: defaulting, adjusting
+ * the update (`prepareUpdate`, `prepareStatus`), validation, and allocating a Service's cluster IPs and node ports.
  *
  * @returns the updated object in the kind's API version, or `old` if nothing changed
  * @throws ApiStatusError
@@ -43,7 +44,7 @@ export function updateObject(
   const sent = copyJson(body) as ApiObject
   sent.metadata ??= {}
   checkIdentity(sent, old, kind, request, options)
-  sent.metadata = carriedMetadata(sent, old)
+  sent.metadata = mergedMetadata(sent, old)
   const context = writeContext(state, request)
   const writer = { manager: request.manager, subresource: options.subresource }
   // Called before `prepareStatus` or `prepareUpdate`, so that the fields they copy or drop do not affect ownership.
@@ -75,6 +76,7 @@ export function updateObject(
   }
   next.metadata.managedFields = [...managedFields]
   if (next.metadata.managedFields.length === 0) delete next.metadata.managedFields
+  // kube-apiserver returns the fields in the order of the kind's Go struct, and omits empty optional ones.
   return store(state, kind, inGoFieldOrder(next, kind), old, request.isDryRun)
 }
 
@@ -86,8 +88,8 @@ function sentOrStoredOwners(body: JsonObject, old: ApiObject): readonly FieldOwn
 }
 
 /**
- * Stores the updated object unless nothing changed. An update that removes the last finalizer of a terminating object
- * deletes it, if it has no grace period.
+ * Stores the updated object, unless nothing changed or this is a dry run. If the object is terminating, and has neither
+ * finalizers left nor a grace period, it is deleted instead.
  */
 function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObject, isDryRun: boolean): ApiObject {
   if (isUnchanged(next, old)) return old
@@ -103,7 +105,10 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
   return written
 }
 
-/** Throws unless the namespace, uid and resourceVersion that the client sent are those of the stored object. */
+/**
+ * Throws if the client sent a namespace, uid or resourceVersion other than that of the stored object. Each may be
+ * omitted, except that some kinds require the resourceVersion in a PUT.
+ */
 function checkIdentity(
   object: ApiObject,
   old: ApiObject,
@@ -131,9 +136,9 @@ function checkIdentity(
 
 /**
  * Returns the metadata after an update. The client sets the labels, annotations, owner references and finalizers, and
- * the other fields come from the old object.
+ * the other fields come from the old object. `managedFields` is left out, because the caller computes it.
  */
-function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['metadata'] {
+function mergedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['metadata'] {
   const { name, generateName, namespace, uid, generation, creationTimestamp, deletionTimestamp } = old.metadata
   const { deletionGracePeriodSeconds } = old.metadata
   const { labels, annotations, ownerReferences, finalizers } = metadata
@@ -156,8 +161,8 @@ function carriedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['me
   }
 }
 
-// Returns the result of a status write. For a built-in kind, it also takes the labels, annotations, owner references
-// and finalizers from the request. For a custom kind, it takes only the status.
+// Returns a copy of `old` with the status of `object`, which the client sent. A built-in kind also takes the metadata
+// of `object`, so a status write can change its labels, for example. A custom kind takes only the status.
 function withStatusOf(old: ApiObject, object: ApiObject, kind: ApiKind): ApiObject {
   const next = copyJson(old)
   if (object['status'] === undefined) delete next['status']
@@ -174,8 +179,8 @@ function keepStatus(next: ApiObject, old: ApiObject, kind: ApiKind): void {
 }
 
 /**
- * Increments the generation if anything outside `metadata` and `status` changed. For some kinds, the labels or
- * annotations count too (`generationAlsoTracks`).
+ * Returns the generation after the update, which is one higher if anything outside `metadata` and `status` changed. For
+ * some kinds, the labels or annotations count too (`generationAlsoTracks`).
  */
 function nextGeneration(next: ApiObject, old: ApiObject, { generationAlsoTracks }: ApiKind): number {
   const content = ({ metadata, status: _status, ...rest }: ApiObject) => ({
@@ -195,11 +200,11 @@ function isUnchanged(next: ApiObject, old: ApiObject): boolean {
     metadata,
   })
   if (!deepEqual(withoutBookkeeping(next), withoutBookkeeping(old))) return false
-  return deepEqual(ownersOnly(next), ownersOnly(old))
+  return deepEqual(managedFieldsWithoutTimes(next), managedFieldsWithoutTimes(old))
 }
 
 // Returns the managed fields without their timestamps, which do not count as a change.
-function ownersOnly({ metadata }: ApiObject): JsonObject[] {
+function managedFieldsWithoutTimes({ metadata }: ApiObject): JsonObject[] {
   return (metadata.managedFields ?? []).map(({ time: _time, ...entry }) => entry)
 }
 
