@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// The `mini-apiserver` command. It starts a server as its flags specify, and runs until SIGINT or SIGTERM.
+// The `mini-apiserver` command. It runs an in-memory Kubernetes API server, for development and tests, until SIGINT or
+// SIGTERM. Invalid flags make it exit with status 2.
 
 import { writeFileSync } from 'node:fs'
 import { printProblem } from '@kubewire/kube-model'
@@ -18,6 +19,7 @@ async function main(argv: readonly string[]): Promise<number> {
     process.stdout.write(usage)
     return 0
   }
+  // Each `--fault` flag makes the server misbehave on purpose, for example by stalling a watch, to test its clients.
   const faults = parsed.options.faults.map(parseFault)
   const firstInvalid = faults.find((fault) => 'error' in fault)
   if (firstInvalid && 'error' in firstInvalid) {
@@ -37,11 +39,13 @@ async function serve(options: CliOptions, faults: readonly FaultRule[]): Promise
     isPlainHttp: options.isPlainHttp,
     serviceCidrs: options.serviceCidrs,
     hosts: options.hosts,
+    // The bearer tokens of the unprivileged users, from `--user TOKEN=NAME`.
     plainTokens: options.users,
     allowsFaults: options.allowsFaults,
     runsEndpointSlices: options.runsEndpointSlices,
     ...(options.token === undefined ? {} : { adminToken: options.token }),
   })
+  // Load each directory of manifests, and keep watching it for changes.
   for (const directory of options.manifests) {
     await server.followManifests(directory, {
       onProblem: (problem) => process.stderr.write(`${printProblem(problem)}\n`),

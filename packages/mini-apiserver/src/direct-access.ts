@@ -1,5 +1,5 @@
-// Writes objects as the administrator without an HTTP request. It implements `server.apply` and the loading of
-// manifests.
+// Looks up kinds and writes objects without an HTTP request. It serves the loading of manifest files, and the methods
+// that tests call on an in-process server, such as `server.apply` and `server.put`.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { type ApiObject, isObject, type JsonObject, keyOfObject, storageKey } from '@kubewire/kube-model/internal/api'
@@ -18,7 +18,8 @@ export class UnknownKindError extends Error {
 export function kindOfObject(state: ServerState, { apiVersion = 'v1', kind = '' }: KubeObject): ApiKind {
   const found = state.kinds.ofObject(apiVersion, kind)
   if (found) return found
-  // The group is the part before the slash, so no hint is given for a core kind.
+  // Suggest another served version of the same group and kind. A core `apiVersion` such as `v1` has no group before a
+  // slash, so it gets no suggestion.
   const otherVersion = state.kinds
     .all()
     .find((candidate) => candidate.kind === kind && candidate.group === apiVersion.split('/').at(-2))
@@ -45,13 +46,14 @@ export function storedNameOf(
 }
 
 /**
- * Creates or replaces an object. Unlike an API request, it also creates a missing namespace, writes the object's
- * status, and accepts Service addresses outside the server's ranges.
+ * Creates or replaces an object as the administrator. Unlike an API request, it also creates a missing namespace,
+ * writes the object's status, and accepts cluster IPs and node ports outside the server's ranges.
  *
  * @throws ApiStatusError if the API would reject the object, UnknownKindError if its kind is not served
  */
 export function applyDirectly(state: ServerState, given: KubeObject): void {
   const kind = kindOfObject(state, given)
+  // The JSON round trip copies the caller's object and drops its `undefined` fields.
   const raw = JSON.parse(JSON.stringify(given)) as JsonObject
   const object = decodeLeniently(raw, kind)
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
@@ -72,7 +74,7 @@ export function applyDirectly(state: ServerState, given: KubeObject): void {
     applyDirectly(state, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
   }
   const old = state.storage.collection(kind.storage).get(storageKey(namespace, name))
-  // As a patch, the update needs no resourceVersion.
+  // `isPatch` lets the update omit the resourceVersion, which some kinds require in a PUT.
   const written = old
     ? updateObject(state, kind, kind.fromStorage(old), object, request, { subresource: '', isPatch: true })
     : createObject(state, kind, object, request)
@@ -95,6 +97,7 @@ function writeStatus(
   if (!hasStatus || kind.storage === 'namespaces') return
   if (!isObject(given) || Object.keys(given).length === 0) return
   const latest = state.storage.collection(kind.storage).get(keyOfObject(kind.toStorage(written)))
+  // The write may have deleted the object, by removing its last finalizer while it was terminating.
   if (!latest) return
   const current = kind.fromStorage(latest)
   const wanted = { ...current, status: { ...(isObject(current['status']) ? current['status'] : {}), ...given } }
@@ -103,6 +106,7 @@ function writeStatus(
 
 /** Decodes an object as with `fieldValidation=Ignore`, which drops unknown fields silently. */
 function decodeLeniently(raw: JsonObject, kind: ApiKind): JsonObject {
+  // `[]` is the list of duplicate fields, which an already parsed object cannot have.
   return decodeRaw(raw, [], kind, 'Ignore').object
 }
 

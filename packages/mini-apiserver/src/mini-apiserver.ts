@@ -1,5 +1,6 @@
-// `createMiniApiServer`, the main export of the package. It starts the listener and the controllers, and returns a
-// handle with direct access to the stored objects.
+// `createMiniApiServer` runs an in-memory Kubernetes API server for development and tests. It starts the HTTP listener
+// and the controllers, and returns a handle that reads and writes objects without HTTP. The handle can also inject
+// faults: deliberate misbehavior, such as a stalled watch, for testing how a client recovers.
 
 import type { KubeObject } from '@kubewire/kube-model'
 import { storageKey } from '@kubewire/kube-model/internal/api'
@@ -63,7 +64,7 @@ export interface MiniApiServerOptions {
    * `Math.random`.
    */
   readonly random?: () => number
-  /** Whether `POST /__faults` is served; default false. */
+  /** Whether clients can inject faults over HTTP, with `POST /__faults`; default false. */
   readonly allowsFaults?: boolean
   /** Called for each request once its response has started. */
   readonly onRequest?: (seen: RecordedRequest) => void
@@ -98,7 +99,7 @@ export interface MiniApiServer extends AsyncDisposable {
   list<T extends KubeObject>(kind: string, namespace?: string): readonly T[]
   /** Injects faults, and lists or clears the active rules. `faultKinds` describes each fault. */
   readonly faults: { inject(rule: FaultRule): void; clear(): void; list(): readonly FaultRule[] }
-  /** Discards all history. Watches, continue tokens and exact lists for older versions then get a 410. */
+  /** Discards the history of changes, like an etcd compaction. Requests that need an older version then get a 410. */
   compact(): void
   /** Closes every connection. Clients can reconnect immediately. */
   dropConnections(): void
@@ -119,7 +120,7 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
   const hosts = ['localhost', 'kubernetes', 'kubernetes.default.svc', '127.0.0.1', '::1', ...(options.hosts ?? [])]
   if (address !== '0.0.0.0' && address !== '::' && !hosts.includes(address)) hosts.push(address)
   const certificate = isPlainHttp ? undefined : (options.certificate ?? (await makeCertificate(hosts)))
-  // The listener is passed as a function, because it is created afterwards and needs `faults` itself.
+  // `faults` and `listener` need each other, so `faults` gets a function that returns the listener once it exists.
   const faults = createFaultRules((rule) => runServerFault(state, () => listener, rule))
   const listener: HttpListener = await listen(
     { address, port, ...(certificate ? { certificate } : {}) },
@@ -144,10 +145,12 @@ export async function createMiniApiServer(options: MiniApiServerOptions = {}): P
 /** Executes an injected fault that affects the whole server. `faultKinds` describes each one. */
 function runServerFault(state: ServerState, listener: () => HttpListener, rule: FaultRule): void {
   const execute = (): void => {
-    // `by` is the number of resourceVersions to go back.
+    // `rollback` simulates restoring an etcd backup that is `by` resourceVersions old.
     if (rule.kind === 'rollback') state.storage.rollBack(Math.max(1, state.storage.version() - (rule.by ?? 1)))
+    // A simulated restart keeps the objects, but loses the history that watches resume from.
     if (rule.kind === 'restart' || rule.kind === 'compact') state.storage.compact()
     if (rule.kind === 'dropConnections') listener().dropConnections()
+    // Both faults reset every connection and stop listening for `downMs`.
     if (rule.kind === 'restart' || rule.kind === 'rollback') listener().restart(rule.downMs ?? 0)
   }
   if (rule.afterMs) state.clock.after(rule.afterMs, execute)
@@ -225,7 +228,7 @@ function tokensOf(adminToken: string, userNamesByToken: { readonly [token: strin
   return new Map<string, User>([...users, [adminToken, admin]])
 }
 
-/** Parses `address:port`, `[address]:port` or `:port`. Throws for anything else. */
+/** Parses `address:port`, `[address]:port` or `:port`, which means 127.0.0.1. Throws for anything else. */
 function parseListen(text: string): { readonly address: string; readonly port: number } {
   const match = /^(?:\[([^\]]+)\]|([^:]*)):(\d{1,5})$/.exec(text)
   if (!match) throw new Error(`expected address:port, got ${JSON.stringify(text)}`)

@@ -9,12 +9,13 @@ export interface LabelIndex {
    * Updates the index for a changed object. `before` is `undefined` for a new object, and `after` for a deleted one.
    */
   replace(before: ApiObject | undefined, after: ApiObject | undefined): void
-  /** Returns the objects that have all of these labels, sorted by key. Empty `labels` match nothing. */
+  /** Returns the objects in `namespace` that have all of `labels`, sorted by name. Empty `labels` match nothing. */
   matching(namespace: string, labels: { readonly [key: string]: string }): ApiObject[]
   clear(): void
 }
 
 export function createLabelIndex(): LabelIndex {
+  // The outer key is a namespace, label name and label value. The inner key is the object's `namespace/name`.
   const byLabel = new Map<string, Map<string, ApiObject>>()
   return {
     replace: (before, after) => {
@@ -37,6 +38,7 @@ export function createLabelIndex(): LabelIndex {
       // Scan only the objects of the rarest label, and check the other labels on each of them.
       let smallest = sets[0]
       for (const set of sets) {
+        // A missing set means that no object in the namespace has that label.
         if (!set || !smallest) return []
         if (set.size < smallest.size) smallest = set
       }

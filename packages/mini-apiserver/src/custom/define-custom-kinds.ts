@@ -1,5 +1,6 @@
-// Turns a CustomResourceDefinition into served kinds, one for each served version. All versions share one storage
-// collection. The create, update and delete handlers call this file for each object that they write.
+// Makes the server serve the custom resources of a CustomResourceDefinition (CRD). Each served version becomes an
+// `ApiKind`, which tells the request handlers how to decode, validate and print its objects. All versions store their
+// objects in one collection. The handlers call the two exported functions after writing or deleting any object.
 
 import {
   type ApiObject,
@@ -31,7 +32,8 @@ import { validateSchema } from './validate-schema.ts'
 export function createCustomKinds(state: ServerState, object: ApiObject): void {
   if (object.kind !== 'CustomResourceDefinition') return
   const kinds = customKinds(object)
-  // Create the collection now, so that its history starts with the CRD.
+  // `collection` creates a collection on first use, and a watch cannot start from before that. Create it now, so that
+  // clients can watch from the resourceVersion of the CRD.
   for (const { storage } of kinds) state.storage.collection(storage)
   state.kinds.setCustom(object.metadata.name ?? '', kinds)
 }
@@ -56,6 +58,7 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
   const plural = textAt(names, 'plural')
   const schema = objectAt(objectAt(version, 'schema'), 'openAPIV3Schema')
   const apiVersion = `${group}/${textAt(version, 'name')}`
+  // Pairs each name for field selectors (`spec.color` for the path `.spec.color`) with a function that reads the field.
   const selectable = objectsAt(version, 'selectableFields').map(({ jsonPath }) => [
     String(jsonPath).replace(/^\./, ''),
     (object: ApiObject) => printValue(readJsonPath(object, String(jsonPath))),
@@ -73,12 +76,14 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     verbs: allVerbs,
     subresources: subresourcesOf(objectAt(version, 'subresources')),
     storage: `${plural}.${group}`,
+    // Only built-in kinds have a Go type to name here.
     typeName: undefined,
     decode: (raw) => decodeCustom(raw, schema),
+    // An object is stored in the version in which it was written, and converted when it is read.
     fromStorage: (object) => (object.apiVersion === apiVersion ? object : withApiVersion(object, apiVersion)),
     toStorage: (object) => object,
     selectable: Object.fromEntries(selectable) as ApiKind['selectable'],
-    // An unsupported field selector gets the error "field label not supported".
+    // Of kube-apiserver's two errors for an unsupported field selector, `own` selects "field label not supported".
     selectorStyle: 'own',
     isNamespaceSelectable: true,
     columns: columnsOf(version),
@@ -86,11 +91,13 @@ function customKind(spec: JsonObject, version: JsonObject): ApiKind {
     requiresResourceVersion: true,
     deleteReturnsObject: false,
     hasGeneration: true,
+    // Unlike a built-in kind, a custom kind has no `spec` or `status` that is present even in an empty object.
     emptyBody: {},
     isCustom: true,
     schema,
     rules: {
       setDefaults: (object) => fillDefaults(object, schema),
+      // A status write also checks all fields but the metadata. `''` is the root's field path, for error messages.
       validate: (object) => validateSchema(withoutMeta(object), schema, ''),
       validateStatus: (object) => validateSchema(withoutMeta(object), schema, ''),
     },

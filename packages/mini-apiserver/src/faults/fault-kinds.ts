@@ -1,18 +1,25 @@
-// The table of faults that can be injected. They are implemented in http/request-faults.ts, http/serve-request.ts,
-// watch-faults.ts and mini-apiserver.ts.
+// Lists the faults that a test can inject: ways for the API server to misbehave on purpose, to test how clients react.
+// They are implemented in http/request-faults.ts, http/serve-request.ts, watch-faults.ts and mini-apiserver.ts.
 
 /** What a fault affects: one request, one watch stream or the whole server. */
 export type FaultScope = 'request' | 'watch' | 'server'
 
 /**
- * Maps each fault to what it affects and a description of what the client sees. `key=value` gives an option and its
- * default. A frame is one event of a watch stream.
+ * Maps each fault to what it affects and a description of what the client sees. A bare number such as 410 is an HTTP
+ * status code.
+ *
+ * `key=value` in a description names an option and its default. For example, `slowBody` has the options `chunk` and
+ * `every`, which can be set as in `--fault slowBody,chunk=10,every=1s`.
+ *
+ * A frame is one event of a watch stream, so "after frames=0" means before the first event. The initial events are the
+ * existing objects that a watch with `sendInitialEvents` starts with; a BOOKMARK event marks their end.
  */
 export const faultKinds = {
   throttle: ['request', '429 in plain text, with `Retry-After` (retryAfter=1; 0 for none)'],
   serverError: ['request', 'status=500 (or 502, 503, 504), body=json, html or empty'],
   unauthorized: ['request', '401'],
   forbidden: ['request', '403'],
+  // "By status" means that 410 is the HTTP status of the response. `gone`, below, sends it inside a watch stream.
   expired: ['request', '410 by status'],
   expirePage: ['request', '410 for a request with a page token'],
   tooLargeVersion: ['request', '504 with the cause ResourceVersionTooLarge'],

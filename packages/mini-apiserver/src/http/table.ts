@@ -7,8 +7,11 @@ import type { ApiKind } from '../kinds/define-kind.ts'
 export type IncludeObject = 'Metadata' | 'Object' | 'None'
 
 /**
- * Builds a `Table` of objects. `hasColumns` is false for all but the first event of a watch, which makes
- * `columnDefinitions` null.
+ * Builds a `Table` with one row for each object.
+ *
+ * @param metadata - the table's own list metadata, such as its `resourceVersion`
+ * @param options - `version` is the `meta.k8s.io` version that the client requested. `hasColumns` selects whether
+ *   `columnDefinitions` is filled in; a watch sends it only in its first event. `nowMs` is the time for computing ages.
  */
 export function tableOf(
   kind: ApiKind,
@@ -47,7 +50,7 @@ function rowObject(object: ApiObject, include: IncludeObject, version: string): 
   return include === 'Object' ? object : metadataOf(object, version)
 }
 
-/** Returns the object as `PartialObjectMetadata`. */
+/** Returns the object as `PartialObjectMetadata`. `version` is that of the `meta.k8s.io` group, such as `v1`. */
 export function metadataOf(object: ApiObject, version: string): JsonObject {
   return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata }
 }

@@ -1,5 +1,5 @@
-// Defines the two Event kinds: the older core/v1 and the newer events.k8s.io/v1. They share one storage collection,
-// which contains the core/v1 form.
+// Defines the two Event kinds: the older core/v1 and the newer events.k8s.io/v1. They are two views of the same
+// objects, which are stored in the core/v1 form and converted by renaming fields.
 
 import {
   type ApiObject,
@@ -65,6 +65,7 @@ function namespaceErrors(event: ApiObject, field: 'involvedObject' | 'regarding'
   return [invalidValue('involvedObject.namespace', objectNamespace, 'does not match event.namespace')]
 }
 
+// Both validators check only new Events. `old` is set for an update, which they accept unchecked.
 function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   return old ? [] : namespaceErrors(event, 'involvedObject')
 }
@@ -72,6 +73,7 @@ function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): F
 function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
   const causes = namespaceErrors(event, 'regarding')
+  // The reporter, action and reason are checked only if `eventTime` is set.
   if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
   else {
     const controller = textAt(event, 'reportingController')
@@ -86,7 +88,10 @@ function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject):
   return causes
 }
 
-/** Returns the fields that a field selector can use, each with a function that reads it from an Event. */
+/**
+ * Returns the fields that a field selector can use, each with a function that reads it from an Event. `objectField`
+ * also identifies the API: `involvedObject` for core/v1, and `regarding` for events.k8s.io/v1.
+ */
 function selectableOf(objectField: 'involvedObject' | 'regarding'): { [field: string]: (event: ApiObject) => string } {
   const fields = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath']
   const reporter = objectField === 'regarding' ? 'reportingController' : 'reportingComponent'
@@ -156,6 +161,7 @@ export const eventsV1Event: ApiKind = defineKind({
   columns: columnsOf(toCoreV1),
   fromStorage: toEventsV1,
   toStorage: toCoreV1,
+  // Validation errors name the core Event, without the events.k8s.io group.
   kindInErrors: { group: '', kind: 'Event' },
   rules: { validate: validateEventsV1 },
 })

@@ -6,8 +6,11 @@ import { type ApiKind, ageColumn, defineKind, nameColumn, statusSubresource, typ
 
 const notReady = 'node.kubernetes.io/not-ready'
 
+// Adds the not-ready taint to a new Node. For a kind that has a `prepareCreate` rule, the create handler does not reset
+// the status, which is why a Node keeps it.
 function prepareCreate(node: ApiObject): void {
   const spec = objectAt(node, 'spec')
+  // `objectAt` returns a new `{}` if the field is missing, so attach the result to the Node.
   node['spec'] = spec
   const taints = objectsAt(spec, 'taints')
   if (taints.some((taint) => taint['key'] === notReady)) return
@@ -44,6 +47,7 @@ function addressCell(type: string): (node: ApiObject) => string {
 }
 
 const nodeInfoCell = (key: string) => (node: ApiObject) => textAt(objectAt(objectAt(node, 'status'), 'nodeInfo'), key)
+// Priority 1 makes `kubectl get` show a column only with `-o wide`.
 const wideColumn = (name: string, cell: (node: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
@@ -59,6 +63,7 @@ export const node: ApiKind = defineKind({
   type: 'core.Node',
   isNamespaced: false,
   subresources: [statusSubresource],
+  // Field selectors can use `metadata.name` and this field, but not `metadata.namespace`.
   selectable: { 'spec.unschedulable': (object) => String(objectAt(object, 'spec')['unschedulable'] === true) },
   isNamespaceSelectable: false,
   columns: [

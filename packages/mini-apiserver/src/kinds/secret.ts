@@ -14,6 +14,7 @@ function setSecretDefaults(secret: ApiObject): void {
   secret['type'] ??= 'Opaque'
 }
 
+// Returns the `Warning` header for a TLS Secret whose `tls.crt` has no PEM marker. The certificate is not parsed.
 function secretWarnings(secret: ApiObject): string[] {
   if (textAt(secret, 'type') !== 'kubernetes.io/tls') return []
   const certificate = Buffer.from(textAt(objectAt(secret, 'data'), 'tls.crt'), 'base64').toString('utf8')
@@ -25,6 +26,7 @@ export const secret: ApiKind = defineKind({
   kind: 'Secret',
   plural: 'secrets',
   type: 'core.Secret',
+  // Field selectors can use `type`, as in `type=kubernetes.io/tls`.
   selectable: { type: (object) => textAt(object, 'type') },
   columns: [
     nameColumn,

@@ -1,4 +1,5 @@
-// The server state that a kind's `KindRules` (defaulting, validation and allocation) can use during a create or update.
+// The server state that is passed to the kind-specific steps of a create or update: defaulting, validation and, for a
+// Service, the allocation of cluster IPs and node ports.
 
 import type { ApiObject } from '@kubewire/kube-model/internal/api'
 
@@ -8,15 +9,21 @@ export interface ServicePools {
   readonly families: readonly ('IPv4' | 'IPv6')[]
   /** Reports whether the address is in one of the Service CIDRs. */
   isInRange(address: string): boolean
+  /** Reports whether a stored Service uses the address. */
   isAddressTaken(address: string): boolean
-  /** Returns an unused address. It is reserved only once the Service is stored. */
+  /** Returns an unused cluster IP, or `undefined` if there is none. It is reserved only once the Service is stored. */
   freeAddress(family: 'IPv4' | 'IPv6'): string | undefined
   /** Returns the network address of the Service CIDR, which a dry run uses as the cluster IP. */
   rangeAddress(family: 'IPv4' | 'IPv6'): string
+  /** Node ports range from `firstPort` to `lastPort`, inclusive. */
   readonly firstPort: number
   readonly lastPort: number
   /** Reports whether a stored Service uses the node port with that protocol. */
   isPortTaken(port: number, protocol: string): boolean
+  /**
+   * Returns a node port that no stored Service uses, or `undefined` if there is none. The port is not reserved, so pass
+   * those already chosen for the same Service in `exclude`.
+   */
   freePort(exclude: ReadonlySet<number>): number | undefined
 }
 
@@ -26,11 +33,11 @@ export interface WriteContext {
   /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
   readonly isDryRun: boolean
-  /** Whether cluster IPs and node ports outside the server's ranges are accepted. */
+  /** Whether to accept cluster IPs and node ports outside the server's ranges, as in another cluster's manifests. */
   readonly trustsAddresses: boolean
   /** The name of the requesting user. */
   readonly user: string
-  /** Returns the stored objects of a collection, such as `ingressclasses.networking.k8s.io`. */
+  /** Returns all stored objects of a resource, such as `ingressclasses.networking.k8s.io`. */
   readonly list: (resource: string) => readonly ApiObject[]
   readonly pools: ServicePools
 }

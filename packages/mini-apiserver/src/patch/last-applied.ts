@@ -6,7 +6,10 @@ import { isObject, type Json, type JsonObject } from '@kubewire/kube-model/inter
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** Returns the object with the annotation set to `config`. An object without the annotation is returned unchanged. */
+/**
+ * Returns the object with the annotation set to the JSON of `config`, the manifest that kubectl is applying. An object
+ * without the annotation is returned unchanged.
+ */
 export function withLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   const metadata = isObject(object['metadata']) ? object['metadata'] : {}
   const annotations = isObject(metadata['annotations']) ? metadata['annotations'] : {}
@@ -15,6 +18,7 @@ export function withLastApplied(object: JsonObject, config: JsonObject): JsonObj
   return { ...object, metadata: { ...metadata, annotations: { ...annotations, [lastApplied]: text } } }
 }
 
+// Removes the annotation from the manifest, so that the new value does not contain an earlier one.
 function withoutAnnotation(config: JsonObject): JsonObject {
   const { annotations, ...metadata } = isObject(config['metadata']) ? config['metadata'] : {}
   const { [lastApplied]: _, ...rest } = isObject(annotations) ? annotations : {}
@@ -22,6 +26,7 @@ function withoutAnnotation(config: JsonObject): JsonObject {
   return { ...config, metadata: { ...metadata, ...kept } }
 }
 
+// Sorts the keys of all nested objects, so that the JSON does not depend on the order of the manifest's fields.
 function inKeyOrder(value: Json): Json {
   if (Array.isArray(value)) return value.map(inKeyOrder)
   if (!isObject(value)) return value

@@ -1,4 +1,5 @@
-// Parses a request path into the group, version, namespace, resource and name that `handleRequest` dispatches on.
+// Parses the path of an API request, such as `/apis/apps/v1/namespaces/default/deployments/web/scale`, into its group,
+// version, namespace, resource, name and subresource.
 
 /** A request for a collection, an object or a subresource. Absent parts are empty strings. */
 export interface ResourceRoute {
@@ -6,6 +7,7 @@ export interface ResourceRoute {
   readonly group: string
   readonly version: string
   readonly namespace: string
+  /** The resource, such as `deployments`. */
   readonly plural: string
   readonly name: string
   readonly subresource: string
@@ -19,18 +21,20 @@ export interface PlainRoute {
   readonly path: string
 }
 
-/** Parses a URL path. Each segment is percent-decoded once. */
+/** Parses a URL path. Each segment is percent-decoded once, or kept as it is if its encoding is invalid. */
 export function parseRoute(pathname: string): ResourceRoute | PlainRoute {
   const segments = pathname
     .split('/')
     .filter((segment) => segment !== '')
     .map(decodeSegment)
   const plain: PlainRoute = { kind: 'plain', path: `/${segments.join('/')}` }
+  // The core group is served under `/api/VERSION`, and the other groups under `/apis/GROUP/VERSION`.
   const isCore = segments[0] === 'api'
   if (!isCore && segments[0] !== 'apis') return plain
   const group = isCore ? '' : (segments[1] ?? '')
   const version = segments[isCore ? 1 : 2] ?? ''
   let rest = segments.slice(isCore ? 2 : 3)
+  // A path that ends before the resource, such as `/apis/apps/v1`, is a discovery request.
   if (rest.length === 0 || version === '') return plain
   const isLegacyWatch = rest[0] === 'watch' && rest.length > 1
   if (isLegacyWatch) rest = rest.slice(1)

@@ -1,5 +1,8 @@
-// Stores the objects of one resource and their recent changes, from which watches and paged lists are served. Only
-// storage.ts writes to a collection. Stored objects are frozen.
+// Stores the objects of one resource, such as Services, and their recent changes, from which watches and paged lists
+// are served. Only storage.ts writes to a collection. Stored objects are frozen.
+//
+// A key is `namespace/name`, or just the name of a cluster-scoped object. A version is a resourceVersion as a number.
+// All collections share one version counter, so the versions within one collection can have gaps.
 
 import { compareText } from '@kubewire/kube-model'
 import { type ApiObject, freezeJson, keyOfObject } from '@kubewire/kube-model/internal/api'
@@ -16,13 +19,13 @@ export interface StorageChange {
 /** The read-only view of a resource's objects and history. */
 export interface Collection {
   /**
-   * The oldest version that can be listed or watched from. It starts at the creation of the collection, and advances
-   * when history is compacted or trimmed.
+   * The oldest version that can be listed or watched from. Older versions have expired. It starts at the creation of
+   * the collection, advances when old changes are discarded, and is set again by `reset`.
    */
   readonly oldest: number
   readonly size: number
   get(key: string): ApiObject | undefined
-  /** Returns all objects in key order. The next write modifies the returned array. */
+  /** Returns all objects in key order. The array is the collection's own, so copy it to keep it across a write. */
   list(): readonly ApiObject[]
   /** Returns a new array with the objects of one namespace, in key order. */
   listIn(namespace: string): readonly ApiObject[]
@@ -39,6 +42,7 @@ export interface Collection {
 
 /** A collection with the write methods that storage.ts uses. */
 export interface WritableCollection extends Collection {
+  /** Applies a change, records it and notifies the listeners. Its version must exceed those already recorded. */
   commit(change: StorageChange): void
   /** Discards the changes up to and including `version`. */
   compact(version: number): void
@@ -57,6 +61,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
   const listeners = new Set<(change: StorageChange) => void>()
   let history: StorageChange[] = []
   let oldest = startVersion
+  // The same objects as in `objects`, kept in key order so that a list needs no sorting.
   const sorted = createSortedObjects()
 
   const changesAfter = (version: number): readonly StorageChange[] | undefined =>
@@ -90,6 +95,7 @@ export function createCollection(startVersion: number, historySize: number): Wri
         sorted.delete(change.key)
       }
       history.push(change)
+      // Trimming only at twice the size avoids copying the history on every write.
       if (history.length > historySize * 2) {
         history = history.slice(-historySize)
         // The version just before the first kept change can still be reconstructed.

@@ -20,7 +20,7 @@ import { updateObject } from '../verbs/update.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** Handles GET, PUT and PATCH. A write updates the workload's `spec.replicas`. */
+/** Handles GET, PUT and PATCH. A write updates the workload's `spec.replicas`. The response is the resulting Scale. */
 export const scaleWorkload: SubresourceHandler = async (state, request, route, kind) => {
   const object = requireObject(state, kind, route)
   if (request.method === 'GET') return { kind: 'document', status: 200, document: scaleOf(object) }
@@ -31,14 +31,19 @@ export const scaleWorkload: SubresourceHandler = async (state, request, route, k
       ? await readJsonBody(request, 'autoscaling.Scale')
       : patchScale(scaleOf(object), decodeText(await request.body()))
   const next = copyJson(object)
+  // A Scale omits `spec.replicas` when it is 0.
   next['spec'] = { ...objectAt(next, 'spec'), replicas: numberAt(objectAt(requestedScale, 'spec'), 'replicas') ?? 0 }
+  // Pass on the client's resourceVersion, so that the update fails with a conflict if the workload has changed since.
   const version = objectAt(requestedScale, 'metadata')['resourceVersion']
   if (typeof version === 'string') next.metadata.resourceVersion = version
   const write = { namespace: route.namespace, name: route.name, user: request.user.name, manager, isDryRun }
+  // This is an update of the workload itself. `isPatch` makes the resourceVersion optional, even for a PUT.
   const updated = updateObject(state, kind, object, next, write, { subresource: '', isPatch: true })
   return { kind: 'document', status: 200, document: scaleOf(updated) }
 }
 
+// Applies an array as a JSON Patch and anything else as a JSON Merge Patch, whatever the request's Content-Type.
+// A patch whose result is not an object is ignored.
 function patchScale(scale: JsonObject, text: string): JsonObject {
   let patch: Json
   try {

@@ -1,5 +1,6 @@
-// Implements create: assigns the metadata, fills in defaults, validates, allocates addresses and stores the object. A
-// POST, a PUT or apply of a missing object, the controllers and the manifest loader all create objects through it.
+// Creates an object: assigns its metadata, fills in defaults, validates it, allocates a Service's cluster IPs and node
+// ports, and stores it. This serves a POST, a PUT or server-side apply of a missing object, the controllers and the
+// manifest loader. The file also exports a few helpers that the other write handlers share.
 
 import {
   type ApiObject,
@@ -30,11 +31,12 @@ export interface WriteRequest {
   /** The name in the URL, or `''` for a POST to a collection. */
   readonly name: string
   readonly user: string
+  /** The field manager to record in `metadata.managedFields`. */
   readonly manager: string
   readonly isDryRun: boolean
   /** Accepts cluster IPs and node ports outside the server's ranges, for manifests written for another cluster. */
   readonly trustsAddresses?: boolean
-  /** The managed fields that an apply has computed. Without them, `manager` owns all the fields that it sent. */
+  /** The managed fields that server-side apply has computed. Without them, `manager` owns the object's fields. */
   readonly managedFields?: readonly JsonObject[]
 }
 
@@ -59,6 +61,7 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   kind.rules.setDefaults?.(object, context)
   // Compute the managed fields now, so that the fields that later steps add have no owner.
   const managedFields = request.managedFields ?? ownAllFields(object, kind, request.manager, context.nowMs)
+  // A client normally cannot set the status on create. A kind with its own `prepareCreate` decides that for itself.
   if (kind.rules.prepareCreate) kind.rules.prepareCreate(object, context)
   else if (kind.subresources.some(({ name }) => name === 'status')) resetStatus(object, kind)
   const causes = [...validateMeta(object, kind), ...(kind.rules.validate?.(object, context) ?? [])]
@@ -77,7 +80,10 @@ export function createObject(state: ServerState, kind: ApiKind, body: JsonObject
   return written
 }
 
-/** Returns the object with its fields in the order of its Go type, and without empty optional fields. */
+/**
+ * Returns the object as kube-apiserver would serialize it: with its fields in the order of the kind's Go struct, and
+ * without empty optional fields. Decoding the object again does both.
+ */
 export function inGoFieldOrder(object: ApiObject, kind: ApiKind): ApiObject {
   // A custom kind has no Go type.
   if (kind.typeName === undefined) return object
@@ -92,7 +98,10 @@ function resetStatus(object: ApiObject, kind: ApiKind): void {
   else object['status'] = copyJson(status)
 }
 
-/** Copies the name and namespace from the URL into the object. Throws a 400 error if the body has different ones. */
+/**
+ * Copies the name and namespace from the URL into the object, and throws a 400 error if the body has different ones.
+ * For a cluster-scoped kind, a namespace in the body is dropped.
+ */
 function applyUrlIdentity(object: ApiObject, kind: ApiKind, { namespace, name }: WriteRequest): void {
   const { metadata } = object
   if (name !== '') {

@@ -9,8 +9,9 @@ import { parseLabelSelector } from '../request/label-selector.ts'
 
 /** The parsed filters of a request. */
 export interface ObjectSelection {
+  /** The namespace in the path, or `''` for all namespaces. */
   readonly namespace: string
-  /** The name in the path of a legacy `/watch/` request, or `''` for all names. */
+  /** The name in a deprecated watch path such as `/api/v1/watch/nodes/NAME`, or `''` for all names. */
   readonly name: string
   readonly labels: Selector
   readonly fields: readonly FieldRequirement[]
@@ -30,7 +31,10 @@ export function parseSelection(
   return { ...where, labels, fields, hasSelector: labels.length + fields.length > 0 }
 }
 
-/** Reports whether an object matches the selection. The object must already be converted with `kind.fromStorage`. */
+/**
+ * Reports whether an object matches the selection. Field names can differ between API versions, so a stored object must
+ * first be converted to the requested version, with `kind.fromStorage`.
+ */
 export function isSelected(selection: ObjectSelection, object: ApiObject, kind: ApiKind): boolean {
   const { metadata } = object
   if (selection.namespace !== '' && metadata.namespace !== selection.namespace) return false
