@@ -1,6 +1,6 @@
 // Authentication by bearer token, and a fixed authorization policy. The administrator may do everything. Other users
-// may only read health, version and discovery, and create self-reviews. Anonymous users may only read health and
-// version.
+// may only read health, version and discovery, and create reviews of themselves, as `kubectl auth can-i` does.
+// Anonymous users may only read health and version.
 
 /** The identity of a requester. */
 export interface User {
@@ -27,7 +27,9 @@ const anonymous: User = { name: 'system:anonymous', groups: ['system:unauthentic
 /**
  * Returns the user of a request, or `undefined` if its token is unknown.
  *
- * @param trustsAnonymous - treats a request without a token as the administrator's; clients send none over plain HTTP
+ * @param authorization - the request's `Authorization` header
+ * @param trustsAnonymous - treats a request without a token as the administrator's instead of as anonymous. It is set
+ * when the server uses plain HTTP, over which Kubernetes clients send no token.
  */
 export function userOf(authorization: string | undefined, tokens: Tokens, trustsAnonymous: boolean): User | undefined {
   const token = /^Bearer\s+(.*)$/i.exec(authorization ?? '')?.[1]

@@ -7,12 +7,11 @@ import { type JsonObject, objectAt, objectsAt, textAt, textsAt } from '@kubewire
 /** The maximum number of endpoints per slice, which is kube-controller-manager's default. */
 const maxEndpoints: number = 100
 
-/**
- * `kept` has the endpoints for each existing slice, in input order; an empty list means that the slice can be deleted.
- * `added` has the endpoints for each new slice.
- */
+/** The endpoints that each slice should have. */
 export interface Distribution {
+  /** One list for each existing slice, in input order. An empty list means that the slice can be deleted. */
   readonly kept: readonly (readonly JsonObject[])[]
+  /** One list for each new slice. */
   readonly added: readonly (readonly JsonObject[])[]
 }
 
@@ -36,8 +35,8 @@ export function distributeEndpoints(slices: readonly JsonObject[], endpoints: re
   for (const { endpoints, isChanged } of assignments) {
     if (isChanged && endpoints.length > 0) endpoints.push(...toAdd.splice(0, maxEndpoints - endpoints.length))
   }
-  // Endpoints that do not fill a whole slice go into the fullest slice with room for all of them, or else into a new
-  // one.
+  // The endpoints still to add go into new slices of `maxEndpoints` each. The remainder, such as 30 of 230, goes into
+  // the fullest existing slice with room for all of it, or else into one more new slice.
   const remainder = toAdd.splice(toAdd.length - (toAdd.length % maxEndpoints))
   const [fullestWithRoom] = assignments
     .filter((assignment) => assignment.endpoints.length + remainder.length <= maxEndpoints)

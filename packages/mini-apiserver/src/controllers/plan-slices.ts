@@ -59,8 +59,8 @@ export function planSlices(
 ): SlicePlan {
   const spec = objectAt(service, 'spec')
   const wanted: WantedSlice[] = []
-  // The existing slices that this plan has not given any endpoints so far. Those left at the end are deleted or reused
-  // as placeholders.
+  // The existing slices that this plan has not given any endpoints so far. Those left at the end are deleted, or
+  // emptied for an IP family that has no endpoints.
   const unusedSlices = new Set(slices)
   for (const addressType of textsAt(spec, 'ipFamilies')) {
     for (const { ports, endpoints } of groupsOf(service, pods, addressType, zoneOf)) {
@@ -177,6 +177,7 @@ function hintsFor(distribution: string, nodeName: string, zone: string | undefin
   return { hints: { ...zones, forNodes: [{ name: nodeName }] } }
 }
 
+/** Returns the IPs in a Pod's status: `podIPs`, or `podIP` if that list is empty. */
 function addressesOf(status: JsonObject): string[] {
   const list = objectsAt(status, 'podIPs').map((entry) => textAt(entry, 'ip'))
   const single = textAt(status, 'podIP')
@@ -194,8 +195,10 @@ function portsFor(pod: ApiObject, serviceSpec: JsonObject): JsonObject[] {
   })
 }
 
+/** Returns the number of a Service port's target in a Pod. A name must match a container port of the same protocol. */
 function targetPort(pod: ApiObject, port: JsonObject, protocol: string): number | undefined {
   const target = port['targetPort'] ?? port['port']
+  // A `targetPort` of 0 means that it is unset.
   if (typeof target === 'number') return target === 0 ? numberAt(port, 'port') : target
   const podSpec = objectAt(pod, 'spec')
   const containers = [

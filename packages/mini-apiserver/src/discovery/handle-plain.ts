@@ -7,7 +7,11 @@ import type { ApiResponse } from '../verbs/api-response.ts'
 import { discoveryResponse } from './discovery.ts'
 import { openApiResponse } from './openapi.ts'
 
-/** Returns the response for a non-resource path. An unknown path gets kube-apiserver's plain-text 404. */
+/**
+ * Returns the response for a non-resource ("plain") path. An unknown path gets kube-apiserver's plain-text 404.
+ *
+ * @throws ApiStatusError 405 if the path is known but the method is not GET
+ */
 export function handlePlain(state: ServerState, request: ApiRequest, path: string): ApiResponse {
   const response = findResponse(state, request, path)
   if (!response) {
@@ -26,11 +30,13 @@ function findResponse(state: ServerState, request: ApiRequest, path: string): Ap
   return openApiResponse(state, request, path) ?? discoveryResponse(state, request, path)
 }
 
+/** Always reports success, without running any check. `name` is `healthz`, `livez` or `readyz`. */
 function healthResponse(name: string, isVerbose: boolean): ApiResponse {
   const text = isVerbose ? `[+]ping ok\n[+]storage ok\n${name} check passed\n` : 'ok'
   return { kind: 'text', status: 200, text, headers: { 'x-content-type-options': 'nosniff' } }
 }
 
+/** Returns the `/version` of the Kubernetes release that this server imitates. The build details are placeholders. */
 function versionDocument(): { [key: string]: string } {
   return {
     major: '1',
@@ -45,6 +51,7 @@ function versionDocument(): { [key: string]: string } {
   }
 }
 
+/** Returns the paths that `GET /` lists. The core group, whose name is empty, is under `/api` instead of `/apis`. */
 function indexPaths(state: ServerState): string[] {
   const groups = new Map<string, Set<string>>()
   for (const { group, version } of state.kinds.all()) {

@@ -1,5 +1,6 @@
-// The `/__faults` endpoint for fault injection. GET lists the active rules, POST adds one or more as JSON or text, and
-// DELETE clears them.
+// The `/__faults` endpoint, which makes the API server misbehave on purpose in order to test its clients. For example,
+// the rule `stall,verb=watch,after=5s` stalls a watch after five seconds. POST adds rules, DELETE clears them, and GET
+// changes nothing. All three respond with the active rules.
 
 import { isObject, type JsonObject } from '@kubewire/kube-model/internal/api'
 import { badRequest, forbidden, methodNotAllowed } from '../api-status.ts'
@@ -19,6 +20,7 @@ export async function handleFaultRequest(request: ApiRequest, faults: FaultRules
     throw forbidden({ group: '', plural: 'faults', kind: '' }, '', 'only the administrator may inject faults')
   if (request.method === 'POST') {
     const parsed = parseBody(decodeText(await request.body()))
+    // If any rule is invalid, none is added.
     const firstInvalid = parsed.find((result) => 'error' in result)
     if (firstInvalid && 'error' in firstInvalid) throw badRequest(firstInvalid.error)
     for (const result of parsed) if ('rule' in result) faults.add(result.rule)
@@ -28,6 +30,10 @@ export async function handleFaultRequest(request: ApiRequest, faults: FaultRules
   return { kind: 'document', status: 200, document: { kind: 'FaultList', items } as JsonObject }
 }
 
+/**
+ * Returns a rule or an error for each entry of a POST body. The body is either text with one rule per line, or JSON:
+ * an object such as `{"kind":"stall","verb":"watch"}`, or an array of such objects.
+ */
 function parseBody(text: string): ReturnType<typeof parseFault>[] {
   const trimmed = text.trim()
   if (!/^[{[]/.test(trimmed)) return trimmed.split('\n').map(parseFault)

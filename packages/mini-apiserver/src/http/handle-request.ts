@@ -42,6 +42,7 @@ async function route(state: ServerState, request: ApiRequest): Promise<ApiRespon
   }
   const verb = verbOf(request.method, parsedRoute, request.query)
   if (!mayUseResource(request.user, verb, parsedRoute.plural)) throw forbiddenResource(request, parsedRoute, verb)
+  // An unknown API group is answered like an unknown path, in plain text instead of with a `Status`.
   if (parsedRoute.group !== '' && !state.kinds.hasGroup(parsedRoute.group)) return pathNotFound()
   return handleResource(state, request, parsedRoute)
 }
@@ -62,6 +63,7 @@ function forbiddenResource({ user }: ApiRequest, parsedRoute: ResourceRoute, ver
   const resource = subresource === '' ? plural : `${plural}/${subresource}`
   const scope = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`
   const explanation = `User "${user.name}" cannot ${verb} resource "${resource}" in API group "${group}" ${scope}`
+  // The error names the resource by its group and plural, so `kind` is not needed.
   const names = { group, plural, kind: '' }
   const error = forbidden(names, name, explanation)
   error.status['details'] = resourceDetails(names, name)

@@ -1,4 +1,5 @@
-// Implements the injected faults that replace a response or alter a request's query. `serveRequest` applies them.
+// Fault injection makes the API server misbehave on purpose, in order to test its clients. This file implements the
+// faults that replace a response or alter a request's query. `serveRequest` applies them to the matching requests.
 
 import { ApiStatusError, expired } from '../api-status.ts'
 import type { FaultRule } from '../faults/faults.ts'
@@ -22,8 +23,10 @@ export function faultyResponse(rule: FaultRule, query: URLSearchParams): ApiResp
     case 'expired':
       return statusResponse(expired('The resourceVersion for the provided list is too old.'))
     case 'expirePage':
+      // Only the later pages of a list fail. The first page has no continue token, and is served normally.
       return query.has('continue') ? statusResponse(expired('The provided continue parameter is too old.')) : undefined
     case 'tooLargeVersion':
+      // The requested and the current resourceVersion are made up. They appear only in the error message.
       return statusResponse(tooLargeVersion(999_999_999, 1000))
     case 'garbage':
       return {
@@ -56,6 +59,7 @@ function throttled(retryAfter: number): ApiResponse {
   return { kind: 'text', status: 429, text: 'Too many requests, please try again later.\n', headers }
 }
 
+/** Returns an error response whose body is a `Status` (`json`), a proxy's error page (`html`) or `empty`. */
 function serverError({ status = 500, body = 'json', retryAfter = 0 }: FaultRule): ApiResponse {
   const headers = retryHeader(retryAfter)
   if (body === 'empty') return { kind: 'text', status, text: '', headers }

@@ -25,6 +25,7 @@ function setDefaults(crd: ApiObject): void {
   spec['conversion'] ??= { strategy: 'None' }
 }
 
+/** Fills in the defaults and replaces the status with that of an Established CRD. Name conflicts are not checked. */
 function establish(crd: ApiObject, context: WriteContext): void {
   setDefaults(crd)
   const spec = objectAt(crd, 'spec')
@@ -47,8 +48,11 @@ function establish(crd: ApiObject, context: WriteContext): void {
   }
 }
 
-/** Updates `status.acceptedNames` from the spec, or builds the whole status if it has no stored versions. */
-function updateStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
+/**
+ * Refreshes the status when a CRD is updated, by accepting the names in its spec. A CRD without `storedVersions` is
+ * treated as new, and gets a whole new status.
+ */
+function refreshStatus(crd: ApiObject, _old: ApiObject, context: WriteContext): void {
   const status = objectAt(crd, 'status')
   if (textsAt(status, 'storedVersions').length === 0) establish(crd, context)
   else status['acceptedNames'] = copyJson(objectAt(objectAt(crd, 'spec'), 'names'))
@@ -68,9 +72,10 @@ export const customResourceDefinition: ApiKind = defineKind({
   shortNames: ['crd', 'crds'],
   categories: ['api-extensions'],
   isNamespaced: false,
+  // The name of the Go type whose fields are used to decode a CRD.
   type: 'apiext.CustomResourceDefinition',
   hasStatus: true,
   hasGeneration: true,
   columns: [nameColumn, createdColumn],
-  rules: { prepareCreate: establish, prepareUpdate: updateStatus, setDefaults },
+  rules: { prepareCreate: establish, prepareUpdate: refreshStatus, setDefaults },
 })

@@ -4,7 +4,7 @@ import type { ApiKind } from './define-kind.ts'
 
 /** Looks up the served kinds. */
 export interface KindRegistry {
-  /** Returns the built-in kinds in registry order, and then the custom ones. */
+  /** Returns the built-in kinds in the order given to `createKindRegistry`, and then the custom ones. */
   all(): readonly ApiKind[]
   /** Finds the kind for a request path. */
   find(group: string, version: string, plural: string): ApiKind | undefined
@@ -13,7 +13,7 @@ export interface KindRegistry {
   hasGroup(group: string): boolean
   /** Replaces the kinds that the named CRD defines. An empty list removes them. */
   setCustom(crdName: string, kinds: readonly ApiKind[]): void
-  /** Increases whenever the custom kinds change, which invalidates the cached OpenAPI hashes. */
+  /** Increases with each `setCustom` call, so that a cache of data derived from the kinds can tell that it is stale. */
   readonly revision: number
 }
 

@@ -71,6 +71,7 @@ function setContainerDefaults(container: JsonObject, podSpec: JsonObject): void 
   }
 }
 
+/** Reports whether an image has a digest, or a tag other than `latest`. */
 function hasFixedTag(image: string): boolean {
   if (image.includes('@')) return true
   const tag = /:([^/:]+)$/.exec(image)?.[1]
@@ -101,6 +102,8 @@ function prepareCreate(pod: ApiObject): void {
   spec['preemptionPolicy'] ??= 'PreemptLowerPriority'
   spec['priority'] ??= 0
   pod['status'] = { phase: 'Pending', qosClass: qosClassOf(spec) }
+  // A default toleration is added unless the Pod has one with the same key that covers `NoExecute`. A toleration
+  // without an effect covers all effects.
   const givenTolerations = objectsAt(spec, 'tolerations')
   const toleratedKeys = givenTolerations
     .filter((toleration) => (toleration['effect'] ?? 'NoExecute') === 'NoExecute')
@@ -112,6 +115,7 @@ function prepareCreate(pod: ApiObject): void {
 
 function setPodDefaults(pod: ApiObject): void {
   const spec = objectAt(pod, 'spec')
+  // `objectAt` returns a new object if the field is missing, so attach it.
   pod['spec'] = spec
   setPodSpecDefaults(spec)
   spec['enableServiceLinks'] ??= true
@@ -125,13 +129,17 @@ function qosClassOf(spec: JsonObject): string {
     return 'BestEffort'
   const isGuaranteed = allResources.every((resources) => {
     const limits = objectAt(resources, 'limits')
-    // Without any requests, they default to the limits. Quantities are compared as text.
+    // A container without any requests uses its limits. Quantities are compared as text, so `1` differs from `1000m`.
     const requests = isEmpty(resources['requests']) ? limits : objectAt(resources, 'requests')
     return ['cpu', 'memory'].every((name) => limits[name] !== undefined && limits[name] === requests[name])
   })
   return isGuaranteed ? 'Guaranteed' : 'Burstable'
 }
 
+/**
+ * Returns the field errors, which become the `causes` of the 422 response. An update (`old` is set) is checked only for
+ * changes to immutable fields.
+ */
 function validatePod(pod: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   const spec = objectAt(pod, 'spec')
   if (old) return changedSpecCauses(spec, objectAt(old, 'spec'))
@@ -174,7 +182,10 @@ function enumCauses(spec: JsonObject, key: string, allowed: readonly string[]): 
 const immutableSpecMessage =
   'pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)'
 
-/** Rejects an update that changes an immutable field of the spec. */
+/**
+ * Rejects an update that changes an immutable field of the spec. The mutable fields may change freely: the conditions
+ * in parentheses in kube-apiserver's message above are not enforced.
+ */
 function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
   const immutablePart = (value: JsonObject): JsonObject => {
     const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(value)
@@ -201,6 +212,7 @@ function readyCell(pod: ApiObject): string {
   const statuses = objectsAt(status(pod), 'containerStatuses')
   const total = objectsAt(spec(pod), 'containers').length
   if (statuses.length > 0) return `${statuses.filter((container) => container['ready'] === true).length}/${total}`
+  // Without container statuses, the Pod's Ready condition counts for all of its containers.
   const isReady = objectsAt(status(pod), 'conditions').some(
     (condition) => condition['type'] === 'Ready' && condition['status'] === 'True',
   )
@@ -226,6 +238,7 @@ function restartsCell(pod: ApiObject, nowMs: number): string {
   return last === undefined || count === 0 ? String(count) : `${count} (${printAge(last, nowMs)} ago)`
 }
 
+/** Creates a column that only `kubectl get -o wide` shows. */
 const wideColumn = (name: string, cell: (pod: ApiObject) => string): TableColumn => ({
   name,
   type: 'string',
@@ -262,6 +275,7 @@ export const pod: ApiKind = defineKind({
     { name: 'resize', verbs: ['get', 'patch', 'update'] },
     statusSubresource,
   ],
+  // The fields that a field selector can use.
   selectable: {
     'spec.nodeName': (object) => textAt(spec(object), 'nodeName'),
     'spec.restartPolicy': (object) => textAt(spec(object), 'restartPolicy'),
@@ -277,7 +291,8 @@ export const pod: ApiKind = defineKind({
   rules: {
     prepareCreate,
     prepareUpdate: (object, old) => {
-      // Keep the old `serviceAccountName` if the update omits it, because admission may have set it.
+      // Keep the old `serviceAccountName` if the update omits it. Otherwise the update would be rejected for changing
+      // an immutable field.
       const next = objectAt(object, 'spec')
       if (next['serviceAccountName'] === undefined && objectAt(old, 'spec')['serviceAccountName'] !== undefined) {
         next['serviceAccountName'] = objectAt(old, 'spec')['serviceAccountName']

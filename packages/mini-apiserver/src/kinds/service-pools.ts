@@ -10,8 +10,10 @@ import type { ServicePools } from './write-context.ts'
 export interface PoolOptions {
   /** One or two CIDRs. The first determines the primary IP family. */
   readonly serviceCidrs: readonly string[]
+  /** The node port range is `firstPort` to `lastPort`, inclusive. */
   readonly firstPort: number
   readonly lastPort: number
+  /** Returns x with 0 ≤ x < 1. */
   readonly random: () => number
 }
 
@@ -22,8 +24,8 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
     if (!range) throw new Error(`expected a service range in CIDR form, got ${JSON.stringify(text)}`)
     return cidrOf(range.address, range.bits)
   })
-  // These count the Services that use each address and each `PROTOCOL/port`. A count can exceed 1, because `server.put`
-  // skips validation.
+  // These count the Services that use each address and each `PROTOCOL/port`. A count can exceed 1, because the
+  // server's `put` method stores a Service without validating it.
   const addresses = new Map<string, number>()
   const ports = new Map<string, number>()
   const adjustCounts = (map: Map<string, number>, keys: readonly string[], delta: 1 | -1) => {
@@ -36,7 +38,7 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   const trackService = (service: ApiObject | undefined, delta: 1 | -1) => {
     if (!service) return
     adjustCounts(addresses, addressesOf(service), delta)
-    adjustCounts(ports, portsOf(service), delta)
+    adjustCounts(ports, nodePortsOf(service), delta)
   }
   for (const service of storage.collection('services').list()) trackService(service, 1)
   storage.collection('services').subscribe(({ before, after }) => {
@@ -54,12 +56,14 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
       return ip !== undefined && ranges.some((range) => contains(range, ip))
     },
     isAddressTaken: (address) => addresses.has(address),
+    // The network address of the Service CIDR, which a dry run uses as the cluster IP.
     rangeAddress: (family) => rangeOf(family)?.address.text ?? '',
     freeAddress: (family) => {
       const range = rangeOf(family)
       return range && freeAddress(range, options.random, (text) => addresses.has(text))
     },
     isPortTaken: (port, protocol) => ports.has(`${protocol}/${port}`),
+    // Scans the range from a random port, wrapping around, for one that no Service uses with any protocol.
     freePort: (exclude) => {
       const size = options.lastPort - options.firstPort + 1
       const start = Math.floor(options.random() * size)
@@ -72,11 +76,12 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
   }
 }
 
+/** Scans the range from a random address, wrapping around, and returns the first one that is not taken. */
 function freeAddress(range: Cidr, random: () => number, isTaken: (text: string) => boolean): string | undefined {
   const hostBits = familyBits(range.family) - range.bits
-  // Only the first 2³⁰ addresses of a larger range are used, so that the offsets are exact as numbers.
+  // An IPv6 range can have more addresses than a JavaScript number counts exactly, so at most the first 2³⁰ are used.
   const size = hostBits > 30 ? 2 ** 30 : 2 ** hostBits
-  // The first and last addresses of the range are never allocated.
+  // The first and last addresses are skipped, unless the range has no others.
   const usable = Math.max(1, size - 2)
   const start = Math.floor(random() * usable)
   for (let i = 0; i < usable; i++) {
@@ -95,7 +100,8 @@ function addressesOf(service: ApiObject): string[] {
   return textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
 }
 
-function portsOf(service: ApiObject): string[] {
+/** Returns the node ports that a Service uses, such as `TCP/30080`, including its health check node port. */
+function nodePortsOf(service: ApiObject): string[] {
   const spec = objectAt(service, 'spec')
   const ports = objectsAt(spec, 'ports').flatMap((port) => {
     const nodePort = numberAt(port, 'nodePort')

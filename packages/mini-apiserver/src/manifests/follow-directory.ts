@@ -17,7 +17,7 @@ import { readManifestDirectory } from './read-directory.ts'
 
 /** Options for watching a directory of manifests. */
 export interface FollowOptions {
-  /** Called once for each new problem. */
+  /** Called for each problem, such as invalid YAML or a rejected object, that the previous read did not have. */
   readonly onProblem: (problem: Problem) => void
   /** The delay between a change and reading the directory; default 100 ms. */
   readonly settleMs?: number
@@ -90,8 +90,9 @@ export function createFollower(
 ): { update(files: ReadonlyMap<string, ParsedFile>): void } {
   // The objects (`declared`) and problems of each file, by its name.
   let contents = new Map<string, FileContent>()
-  // The objects of the previous update, including those that the server rejected.
-  let written = new Map<string, Declared>()
+  // The objects of the previous update, including those that the server rejected. A `Declared` is an object with its
+  // position in a file, and a `key` made of its group, kind, namespace and name.
+  let previous = new Map<string, Declared>()
   // The problems of the previous update, as JSON, so that each is reported only once.
   let reportedProblems = new Set<string>()
   return {
@@ -104,10 +105,11 @@ export function createFollower(
           return [name, file.isWhole || !before ? file : { declared: before.declared, problems: file.problems }]
         }),
       )
+      // This drops duplicates, and sorts the objects so that those that others need, such as Namespaces, come first.
       const { declared, problems } = joinManifests([...contents.values()])
       const wanted = new Map(declared.map((declaration) => [declaration.key, declaration]))
-      const allProblems = [...problems, ...writeDifference(state, written, wanted)]
-      written = wanted
+      const allProblems = [...problems, ...writeDifference(state, previous, wanted)]
+      previous = wanted
       const texts = new Set(allProblems.map((problem) => JSON.stringify(problem)))
       for (const problem of allProblems) if (!reportedProblems.has(JSON.stringify(problem))) onProblem(problem)
       reportedProblems = texts
@@ -121,15 +123,16 @@ export function createFollower(
  */
 function writeDifference(
   state: ServerState,
-  written: ReadonlyMap<string, Declared>,
+  previous: ReadonlyMap<string, Declared>,
   wanted: ReadonlyMap<string, Declared>,
 ): Problem[] {
   const problems: Problem[] = []
   // Delete in reverse order of creation, so that Namespaces and CRDs go last.
-  for (const [key, { object }] of [...written].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
+  for (const [key, { object }] of [...previous].reverse()) if (!wanted.has(key)) removeDeclared(state, object)
   for (const [key, declaration] of wanted) {
-    const before = written.get(key)
-    // An unchanged object is skipped, unless its kind is not served: applying it again then reports that problem.
+    const before = previous.get(key)
+    // An unchanged object is skipped, even if the server rejected it before. The exception is an object whose kind is
+    // not served now, for example because its CRD is gone: it is applied again, so that the failure is reported.
     if (before && deepEqual(before.object, declaration.object) && isKindServed(state, declaration.object)) continue
     try {
       applyDirectly(state, declaration.object)
@@ -158,6 +161,7 @@ function removeDeclared(state: ServerState, object: KubeObject): void {
   if (stored) removeObject(state, kind, kind.fromStorage(stored))
 }
 
+/** Converts the server's rejection of an object to a problem. Rethrows any other error. */
 function rejectionProblem({ object, position }: Declared, error: unknown): Problem {
   if (!(error instanceof ApiStatusError) && !(error instanceof UnknownKindError)) throw error
   const causes = error instanceof ApiStatusError ? causesOf(error) : []

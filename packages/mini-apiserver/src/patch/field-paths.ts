@@ -1,10 +1,11 @@
 // Lists the fields of an object as paths, for managed fields and server-side apply. The path elements are those of
 // `fieldsV1`: `f:name` for a field or map key, `k:{…}` for an element of a keyed list, and `v:…` for a value in a set.
-// kube-model's field tables, which describe the built-in types, say which lists have keys. For example, the name of a
-// Service port has the elements `f:spec`, `f:ports`, `k:{"port":80,"protocol":"TCP"}` and `f:name`.
+// For example, the name of a Service port has the elements `f:spec`, `f:ports`, `k:{"port":80,"protocol":"TCP"}` and
+// `f:name`.
 //
-// In the tables, the type `message` is a Go struct, `Raw` is arbitrary JSON, and `Fields` is `fieldsV1` itself. A
-// field's `listKeys` are its `x-kubernetes-list-map-keys`: empty for a set, and undefined for an atomic list.
+// The kube-model package has a field table for each built-in Go type, which gives the `FieldType` of each field. The
+// type `message` is a Go struct, `Raw` is arbitrary JSON, and `Fields` is `fieldsV1` itself. A field's `listKeys` are
+// its `x-kubernetes-list-map-keys`: empty for a set, and undefined for an atomic list.
 
 import {
   type FieldSchema,
@@ -18,7 +19,10 @@ import {
 /** Path elements joined by NUL, which cannot occur in an element. */
 export type ManagedFieldPath = string
 
-/** Maps each path to the JSON of its value, or to `''` for `null`, an empty object, or a container of other paths. */
+/**
+ * Maps each path to the JSON of its value, so that two versions of an object can be compared path by path. The value is
+ * `''` for `null`, for an empty object, and for an object or list whose contents have paths of their own.
+ */
 export type FieldPaths = ReadonlyMap<ManagedFieldPath, string>
 
 const separator = '\u0000'
@@ -97,6 +101,7 @@ const atomicTypes: ReadonlySet<string> = new Set([
 
 /**
  * Returns how a value is owned: as a whole (`leaf`), by field (`object`), by list key (`keyed`) or by value (`set`).
+ * An empty object is a leaf, because it has no fields to own.
  */
 export function ownership(
   value: Json,
@@ -128,14 +133,15 @@ interface Collector {
 function walkChildren(object: JsonObject, type: FieldType, path: ManagedFieldPath, collector: Collector): void {
   const { withContainers, paths } = collector
   for (const [key, value] of Object.entries(object)) {
-    // Go writes an empty list or time as `null`. Record it like an empty container, so that only content counts as a
-    // change.
+    // kube-apiserver writes an unset list or timestamp as `null`. It is recorded as `''`, like a container, so that
+    // adding the first item to a keyed list does not count as a change of the list's own path.
     if (value === null && withContainers) paths.set(childPath(path, `f:${key}`), '')
     if (value === undefined || value === null) continue
     walk(value, typeOfKey(type, key), fieldOf(type, key), childPath(path, `f:${key}`), collector)
   }
 }
 
+/** Records the paths of a value and of everything inside it. */
 function walk(
   value: Json,
   type: FieldType,
@@ -156,6 +162,7 @@ function walk(
   else if (owned === 'set') {
     for (const item of value as Json[]) paths.set(childPath(path, `v:${JSON.stringify(item)}`), JSON.stringify(item))
   } else {
+    // A keyed list. Each item gets a path even without `withContainers`.
     const itemType = type.kind === 'list' ? type.of : untyped
     for (const item of (value as Json[]).filter(isObject)) {
       const itemPath = childPath(path, keyElement(item, field?.listKeys ?? []))

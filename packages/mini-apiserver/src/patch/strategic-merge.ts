@@ -1,10 +1,11 @@
-// Implements strategic merge patch for PATCH requests. It is like a merge patch, but merges some lists by key, as
-// kube-model's field tables of the built-in types specify. Source: apimachinery `pkg/util/strategicpatch` and its
-// design document.
+// Implements strategic merge patch for PATCH requests. It is like a merge patch, but merges some lists by key. The
+// kube-model package has a field table for each built-in Go struct (a `message`), which gives each field's type and
+// `mergeKey`. Source: apimachinery `pkg/util/strategicpatch` and its design document.
 //
 // A key of the patch that starts with `$` is a directive:
 //
-// - `$patch: replace` or `$patch: delete` replaces or deletes the object that has it, instead of merging.
+// - `$patch: replace` or `$patch: delete` replaces or empties the object that has it, instead of merging. In a list
+//   that is merged by key, they replace the whole list or remove the matching element.
 // - `$retainKeys` lists the fields to keep, and deletes the others.
 // - `$deleteFromPrimitiveList/NAME` lists values to remove from the list NAME.
 // - `$setElementOrder/NAME` gives the order of the merged list NAME.
@@ -35,7 +36,7 @@ export function strategicMerge(target: JsonObject, patch: JsonObject, typeName: 
   return mergeObject(target, patch, { kind: 'message', name: typeName })
 }
 
-// `type` is undefined below a field that the tables do not have.
+// Returns a copy of `target` with the patch applied. `type` is undefined inside a field that the tables do not have.
 function mergeObject(target: JsonObject, patch: JsonObject, type: FieldType | undefined): JsonObject {
   const directive = patch['$patch']
   if (directive === 'replace') return withoutDirectives(patch)
@@ -75,8 +76,8 @@ function mergeField(
   const field = fieldOf(type, key)
   const valueType = field?.type ?? (type?.kind === 'map' ? type.of : undefined)
   if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType)
-  // A list without a merge key is replaced. An empty merge key marks a list of primitive values, which is merged as a
-  // set.
+  // A scalar, or a list without a merge key, is replaced. A `mergeKey` of `''` marks a list of primitive values, which
+  // is merged as a set.
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
   const list = asList(old)
   if (field.mergeKey === '') return mergeSet(list, value)
@@ -154,7 +155,7 @@ function asList(value: Json | undefined): Json[] {
   return Array.isArray(value) ? value : []
 }
 
-/** Formats a value as Go's `%v` does, with sorted keys: `map[a:1 b:[x y]]`. */
+/** Formats a value as kube-apiserver's error messages do, with Go's `%v` and sorted keys: `map[a:1 b:[x y]]`. */
 export function printGoValue(value: Json | undefined): string {
   if (value === null || value === undefined) return '<nil>'
   if (Array.isArray(value)) return `[${value.map(printGoValue).join(' ')}]`

@@ -1,5 +1,6 @@
-// Selects the response format from the `Accept` header, for `serveRequest` (apiserver
-// `endpoints/handlers/negotiation`).
+// Selects the response format from the `Accept` header. Parameters can request a conversion: for example,
+// `application/json;as=Table;g=meta.k8s.io;v=v1` requests the kind Table of group (`g`) meta.k8s.io, version (`v`) v1.
+// Source: apiserver `endpoints/handlers/negotiation`.
 
 import { notAcceptable } from '../api-status.ts'
 
@@ -7,7 +8,7 @@ import { notAcceptable } from '../api-status.ts'
 export interface ResponseFormat {
   readonly mediaType: 'application/json' | 'application/yaml'
   readonly as: 'object' | 'Table' | 'PartialObjectMetadata' | 'PartialObjectMetadataList'
-  /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. */
+  /** The meta.k8s.io version of the Table or metadata document, `v1` or `v1beta1`. Empty if `as` is `object`. */
   readonly version: string
 }
 
@@ -18,13 +19,14 @@ interface AcceptClause {
 
 const defaultFormat: ResponseFormat = { mediaType: 'application/json', as: 'object', version: '' }
 
+// The list in kube-apiserver's 406 messages. It includes protobuf, although this server never responds in protobuf.
 const advertisedMediaTypes = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
 /**
- * Returns the first format in the `Accept` header that the server supports.
+ * Returns the first format in the `Accept` header that the server supports. Quality values (`q`) are ignored.
  *
  * @param isWatch - excludes YAML, which watches do not support
- * @throws ApiStatusError 406
+ * @throws ApiStatusError 406 if no format is supported. The message depends on whether a conversion was requested.
  */
 export function negotiate(accept: string | undefined, isWatch: boolean): ResponseFormat {
   if (accept === undefined || accept.trim() === '') return defaultFormat

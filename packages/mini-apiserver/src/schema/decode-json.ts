@@ -1,7 +1,9 @@
-// Decodes the JSON of a built-in kind, much like unmarshalling and marshalling it in Go. kube-model's field tables
-// describe the Go types. Fields are put in declaration order, empty `omitempty` fields are dropped, and other missing
-// fields get their zero value. Unknown fields are dropped and reported, and a value of the wrong type is an error.
-// Unlike in Go, quantities and durations are neither validated nor normalized.
+// Decodes the JSON of a built-in kind, so that objects and error messages look like those of kube-apiserver, which
+// unmarshals JSON into Go structs and marshals it again. The kube-model package has a field table for each such struct.
+//
+// Fields are put in declaration order. An empty or missing field is dropped if it is `omitempty`, and otherwise gets
+// its zero value. Unknown fields are dropped and reported, and a value of the wrong type is an error. Unlike in Go,
+// quantities and durations are neither validated nor normalized.
 
 import {
   type FieldSchema,
@@ -14,7 +16,7 @@ import {
   setKey,
 } from '@kubewire/kube-model/internal/api'
 
-/** Thrown for a value of the wrong type. The caller converts it to an API error. */
+/** Thrown for a value of the wrong type, or an invalid integer, time or base64 text. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
@@ -33,7 +35,7 @@ export interface DecodedObject {
  * Decodes an object as the given type. The result has no `kind` or `apiVersion`.
  *
  * @param typeName - the type's name in the field tables, such as `core.Service`
- * @throws DecodeError when a value has the wrong JSON type
+ * @throws DecodeError when a value does not fit the type of its field
  */
 export function decodeJson(value: JsonObject, typeName: string): DecodedObject {
   const unknownFields: string[] = []
@@ -102,6 +104,7 @@ function decodeValue(value: Json, type: FieldType, context: DecodeContext): Json
   }
 }
 
+/** Decodes a list element or a map value. `null` becomes the zero value. */
 function decodeItem(value: Json, type: FieldType, context: DecodeContext): Json {
   return value === null ? zeroOf(type, context) : decodeValue(value, type, context)
 }
@@ -123,7 +126,7 @@ function decodeScalar(value: Json, type: FieldType, context: DecodeContext): Jso
       return value
     case 'bytes':
       if (typeof value !== 'string') throw wrongType(value, context, type)
-      return decodeBase64(value)
+      return normalizeBase64(value)
     case 'Time':
     case 'MicroTime':
       if (typeof value !== 'string') throw wrongType(value, context, type)
@@ -150,7 +153,8 @@ function decodeInteger(value: Json, type: FieldType, context: DecodeContext): nu
   return value
 }
 
-function decodeBase64(text: string): string {
+/** Checks the characters and length of base64 text, and returns it still encoded, without line breaks. */
+function normalizeBase64(text: string): string {
   const bad = /[^A-Za-z0-9+/=\r\n]/.exec(text)
   const length = text.replaceAll(/[\r\n]/g, '').length
   if (bad || length % 4 !== 0) throw new DecodeError(`illegal base64 data at input byte ${bad?.index ?? length}`)
@@ -162,6 +166,7 @@ function decodeTime(text: string): string | null {
   if (text === 'null') return null
   const ms = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN
   if (Number.isNaN(ms)) {
+    // Go spells a time format as an example date, in which `2006` is the year. This is RFC 3339.
     const layout = '2006-01-02T15:04:05Z07:00'
     throw new DecodeError(
       `parsing time ${JSON.stringify(text)} as "${layout}": cannot parse ${JSON.stringify(text)} as "2006"`,
@@ -175,6 +180,7 @@ function decodeMicroTime(text: string): string {
   const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\.(\d{6})(Z|[+-]\d\d:\d\d)$/.exec(text)
   const ms = match ? Date.parse(`${match[1]}${match[3]}`) : Number.NaN
   if (!match || Number.isNaN(ms)) {
+    // The message quotes what follows the 19 characters of `YYYY-MM-DDThh:mm:ss`.
     const rest = text.slice(19)
     const layout = '2006-01-02T15:04:05.000000Z07:00'
     throw new DecodeError(
@@ -234,6 +240,7 @@ function fieldName({ root, path }: DecodeContext): string {
   return `${root}.${path.replaceAll(/\[\d+\]/g, '')}`
 }
 
+/** Returns a type's name for error messages, such as `[]v1.ServicePort`. */
 function goType(type: FieldType): string {
   switch (type.kind) {
     case 'list':

@@ -19,9 +19,12 @@ export interface Storage {
   remove(resource: string, key: string): ApiObject | undefined
   /** Deletes all objects of a resource, and then its collection. */
   drop(resource: string): void
-  /** Discards all history before the current version. */
+  /** Discards the history of changes, so that a watch or list at a version before the current one gets 410 Gone. */
   compact(): void
-  /** Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. */
+  /**
+   * Restores the objects and the counter of an earlier version and discards the history, like an etcd restore. A
+   * collection whose history does not reach back that far keeps its current objects. Subscribers see no changes.
+   */
   rollBack(version: number): void
   /** Calls `listener` for each later change of any resource. Returns a function that unsubscribes. */
   subscribe(listener: (resource: string, change: StorageChange) => void): () => void
@@ -91,7 +94,7 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
       for (const target of collections.values()) target.compact(version)
     },
     rollBack: (targetVersion) => {
-      // A collection whose history does not reach back that far keeps its current objects.
+      // `listAt` returns `undefined` if the history does not reach back that far.
       for (const target of collections.values())
         target.reset(target.listAt(targetVersion) ?? target.list(), targetVersion)
       version = targetVersion
@@ -111,7 +114,10 @@ export function createStorage({ firstVersion = 1000, historySize = 1000 }: Stora
   }
 }
 
-/** Returns a copy of the object with the given resourceVersion, keeping the `metadata` keys in their usual order. */
+/**
+ * Returns a copy of the object with the given resourceVersion. If the object had none, the new key is placed after
+ * `name`, `namespace` and `uid`, where kube-apiserver prints it, instead of at the end of `metadata`.
+ */
 export function atVersion(object: ApiObject, version: number): ApiObject {
   const { metadata } = object
   const result: ApiObject = { ...object, metadata: { ...metadata, resourceVersion: String(version) } }

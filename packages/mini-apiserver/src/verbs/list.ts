@@ -41,6 +41,10 @@ export async function listObjects(
     : firstPage(state, kind, selection, options, requested)
 }
 
+/**
+ * Returns the first page, from the current state unless the request asks for an exact version. `requested` is its
+ * resourceVersion as a number, or 0 if it has none.
+ */
 function firstPage(
   state: ServerState,
   kind: ApiKind,
@@ -87,7 +91,7 @@ function nextPage(
   return page(kind, selection, objects, { version, start: token.start }, effectiveLimit(state, options.limit))
 }
 
-/** Applies the server's `pageCap` to the client's limit. For both, 0 means no limit. */
+/** Returns the smaller of the client's limit and the server's maximum page size, `pageCap`. For both, 0 means none. */
 function effectiveLimit({ pageCap }: ServerState, limit: number): number {
   return pageCap > 0 ? Math.min(limit || pageCap, pageCap) : limit
 }
@@ -112,6 +116,7 @@ function page(
   for (const [i, stored] of inNamespace.entries()) {
     const key = pageKey(stored, selection)
     if (from.start !== '' && key < from.start) continue
+    // Kinds can share a collection, as the core and events.k8s.io Events do, so convert to the requested one.
     const object = kind.fromStorage(stored)
     if (!isSelected(selection, object, kind)) continue
     if (limit > 0 && found.length === limit) {
@@ -128,7 +133,7 @@ function page(
     // The remaining items are counted only if there is no label or field selector.
     if (!selection.hasSelector) metadata['remainingItemCount'] = inNamespace.length - nextPageIndex
   } else if (kind.isCustom) {
-    // A list of custom objects has the field even when it is empty.
+    // The last page of a custom resource list has an empty `continue`, whereas built-in kinds omit the field.
     metadata['continue'] = ''
   }
   return { kind, metadata, items: found }

@@ -53,8 +53,8 @@ export function watchObjects(
   const run = (): void => startEvents(state, watch)
   stops.push(state.clock.after(timeoutMs, end))
   const requested = Number(options.resourceVersion || '0')
-  // Only a watch with `sendInitialEvents` waits for a version that the server has not reached, and fails if it does not
-  // come. An ordinary watch starts at once and skips the changes up to that version.
+  // The requested version may be ahead of the server's. A watch that sets `sendInitialEvents`, even to false, then
+  // waits for that version, and fails if it does not come. Any other watch starts at once and skips changes up to it.
   if (options.sendsInitialEvents === undefined || requested <= state.storage.version()) run()
   else stops.push(waitThen(state, requested, run, (error) => fail(watch, error)))
   return stop
@@ -105,8 +105,8 @@ function startEvents(state: ServerState, watch: Watch): void {
   if (options.allowsBookmarks) stops.push(...scheduleBookmarks(state, watch, sentVersion))
 }
 
-// Sends the bookmark that follows the initial events. With `sendInitialEvents` it is annotated as their end. A watch
-// from version "0" gets an ordinary bookmark.
+// Sends a bookmark after the existing objects, if the client allows bookmarks. With `sendInitialEvents=true` it is
+// annotated as the end of the initial events. Otherwise it is sent only for an explicit `resourceVersion=0`.
 function sendInitialBookmark({ kind, options, sink }: Watch, version: number): void {
   if (!options.allowsBookmarks) return
   const endsInitialEvents = options.sendsInitialEvents === true
@@ -122,6 +122,7 @@ function sendChange({ kind, selection, sink }: Watch, { before, after, version }
   const wasSelected = old !== undefined && isSelected(selection, old, kind)
   const isNowSelected = next !== undefined && isSelected(selection, next, kind)
   if (isNowSelected) sink.send({ type: wasSelected ? 'MODIFIED' : 'ADDED', object: next })
+  // A DELETED event has the object's previous state, but the resourceVersion of the change.
   else if (wasSelected) sink.send({ type: 'DELETED', object: atVersion(old, version) })
 }
 
