@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-31T17:11:56Z"
+date: "2027-01-01T01:54:54Z"
 gatewayAPIChannel: standard
 gatewayAPIVersion: v1.7.0
 implementation:
@@ -8,7 +8,7 @@ implementation:
   organization: kubewire
   project: ingress-ts
   url: https://kubewire.example
-  version: 0.4.0
+  version: 0.5.0
 kind: ConformanceReport
 mode: default
 profiles:
