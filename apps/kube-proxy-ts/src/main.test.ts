@@ -336,6 +336,8 @@ it('exits with status 0 on SIGTERM while it waits for its Node', async () => {
 it.each([
   [{}, {}, ['262144', '65536', '1']],
   [{ iptables: { localhostNodePorts: false } }, {}, ['262144', '65536', undefined]],
+  [{ nodePortAddresses: ['primary'] }, {}, ['262144', '65536', undefined]],
+  [{ nodePortAddresses: ['primary', 'localhost'] }, {}, ['262144', '65536', '1']],
   [{}, { [maxEntries]: '999999', [hashSize]: '999999', [localnet]: '1' }, [undefined, undefined, undefined]],
 ])('with --init-only, the configuration %j and the current sysctls %j, writes %j', async (fields, files, expected) => {
   const { run, written, calls } = await createNode({ files })

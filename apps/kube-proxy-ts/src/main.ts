@@ -70,9 +70,10 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   if (flags.initOnly) {
     await writeSysctls(configuration, log)
-    // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so the
-    // check gets no node addresses and no bind address, and assumes that IPv4 (`[4]`) is served.
-    if (needsRouteLocalnet(configuration, detectNodeIps([], ''), [4])) await writeSysctl(routeLocalnet, 1)
+    // Set `route_localnet` if NodePorts are served on IPv4 localhost. `--init-only` does not read the Node, so assume
+    // an IPv4 node with an arbitrary address. Without one, `nodePortAddresses: [primary]` would select all addresses.
+    const assumedNodeIps = detectNodeIps([], '192.0.2.1')
+    if (needsRouteLocalnet(configuration, assumedNodeIps, [4])) await writeSysctl(routeLocalnet, 1)
     return 0
   }
   log.info('Starting kube-proxy-ts', { version, kubeProxy: kubernetesVersion, nodejs: process.version })
