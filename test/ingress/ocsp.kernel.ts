@@ -82,6 +82,14 @@ describe.skipIf(missing !== undefined).each(['data', 'static'])('OCSP answers wi
     expect(await handshake(host)).toContain('OCSP Response Status: successful')
   })
 
+  it('cause no error message if the client does not request them', async () => {
+    await world.daemon.waitUntil(async () => (await handshake(host)).includes('Cert Status: good'), 15_000)
+    const args = ['s_client', '-quiet', '-connect', '127.0.0.1:443', '-servername', host]
+    await world.netns.run('openssl', args, { input: `GET /without-stapling HTTP/1.0\r\nHost: ${host}\r\n\r\n` })
+    await world.daemon.waitUntil(async () => world.daemon.output().includes('/without-stapling'), 15_000)
+    expect(world.daemon.output()).not.toContain('cannot be set')
+  })
+
   it('are none for other names, which are served all the same', async () => {
     for (const name of ['unknown.example.org', `www.${host}`]) {
       const text = await handshake(name)

@@ -90,8 +90,9 @@ function _M.staple(id, pem)
   local response = responses:get(id)
   if response then
     if response ~= "" then
-      local _, err = ocsp.set_ocsp_status_resp(response)
-      if err and err ~= "no ocsp status req" then
+      -- If the client did not request stapling, this returns true together with a message.
+      local ok, err = ocsp.set_ocsp_status_resp(response)
+      if not ok then
         ngx.log(ngx.ERR, "the OCSP answer for certificate ", id, " cannot be set: ", err)
       end
     end
