@@ -62,7 +62,7 @@ local function active_text(name)
 end
 
 -- Stages the entries that differ, with "" for a removal. A full push also removes the entries that it omits.
--- Returns the staged names, and an error if an entry of `hosts` could not be stored.
+-- Returns the staged names, and an error if a change or a removal could not be stored.
 local function stage(hosts, is_full_push, version)
   local staged = {}
   local function put(name, text)
@@ -81,14 +81,15 @@ local function stage(hosts, is_full_push, version)
       return staged, err
     end
   end
+  local removal_error
   if is_full_push then
     each_key("host:", function(name)
       if hosts[name] == nil then
-        put(name, "")
+        removal_error = removal_error or put(name, "")
       end
     end)
   end
-  return staged
+  return staged, removal_error
 end
 
 -- Stores the first push directly. Workers read nothing until there is a version, so no staging is needed.
