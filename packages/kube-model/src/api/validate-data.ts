@@ -77,7 +77,8 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   if (type === 'kubernetes.io/basic-auth' && data['username'] === undefined && data['password'] === undefined) {
     errors.push(required('data[username]'), required('data[password]'))
   }
-  errors.push(...dockerConfigErrors(data))
+  if (type === 'kubernetes.io/dockerconfigjson') errors.push(...jsonErrors(data, '.dockerconfigjson'))
+  if (type === 'kubernetes.io/dockercfg') errors.push(...jsonErrors(data, '.dockercfg'))
   if (type === 'kubernetes.io/service-account-token') {
     const account = objectAt(secret.metadata, 'annotations')['kubernetes.io/service-account.name']
     if (account === undefined) errors.push(required('metadata.annotations[kubernetes.io/service-account.name]'))
@@ -87,23 +88,21 @@ export function validateSecret(secret: ApiObject, _context: unknown, old?: ApiOb
   return [...errors, ...immutableErrors(secret, old, ['data'])]
 }
 
-// Checks that the Docker configuration keys hold base64-encoded JSON, whatever the Secret's type.
-function dockerConfigErrors(data: JsonObject): FieldError[] {
-  return ['.dockerconfigjson', '.dockercfg'].flatMap((key) => {
-    const value = data[key]
-    if (typeof value !== 'string') return []
-    let text = ''
-    try {
-      text = atob(value)
-      JSON.parse(text)
-      return []
-    } catch {
-      // kube-apiserver reports the error of Go's JSON decoder. Approximate it by always blaming the first character.
-      const detail =
-        text === ''
-          ? 'unexpected end of JSON input'
-          : `invalid character '${text.slice(0, 1)}' looking for beginning of value`
-      return [invalidValue(`data[${key}]`, '<secret contents redacted>', detail)]
-    }
-  })
+/** Checks that a key of a Secret's `data`, if present, holds base64-encoded JSON. */
+function jsonErrors(data: JsonObject, key: string): FieldError[] {
+  const value = data[key]
+  if (typeof value !== 'string') return []
+  let text = ''
+  try {
+    text = atob(value)
+    JSON.parse(text)
+    return []
+  } catch {
+    // kube-apiserver reports the error of Go's JSON decoder. Approximate it by always naming the first character.
+    const detail =
+      text === ''
+        ? 'unexpected end of JSON input'
+        : `invalid character '${text.slice(0, 1)}' looking for beginning of value`
+    return [invalidValue(`data[${key}]`, '<secret contents redacted>', detail)]
+  }
 }
