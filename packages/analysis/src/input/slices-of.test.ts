@@ -1,7 +1,7 @@
 import { snapshotOf } from '@kubewire/kube-model'
 import { endpointSlice, service } from '@kubewire/kube-model/testing'
 import { expect, test } from 'vitest'
-import { readyEndpoints, slicesOf } from './slices-of.ts'
+import { readyEndpoints, slicesOf, usableEndpoints } from './slices-of.ts'
 
 test('only ready endpoints of the Service itself count; a condition that is absent means ready', () => {
   const tea = service('shop/tea')
@@ -16,4 +16,13 @@ test('only ready endpoints of the Service itself count; a condition that is abse
   ])
   const ready = readyEndpoints(slicesOf(snapshot, tea))
   expect(ready.flatMap(({ addresses = [] }) => addresses)).toEqual(['10.0.0.1', '10.0.0.3'])
+})
+
+test.each([
+  [true, 1],
+  [undefined, 1],
+  [false, 0],
+])('a terminating endpoint whose serving condition is %s gives %i usable endpoints', (serving, count) => {
+  const endpoints = [{ addresses: ['10.0.0.1'], conditions: { ready: false, terminating: true, serving } }]
+  expect(usableEndpoints([{ endpoints }])).toHaveLength(count)
 })

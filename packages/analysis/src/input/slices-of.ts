@@ -34,14 +34,14 @@ function slicesByService(snapshot: ClusterSnapshot): ReadonlyMap<string, readonl
 
 /**
  * Returns the endpoints that kube-proxy sends traffic to: the ready ones or, if there are none, those that are
- * terminating but still serving (KEP-1669).
+ * terminating but still serving (KEP-1669). An absent `serving` condition means true.
  */
 export function usableEndpoints(slices: readonly EndpointSlice[]): readonly Endpoint[] {
   const ready = readyEndpoints(slices)
   if (ready.length > 0) return ready
   return slices
     .flatMap(({ endpoints = [] }) => endpoints)
-    .filter(({ conditions }) => conditions?.serving === true && conditions.terminating === true)
+    .filter(({ conditions }) => conditions?.terminating === true && conditions.serving !== false)
 }
 
 /** Returns the ready endpoints. An absent condition means ready (discovery.k8s.io/v1 EndpointConditions). */
