@@ -31,7 +31,9 @@ export function printRoutes(config: RoutedConfig, host: string | undefined): str
   return [
     ...entries.map(({ name, entry }) => printHost(name, entry)),
     ...staticHosts.map(({ host: name, reason }) => `${name}: separate server block, ${reason}\n`),
-    ...blocksToPrint(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) => printConfig([node])),
+    ...blocksToPrint(config.tree, classes, new Set(staticHosts.map((plan) => plan.host))).map((node) =>
+      printConfig([node]),
+    ),
   ].join('\n')
 }
 

@@ -115,7 +115,11 @@ function compare(
   const externalEntries = [...portEntries(sides), ...requestEntries(inputs, requests.findings)]
   const connections = connectionEntries(inputs)
   const endToEnd = brokenConnectionEntries(inputs, options)
-  const entries = [...externalEntries, ...connections.entries, ...withoutReportedUrls(endToEnd.entries, externalEntries)]
+  const entries = [
+    ...externalEntries,
+    ...connections.entries,
+    ...withoutReportedUrls(endToEnd.entries, externalEntries),
+  ]
   // The `doubtful` entries are connections that may be cut. They are listed under `changes` and as an uncertainty.
   const doubtful = inSection(entries, 'doubtful').map((change) => withUnknownSide(change, 'after', newUnrendered))
   const unsimulated = unsimulatedChanges(sides, requests.reachedRules)

@@ -32,7 +32,8 @@ const policiesIn = oncePer((objects: readonly KubeObject[]) =>
 
 /** Returns the manifest of a route or Gateway, or a stub with its kind, namespace and name if the input lacks it. */
 export function targetManifest(snapshot: GatewaySnapshot, ref: ObjectRef): KubeObject {
-  const manifest = ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
+  const manifest =
+    ref.kind === 'Gateway' ? snapshot.gateways?.get(ref.name, ref.namespace) : writtenRoute(snapshot, ref)
   return { metadata: ref, ...manifest, kind: ref.kind }
 }
 

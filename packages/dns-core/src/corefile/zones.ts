@@ -83,7 +83,11 @@ function reverseZones(cidr: Cidr): readonly Name[] {
   const bits = Math.ceil(cidr.bits / bitsPerLabel) * bitsPerLabel
   const addressesPerZone = 1n << BigInt((cidr.family === 4 ? 32 : 128) - bits)
   const zones: Name[] = []
-  for (let value = cidr.first; value <= cidr.last && contains(cidr, ipOf(cidr.family, value)); value += addressesPerZone) {
+  for (
+    let value = cidr.first;
+    value <= cidr.last && contains(cidr, ipOf(cidr.family, value));
+    value += addressesPerZone
+  ) {
     zones.push(reverseZone({ ...cidr, first: value }, bits))
   }
   return zones

@@ -51,7 +51,14 @@ export function traceNftPacket(table: TraceableTable, packet: Packet, machine: M
 function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { entry }: Packet): Outcome {
   // The outcome's `path` is the packet's route through the host. `entry` is `local` if the host itself sent it.
   const outboundPath = entry === 'local' ? 'output' : 'forward'
-  return { verdict, probability, packet, assumptions, path: isForThisMachine(packet) ? 'input' : outboundPath, steps: [] }
+  return {
+    verdict,
+    probability,
+    packet,
+    assumptions,
+    path: isForThisMachine(packet) ? 'input' : outboundPath,
+    steps: [],
+  }
 }
 
 // Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.

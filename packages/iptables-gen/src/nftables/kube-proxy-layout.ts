@@ -41,7 +41,12 @@ const keyFieldsOfMaps = [
   ['no-endpoint-nodeports', nodePortKey],
 ] as const
 
-const sharedMaps: readonly NftMap[] = keyFieldsOfMaps.map(([name, fields]) => ({ kind: 'map', name, fields, elements: [] }))
+const sharedMaps: readonly NftMap[] = keyFieldsOfMaps.map(([name, fields]) => ({
+  kind: 'map',
+  name,
+  fields,
+  elements: [],
+}))
 
 // Returns the sets that exist even without any Service.
 function sharedSets({ nodePortAddresses }: NftOptions): readonly NftSet[] {

@@ -45,7 +45,13 @@ spec:
 }
 
 // The redirect annotations that make an Ingress a starting point. From there, redirects of any cause are followed.
-const redirectAnnotations = ['permanent-redirect', 'temporal-redirect', 'app-root', 'from-to-www-redirect', 'force-ssl-redirect']
+const redirectAnnotations = [
+  'permanent-redirect',
+  'temporal-redirect',
+  'app-root',
+  'from-to-www-redirect',
+  'force-ssl-redirect',
+]
 
 interface Start {
   readonly request: SimulatedRequest

@@ -94,5 +94,8 @@ export function routesOf(
   const redirectEntries = redirects.map(
     (redirect) => [redirect.from, movedHost(redirect, model.settings['http-redirect-code'])] as const,
   )
-  return { table: routeTable(entries, redirectEntries, new Map([...routeDataEntries, ...(gateways?.entries ?? [])])), used }
+  return {
+    table: routeTable(entries, redirectEntries, new Map([...routeDataEntries, ...(gateways?.entries ?? [])])),
+    used,
+  }
 }

@@ -154,7 +154,10 @@ function choice(options: readonly Part[]): Part {
     first: options.reduce((branches, { first }) => branches | first, 0n),
     mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
     matchCount: (follow) => {
-      const branches = options.map((option) => ({ start: startOf(option, follow), matchCount: option.matchCount(follow) }))
+      const branches = options.map((option) => ({
+        start: startOf(option, follow),
+        matchCount: option.matchCount(follow),
+      }))
       // The engine may have to try all alternatives that can start with the same character, so their counts add up. The
       // largest such sum is the bound.
       const overlapping = branches.map(({ start }) => branches.filter((other) => (other.start & start) !== 0n))

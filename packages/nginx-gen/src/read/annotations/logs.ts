@@ -55,7 +55,8 @@ export const logs: BuiltInFamily<Logs> = {
   protections: () => ({}),
   resolve: (read) => ({ access: read(enableAccessLog) ?? true, rewrite: read(enableRewriteLog) ?? false }),
   render: (value, { location, settings }) => {
-    const isBuiltInDefaultBackend = location.route.ingress === undefined && location.route.backend === defaultBackendName
+    const isBuiltInDefaultBackend =
+      location.route.ingress === undefined && location.route.backend === defaultBackendName
     const logsAccess = value.access && (!isBuiltInDefaultBackend || settings['enable-access-log-for-default-backend'])
     return [
       // `at` places the directives in the `logs` section of the location.
