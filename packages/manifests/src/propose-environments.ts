@@ -147,7 +147,8 @@ function bootstrapDirectories(
 
 /**
  * Returns the kustomizations (except components) and the plain manifests that no kustomization includes. A manifest
- * counts only if it has a networking, workload, Flux or Argo CD object, and is not next to a kustomization file.
+ * counts only if it has a networking, Flux or Argo CD object, a Deployment or a StatefulSet, and is not next to a
+ * kustomization file.
  */
 function topLevelCandidates(
   tree: Tree,

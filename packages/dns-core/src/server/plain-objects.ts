@@ -38,8 +38,8 @@ export function isOfResource({ kind, group }: WatchedResource, object: KubeObjec
 
 /**
  * Simulates one watch event. The sink sees a deletion if `object` is absent, or does not match the resource's namespace
- * or label selector. Otherwise it gets a copy, because it freezes its objects. If the resource has a `trim` function,
- * which drops data that the plugin does not need, the sink gets that function's result instead.
+ * or label selector. Otherwise it gets a copy, because it freezes its objects. If the resource has a `trim`, the sink
+ * gets the result of its `apply` method instead, which drops data that the plugin does not need.
  */
 export function applyToSink(resource: WatchedResource, sink: ObjectSink, key: string, object?: KubeObject): void {
   const { namespace, labels } = object?.metadata ?? {}

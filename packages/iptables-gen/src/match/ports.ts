@@ -1,6 +1,6 @@
 // Prints, parses and simulates the iptables matches `-m tcp`, `-m udp` and `-m sctp`, which test port ranges.
 // kube-proxy also writes them without any port. In a simulation, a match is `unknown` if it depends on a port that the
-// simulated packet does not specify.
+// simulated packet does not specify, unless the simulator may assume an ephemeral source port and that decides it.
 
 import { hasSourcePortIn, type PacketState } from '../packet.ts'
 import { defineMatch, type MatchDefinition, not, type RuleOption } from './define.ts'

@@ -4,7 +4,8 @@
 //
 // A destination is an `address:port` or a NodePort number. A "front end" is a Service port that is reachable there,
 // together with its serving endpoints. A conntrack entry ("flow") is stale if it sends a current destination's packets
-// to anything but those endpoints, or if it still applies DNAT for a removed destination.
+// to anything but those endpoints, except at a NodePort that has none. It is also stale if it still applies DNAT for a
+// removed `address:port`, or sends a removed NodePort's packets to one of its former endpoints.
 
 import { joinHostPort } from '@kubewire/kube-model'
 import { type BuiltRuleset, changedPorts } from './build-ruleset.ts'
