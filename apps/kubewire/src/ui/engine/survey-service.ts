@@ -1,5 +1,6 @@
 // Builds the "survey" of a Service for the web UI's map. It combines the Pods that may call the Service, which the
 // caller supplies, with a verdict for each entry point, that is, each URL at which external clients can reach it.
+// Each verdict comes from the simulation of `kubewire explain`, so it agrees with the trace that a click on it opens.
 
 import type { Diagnosis } from '@kubewire/analysis'
 import type { ServiceCallers } from '@kubewire/analysis/internal'
