@@ -124,8 +124,8 @@ export const basicAuth: BuiltInFamily<BasicAuth | undefined> = {
   render: (value, { location, settings, filePath }) => {
     const isExempt = settings['no-auth-locations'].some((prefix) => location.route.path.startsWith(prefix))
     if (value === undefined || (isExempt && !value.isMandatory)) return []
-    // `at` names the section of the location that gets the directives. `perRoute` lets Lua supply the value through
-    // the named nginx variable, so that changing it needs no reload.
+    // `at` names the section of the location that gets the directives. With dynamic routing, `perRoute` lets Lua
+    // supply the value through the named nginx variable, so that changing it needs no reload.
     return [
       at(
         'auth',

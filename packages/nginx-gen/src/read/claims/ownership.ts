@@ -95,7 +95,10 @@ export function decideAliases(claimants: readonly Claimant[]): Ownership {
   )
 }
 
-/** Lists all claims, oldest object first. Ties are in descending order of kind, namespace and name. */
+/**
+ * Lists all claims, oldest object first. Ties are in descending order of kind, namespace and name, to match the order
+ * of Ingresses of equal age.
+ */
 function entriesByAge(claimants: readonly Claimant[]): ClaimEntry[] {
   return claimants
     .toSorted((a, b) => a.createdMs - b.createdMs || compareText(printRef(b.ref), printRef(a.ref)))
