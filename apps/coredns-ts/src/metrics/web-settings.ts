@@ -132,8 +132,8 @@ function decodeHandshake(tls: Mapping): WebSettings['handshake'] {
 }
 
 /**
- * Converts a list of the file's cipher or curve names to OpenSSL's colon-separated form. Unknown names are dropped, so
- * the result is empty if none is known.
+ * Converts a list of the file's cipher or curve names to OpenSSL's colon-separated form. Unknown names are dropped,
+ * which can only make the list stricter. The result is empty if none is known.
  */
 function opensslList(value: unknown, names: ReadonlyMap<unknown, string>): string {
   return Array.isArray(value) ? value.flatMap((name) => names.get(name) ?? []).join(':') : ''

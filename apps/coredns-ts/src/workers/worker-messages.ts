@@ -2,7 +2,7 @@
 //
 // An HTTP request for `/metrics` or `/ready` reaches one worker, but its response must cover all of them:
 //   1. That worker sends `gather` to the primary process.
-//   2. The primary process sends `tell` to every worker, and each replies with its report in `told`.
+//   2. The primary process sends `tell` to the first worker and every serving one. Each sends its report in `told`.
 //   3. The primary process returns the reports to the requesting worker in `gathered`.
 // A reply has the `id` of its request.
 
