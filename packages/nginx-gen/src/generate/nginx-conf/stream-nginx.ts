@@ -1,7 +1,8 @@
 // Renders the configuration of the TCP/UDP nginx, a second nginx that the controller runs for stream traffic only.
 //
 // A reload ends all UDP sessions, so this nginx is kept apart from the HTTP nginx and the reloads that HTTP routes
-// cause. SSL passthrough on the HTTPS port stays in the HTTP nginx.
+// cause. For the same reason, nothing in this configuration depends on HTTP settings or HTTP routes. SSL passthrough on
+// the HTTPS port stays in the HTTP nginx.
 
 import { hashText } from '../../language/encoding/hash.ts'
 import { block, type ConfigNode, type ConfigTree, directive, literal, raw } from '../../language/syntax/node.ts'
