@@ -22,7 +22,8 @@ const masks: { readonly [family: number]: string } = {
 
 /**
  * The `recent` match, in the forms that kube-proxy writes, which track the full source address. `parse` returns
- * `undefined` for a negated option, a partial mask, or anything but exactly one of `--set` and `--rcheck`.
+ * `undefined` for a negated option, a partial mask, or anything but exactly one of `--set` and `--rcheck`. The rule
+ * parser keeps such forms as opaque matches.
  */
 export const recent: MatchDefinition<RecentMatch> = defineMatch<RecentMatch>({
   kind: 'recent',

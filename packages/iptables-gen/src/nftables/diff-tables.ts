@@ -1,5 +1,6 @@
 // Computes the changes between two nftables tables by comparing them in full, so that only the differences need to be
-// loaded. A "container" is an nftables set or map.
+// loaded. For consecutive tables of one builder, `BuiltNftTable.changesSince` is cheaper. A "container" is an nftables
+// set or map.
 
 import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
 import { containersOf } from './changes.ts'
