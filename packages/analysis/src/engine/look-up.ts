@@ -1,5 +1,6 @@
 // Simulates a client's DNS lookup for `kubewire explain`, which traces a connection through the cluster. It expands the
 // name with the Pod's search list, and sends the queries to an in-process DNS server that runs the Corefile.
+// This is the only asynchronous part of the trace, so it runs before the other steps.
 import { explainQuery, type Listener, printRecord, queryOf, rrType } from '@kubewire/dns-core'
 import {
   type ClusterSnapshot,

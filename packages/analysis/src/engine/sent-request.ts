@@ -27,7 +27,8 @@ export function sentByNginx(ingress: Ingress, outcome: RequestOutcome, request: 
 
 /**
  * Returns the header size limit and read timeout of the nginx location that a simulated request (`trace`) matched.
- * Returns `undefined` if either is not set, or if the timeout is not a number of seconds.
+ * They reflect both the annotations and the ConfigMap. Returns `undefined` if either limit is not set, or if the
+ * timeout is not a number of seconds.
  */
 export function limitsOf(model: Model, trace: Trace): ResponseLimits | undefined {
   const setting = (name: string): string => effectiveArgument(model, trace, name) ?? ''

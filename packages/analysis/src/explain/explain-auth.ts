@@ -61,7 +61,8 @@ export function explainAuth(source: Source, request: Question, options: ExplainO
 
 /**
  * Infers from the hops of a request without credentials whether authentication is required. `absent` does not imply
- * that the request succeeds: it may still fail for another reason, at the controller or behind it.
+ * that the request succeeds: it may still fail for another reason, at the controller or behind it. Uncertain hops
+ * behind the controller are ignored.
  */
 function authOf(hops: readonly Hop[]): AuthAnswer['login'] {
   const atController = hops.filter(({ stage }) => stage === 'route')
