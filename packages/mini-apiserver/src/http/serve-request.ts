@@ -100,6 +100,7 @@ async function applyConnectionFaults({ rules, message, response, state }: Reques
 /**
  * Reports whether the server waits for this fault's `afterMs` before it handles the request. The listed faults reset
  * the connection or replace the response: `throttle` with a 429, `expired` with a 410, `garbage` with a web page, etc.
+ * Watch faults are not listed, because they apply their delay to the stream instead.
  */
 function isRequestDelay({ kind }: FaultRule): boolean {
   return ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection'].includes(
