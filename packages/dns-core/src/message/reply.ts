@@ -26,8 +26,8 @@ export interface Reply {
    */
   readonly ednsOptions?: readonly EdnsOption[]
   /**
-   * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: `extendedError`
-   * below sets it, because CoreDNS sets DO in the OPT record that it creates for such an error.
+   * Whether the reply's own OPT record has the DO (DNSSEC OK) bit, regardless of the query. COMPAT: CoreDNS sets DO
+   * in an OPT record that a plugin creates, so `extendedError` below and the `nsid` plugin set this field.
    */
   readonly saysDnssecOk?: boolean
   /** The UDP size that the reply's own OPT record advertises to clients without EDNS. */
