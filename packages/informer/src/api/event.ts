@@ -14,7 +14,10 @@ import type { KubeObject, ObjectKey } from '@kubewire/kube-model'
 export type ResourceEvent<T> =
   | {
       readonly type: 'init'
-      /** etcd may have been restored from a backup, so equal resourceVersions do not imply equal objects. */
+      /**
+       * The server may have lost part of its history, as in an etcd restore, so equal resourceVersions do not imply
+       * equal objects.
+       */
       readonly isHistoryUncertain?: boolean
     }
   | { readonly type: 'initApply'; readonly object: T }
