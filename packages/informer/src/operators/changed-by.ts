@@ -26,8 +26,8 @@ export const predicates: {
   readonly annotations: (object: KubeObject) => unknown
 } = {
   /**
-   * Selects `metadata.generation`, which status updates do not change. For an object without one, such as a ConfigMap,
-   * it selects the resourceVersion, so that every change passes.
+   * Selects `metadata.generation`, which status updates do not change. For an object without one, such as a Service,
+   * Node, Namespace, ConfigMap, Secret or Lease, it selects the resourceVersion, so that every change passes.
    */
   generation: ({ metadata }) => metadata?.generation ?? metadata?.resourceVersion,
   resourceVersion: ({ metadata }) => metadata?.resourceVersion,
