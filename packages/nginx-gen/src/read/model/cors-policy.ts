@@ -1,6 +1,7 @@
 // The CORS logic that the `enable-cors` annotation and the CORS filter of Gateway API share: which origins match, and
 // which response headers they get. The callers turn the result into nginx directives (for the annotation) or into data
-// that nginx's Lua code applies to each request (for the filter).
+// that nginx's Lua code applies to each request (for the filter). The annotation uses directives because it must work
+// without Lua and together with snippets.
 
 import { quoteRegex } from '../../language/encoding/quote-regex.ts'
 

@@ -66,7 +66,8 @@ const invalid = (message: string): Fault => ({ reason: 'UnsupportedValue', messa
 
 /**
  * Reads and merges the ConfigMaps of `references`. An invalid value is an error here, even if it would only cause a
- * warning on an Ingress. So is an unsupported key, except for `session-cookie-hash`, which is ignored.
+ * warning on an Ingress, so that no setting is silently dropped. An unsupported key is an error too, except for
+ * `session-cookie-hash`, which is ignored.
  */
 export function readExtension(
   context: ReadContext,
