@@ -140,7 +140,8 @@ function denialFor(salvaged: Salvaged, served: ServedIngresses, context: Context
   if (pathDenial === undefined && hasAllAnnotations) return undefined
   const deniesWholeHosts = !hasAllAnnotations || salvaged.rules.some(({ paths }) => paths === undefined)
   // If some annotations or paths are unknown, block the hosts entirely. `client-certificates` selects the denial used
-  // for hosts that require client certificates, because it answers every request for the host with 403.
+  // for hosts that require client certificates, because it answers every request for the host with 403. Unlike the
+  // `server-snippet` denial, it works regardless of the host's other Ingresses.
   return deniesWholeHosts ? strictDenialOf(withOwnClass, context, 'client-certificates') : pathDenial
 }
 
