@@ -90,7 +90,7 @@ function isAboutBackend({ code, reason }: Problem): boolean {
 
 /**
  * Returns the log level. It is normal for a cluster to have Ingresses that belong to another controller, so those are
- * logged only as information.
+ * logged only as information, even though their IngressClass has the name that this controller uses.
  */
 function levelOf({ severity, reason }: Problem): 'info' | 'warn' | 'error' {
   if (reason === 'OtherController') return 'info'
