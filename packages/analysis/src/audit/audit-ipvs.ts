@@ -6,7 +6,10 @@ import { ipvsChanges, loopbackWarnings } from '@kubewire/iptables-gen/internal'
 import { type ConfigMap, groupBy, type KubeObject, type ObjectRef, type Problem, printRef } from '@kubewire/kube-model'
 import { markdownRow } from '../report/escape.ts'
 
-/** One consequence of leaving IPVS mode. The field names are shared with the ingress-nginx entries of the audit. */
+/**
+ * One consequence of leaving IPVS mode. The field names are shared with the ingress-nginx entries of the audit
+ * (`AuditEntry`), so that both fit in one JSON report.
+ */
 export interface IpvsEntry {
   readonly kind: 'ipvs'
   /** The affected field of the KubeProxyConfiguration. */
