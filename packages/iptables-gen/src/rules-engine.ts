@@ -1,6 +1,7 @@
 // Builds kube-proxy's iptables or nftables rules and prints them, for the library function `generateRules`. That
 // function may have to print all rules in each call, so a Service's rules and their text are cached here until the
-// Service changes. `oncePer` is the cache: it memoizes a function by the identity of its argument.
+// Service changes. The daemon, kube-proxy-ts, uses the same builder and planners without this cache, because it prints
+// only differences. `oncePer` is the cache: it memoizes a function by the identity of its argument.
 
 import type { WithProblems } from '@kubewire/kube-model'
 import { createCachingTableBuilder } from './nftables/build-table.ts'

@@ -1,5 +1,6 @@
 // Checks an object from a manifest against the schema of its Kubernetes API type, and reports every value of the wrong
 // JSON type and every unknown field, with its path. The schemas are in tables/, and `messageOf` looks one up by name.
+// An invalid field never makes it throw.
 
 import { printFieldPath } from '../decode/field-path.ts'
 import { nearestWord } from '../nearest-word.ts'
