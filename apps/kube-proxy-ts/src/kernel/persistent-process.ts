@@ -1,5 +1,6 @@
 // Keeps a child process running and feeds it one input at a time through a pipe. It is used for `iptables-restore` and
-// `nft --interactive`, because forking this daemon takes as long as all other work for an endpoint change.
+// `nft --interactive`, because forking a daemon of a few hundred megabytes takes as long as all other work for an
+// endpoint change.
 //
 // To detect when an input has been processed, a `probeLine` is written after it, which the program answers by printing
 // `doneLine`. The process is started on demand, and replaced if it exits.

@@ -23,8 +23,9 @@ export interface RuleBackend {
   apply(built: BuiltRuleset, options: ProxyOptions, isFull: boolean): Promise<WrittenRules | undefined>
   /**
    * Checks whether another program has changed the installed rules. Resolves to a description of a difference, or to
-   * `undefined` if none was found. A call may check only a few chains, or skip the check. Rejects with a problem that
-   * needs no resync, such as a failure to query the kernel.
+   * `undefined` if none was found. A call may skip the check, or check only a few chains. The next call then continues
+   * from there, even if syncs have run in between. Rejects with a problem that needs no resync, such as a failure to
+   * query the kernel.
    */
   audit?(): Promise<string | undefined>
 }
