@@ -17,6 +17,7 @@ export function overlayObjects(live: readonly KubeObject[], files: readonly Kube
   const liveById = new Map(live.map((object) => [idOf(object), object]))
   const merged = new Map(liveById)
   // If a Service's selector changes, its live EndpointSlices list the wrong Pods, so they are left out of the result.
+  // The caller then infers the Service's endpoints again.
   const staleServices = new Set<string>()
   for (const fileObject of files.map(withDefaultNamespace)) {
     const liveObject = liveById.get(idOf(fileObject))

@@ -100,7 +100,10 @@ export interface HopProblem extends Pick<Hop, 'needsLogin' | 'ranges'> {
   /** The message of the cause. Defaults to `what`. */
   readonly message?: string
   readonly fix: string
-  /** Changes to the objects that may fix the problem, the best first. `explain` simulates them to find out. */
+  /**
+   * Changes to the objects that may fix the problem, the best first. `explain` simulates them to find out. Without any,
+   * `fix` is offered.
+   */
   readonly edits?: readonly Edit[]
   readonly steps?: readonly Explanation[]
 }

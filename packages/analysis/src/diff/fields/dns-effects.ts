@@ -103,6 +103,7 @@ function dnsEffects(
 /**
  * Returns a record's RDATA as text. An SRV record is reduced to its port and target. Its priority is constant, and its
  * weight in a zone listing depends on the other endpoints of the EndpointSlice, so it would show unrelated changes.
+ * That weight can also differ from the one that a query returns.
  */
 function comparedData(record: DnsRecord): string {
   if (record.data.kind === 'srv') return `${record.data.port} ${record.data.target}`
