@@ -66,7 +66,8 @@ function resolveGatewayObjects(
 
 /**
  * Returns the error in a Gateway's parameters or addresses, if any. The parameters include those of its class. If they
- * are invalid and the class is itself rejected, the error points to the class.
+ * are invalid and the class is itself rejected, the error points to the class. A rejected class does not reject a
+ * Gateway whose own combination of parameters passes the option `checkParameters`.
  */
 function validateGateway(
   { options }: ReferenceContext,

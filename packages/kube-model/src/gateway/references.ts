@@ -21,7 +21,7 @@ export interface TakenListener {
 
 /** The input that all steps of the Gateway API resolver share. */
 export interface ReferenceContext {
-  /** Returns the hostname conflicts for which a listener is rejected. It is not used in this file. */
+  /** Returns the hostname conflicts for which a listener is rejected, given its `listenerId`. */
   readonly taken: (id: string) => readonly TakenListener[]
   readonly snapshot: GatewaySnapshot
   readonly options: ResolveOptions
