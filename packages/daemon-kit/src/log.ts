@@ -1,6 +1,6 @@
 // The daemons' leveled logger. It writes one line per entry in the format of CoreDNS, of klog, or as JSON. Lines are
-// buffered and written once per turn of the event loop, to save system calls. Newlines in messages and field values are
-// escaped, so that network input cannot forge a log line.
+// buffered and written once per turn of the event loop, to save system calls. Newlines and the other control characters
+// below U+0020 are escaped in messages and field values, so that network input cannot forge a log line.
 
 import type { Clock } from './clock.ts'
 import { wallMs } from './clock.ts'

@@ -142,7 +142,8 @@ export function sessionOf(plan: ProbePlan, run: RunProbeCommand): ProbeSession {
       // kubectl accepts the local connection before it connects to the Pod, so a refusal shows only on its stderr.
       if (/forwarding.*connection refused/is.test(result.stderr)) return { outcome: 'refused' }
       const reply = result.failure ? undefined : parseReply(result.stdout, check.kind)
-      // kubectl also reports an error if the container runtime cannot forward ports, which says nothing about the Pod.
+      // If the container runtime cannot forward ports, kubectl reports an error and the connection closes, which says
+      // nothing about the Pod.
       // A reset or a broken pipe is not such an error, because it shows that a connection was made.
       const isError =
         /error (?:creating|forwarding)/.test(result.stderr) && !/reset by peer|broken pipe/.test(result.stderr)

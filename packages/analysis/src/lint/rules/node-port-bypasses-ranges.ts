@@ -1,5 +1,6 @@
 // Lint rule `node-port-bypasses-ranges`: reports a load balancer with source ranges whose node ports are open to any
-// client that can reach a node. kube-proxy enforces `loadBalancerSourceRanges` only on the load balancer's addresses.
+// client that can reach a node. kube-proxy enforces `loadBalancerSourceRanges` in the KUBE-FW chain, which it applies
+// only to the load balancer's addresses.
 
 import { finding, type LintRule } from '../lint-rule.ts'
 import { rangedPorts } from '../ranged-ports.ts'
