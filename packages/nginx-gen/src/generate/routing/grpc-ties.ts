@@ -162,7 +162,7 @@ function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<
 
 /**
  * Returns the HTTPRoute matches that have the same precedence as `grpc` and that a gRPC call could satisfy. Of
- * those with identical header conditions, only the first is returned.
+ * those with identical header conditions, only the first is returned, because the others get no gRPC calls.
  */
 function tiedHttpMatches<T extends Contender>(
   grpc: ResolvedMatch,

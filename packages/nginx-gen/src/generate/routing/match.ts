@@ -1,6 +1,7 @@
 // Finds the Ingress route for a request in the routing table, which stores each host's paths as data instead of as
 // `location` blocks. In nginx, the Lua router (lua/kubewire/route.lua) does this. This file is a TypeScript copy of it,
 // for simulating requests without nginx. It follows nginx's rules for server names and locations.
+// simulate/match-location.ts implements the same location rules for a configuration tree.
 
 import { compilePattern } from '../../language/values/pattern.ts'
 import { catchAllHost } from '../../read/model/server.ts'

@@ -94,7 +94,10 @@ export function coversHost(facts: CertificateFacts, host: string): boolean {
   return facts.commonName !== undefined && matchesName(facts.commonName.toLowerCase(), normalizeHost(host))
 }
 
-/** Reports whether a subject alternative name matches `host`. Unlike `coversHost`, it ignores the common name. */
+/**
+ * Reports whether a subject alternative name matches `host`. Unlike `coversHost`, it ignores the common name, as Go's
+ * certificate verification does.
+ */
 export function listsHost(certificate: CertificateFacts, host: string): boolean {
   const name = normalizeHost(host)
   return (
@@ -107,7 +110,7 @@ function normalizeHost(host: string): string {
   return host.toLowerCase().replace(/\.$/, '')
 }
 
-/** Matches a host against a certificate name (RFC 6125). A `*` matches only as the whole first label. */
+/** Matches a host against a certificate name as Go implements RFC 6125. A `*` matches only as the whole first label. */
 function matchesName(pattern: string, host: string): boolean {
   if (pattern === host) return true
   if (!pattern.startsWith('*.')) return false
