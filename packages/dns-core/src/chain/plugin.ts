@@ -33,7 +33,7 @@ export interface Plugin {
   transfer?(zone: Name): readonly DnsRecord[] | undefined
   /**
    * Whether an IXFR client whose SOA serial is greater than the zone's counts as up to date. By default, only an equal
-   * serial does.
+   * serial does. This is a setting because CoreDNS's plugins differ.
    */
   readonly takesLaterSerials?: boolean
   /** Adds metadata labels for plugins such as `log` and `rewrite`. Their values are computed on demand. */

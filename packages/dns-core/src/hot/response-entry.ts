@@ -51,7 +51,10 @@ export interface ResponseEntry {
   readonly at: number
   readonly questionLength: number
   readonly recordsLength: number
-  /** Whether the query name must be in lower case, like the stored one. Otherwise it matches in any letter case. */
+  /**
+   * Whether the query name must be in lower case, like the stored one, for example because names in the records point
+   * to it or repeat it. Otherwise it matches in any letter case.
+   */
   readonly isExactCase: boolean
   /** The DO, AD and CD bits that a query must have (`RawQuestion.dnssecBits`), or `anyDnssecBits`. */
   readonly dnssecBits: number
@@ -193,7 +196,7 @@ function writeRecords(entry: ResponseEntry, out: Uint8Array, to: number): void {
     return
   }
   // Copy four parts: the records before the addresses, the remaining addresses, the leading addresses that are rotated
-  // to the end, and the records after the addresses.
+  // to the end, and the records after the addresses. This works because the address records have equal length.
   const rotatedBytes = rotation.size * (entry.sentCount++ % rotation.count)
   const remainingBytes = rotation.size * rotation.count - rotatedBytes
   copy(memory, from, rotation.at, out, to)

@@ -49,7 +49,10 @@ export interface ZoneLookup {
   readonly queryZone: Name
   /** Resolves a name outside the zone through the whole server. */
   readonly lookup: (query: Query) => Eventually<Reply | undefined>
-  /** Called with each CNAME target that is followed, so that the cache can evict the reply when that name changes. */
+  /**
+   * Called with each CNAME target that is followed, whether it exists or not, so that the cache can evict the reply
+   * when that name changes.
+   */
   readonly onAlias?: (target: Name) => void
 }
 
