@@ -100,7 +100,8 @@ export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayM
 
 /**
  * Returns the writes that the elected leader must make: update the ConfigMap of allocated ports, apply a Service for
- * each Gateway that has ports in `model`, and delete obsolete Services.
+ * each Gateway that has ports in `model`, and delete obsolete Services. The controller passes the model that nginx has
+ * accepted, so a Gateway gets its Service only once nginx has opened its ports.
  */
 export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): readonly InfrastructureWrite[] {
   const gatewayModel = model.gateway
