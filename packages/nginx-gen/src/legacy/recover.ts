@@ -27,7 +27,7 @@ import type { IngressFate, StateRenderer, WantedState } from './render-state.ts'
 export interface RecoveryParts<R extends Rejection> {
   /** Renders states, and remembers the last valid ("good") version of each Ingress and ConfigMap value. */
   readonly renderer: StateRenderer
-  /** The cluster's objects. They must not change during the search. */
+  /** The cluster's objects. They must not change during the search; see `frozenSnapshot`. */
   readonly snapshot: ClusterSnapshot
   /** The main ConfigMap, as `namespace/name`. */
   readonly configMap: ObjectKey | undefined

@@ -1,6 +1,6 @@
-// The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. A space is
-// validated like any other character. ingress-nginx differs: it removes spaces before validating, but then uses the
-// value with them.
+// The parsers for the values of annotations and ConfigMap keys, used by their definitions in read/. Each parser
+// validates the same text that is used afterwards, so a space is validated like any other character. ingress-nginx
+// differs: it removes spaces before validating, but then uses the value with them.
 // Source: ingress-nginx 1.15 internal/ingress/annotations/parser/validators.go, the character classes.
 
 import { parseCidr, parseIp } from '@kubewire/kube-model'

@@ -5,6 +5,7 @@
 -- A tracked request is a table with these fields:
 --
 -- - `text`: the nginx variable $kubewire_session, which has tab-separated fields such as client address, host and path
+--   (read/model/session.ts defines the format)
 -- - `backend`: the name of the backend
 -- - `headers`: maps each header name to its value, or to true if only the name is recorded
 -- - `redirected`: the same kind of table for the request after an internal redirect

@@ -36,7 +36,8 @@ function _M.hand_over(var, route)
   end
 end
 
--- Enforces the source ranges, and stores the timeouts in `ctx` (ngx.ctx) for the balancer.
+-- Enforces the source ranges, and stores the timeouts in `ctx` (ngx.ctx) for the balancer. It runs at the end of the
+-- named location's rewrite phase.
 function _M.apply(ctx)
   local var = ngx.var
   local key = var.route_data
