@@ -16,26 +16,34 @@ import { openLab } from './lab/open-lab.ts'
 
 const planned = migrationCases(Number(process.env.KUBEWIRE_SEED ?? 1), process.env.KUBEWIRE_THOROUGH ? 100 : 12)
 const settings = { 'use-forwarded-headers': 'true', 'proxy-real-ip-cidr': `${proxyAddress}/32` }
+/** The cases run in batches, so that the duration of one hook does not grow with the number of combinations. */
+const casesPerLab = 52
 
 describe.skipIf((whyNoNetns() ?? whyNoOriginals('ingress2gateway')) !== undefined)('a migrated host', () => {
   let lab: Awaited<ReturnType<typeof openLab>>
-  let cases = []
-  let observed = []
+  const cases = []
+  const observed = []
 
-  beforeAll(async () => {
+  /** Migrates the hosts of `batch` in a new lab, and appends the results to `cases` and `observed`. */
+  async function migrate(batch) {
     const pairs = { server: makePair('backend.test'), client: makePair('ann') }
-    const converted = convert(planned.flatMap(ingressesOf))
-    cases = planned.map((one) => ({
+    const converted = convert(batch.flatMap(ingressesOf))
+    const prepared = batch.map((one) => ({
       ...one,
       support: supportOf(one, pairs),
       ingresses: ingressesOf(one),
       routes: routesOf(one, converted),
       hasOwnService: one.steps.includes('frontend'),
     }))
-    const shared = cases.filter(({ hasOwnService }) => !hasOwnService).map(({ namespace }) => `${namespace}/*`)
+    const shared = prepared.filter(({ hasOwnService }) => !hasOwnService).map(({ namespace }) => `${namespace}/*`)
+    await lab?.close()
     lab = await openLab('migration', ['--enable-ssl-passthrough', `--shared-gateways=ingress/edge,${shared}`])
-    observed = await lab.run('observeMigration', { cases, settings, pairs })
-  })
+    observed.push(...(await lab.run('observeMigration', { cases: prepared, settings, pairs })))
+    cases.push(...prepared)
+  }
+
+  for (let first = 0; first < planned.length; first += casesPerLab)
+    beforeAll(() => migrate(planned.slice(first, first + casesPerLab)))
   afterAll(() => lab?.close())
 
   it.each(planned.map(({ title }, at) => [title, at]))('has no unreported difference: %s', (_, at) => {
