@@ -11,6 +11,7 @@ import { seededAttempt, seededCluster, withAges } from './referee-cluster.ts'
 const firstSeed = Number(process.env.KUBEWIRE_SEED ?? 1)
 const endMs = Date.now() + 1000 * Number(process.env.KUBEWIRE_FUZZ_SECONDS ?? 0)
 const clusters = process.env.KUBEWIRE_THOROUGH ? 4 : 1
+const seeds = Array.from({ length: clusters }, (_, index) => firstSeed + index)
 
 const load = (objects) => loadCluster(objects, { isComplete: true })
 const nameOf = ({ namespace, name }) => `${namespace}/${name}`
@@ -121,9 +122,10 @@ function compareDiff(before, after, [old, now], changed) {
   return 1
 }
 
-it('the matchers, lint, diff, routes() and the map agree with explain', async () => {
+it.each(seeds)('the matchers, lint, diff, routes() and the map agree with explain, from seed %i', async (start) => {
   let [changes, listed] = [0, 0]
-  for (let seed = firstSeed; seed < firstSeed + clusters || Date.now() < endMs; seed++) {
+  // Each test checks one cluster. With KUBEWIRE_FUZZ_SECONDS, it continues with seeds that no other test uses.
+  for (let seed = start; seed === start || Date.now() < endMs; seed += clusters) {
     const random = seeded(seed)
     const objects = withAges(seededCluster(random))
     const questions = questionsFor(random, objects)
