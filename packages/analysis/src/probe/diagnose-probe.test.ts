@@ -474,17 +474,16 @@ it('marks each hop as observed or predicted', async () => {
   expect(probed.probe).toMatchObject({ predicted: 'reaches', basis: 'predicted', connections: [] })
 })
 
-it('never says reaches for a connection that was seen to fail', async () => {
+it.each([
+  { name: 'one replica', world: {}, seed: 1 },
+  { name: 'two replicas', world: { replicas: 2 }, seed: 2 },
+  { name: 'Cilium', world: { objects: [cilium] }, seed: 3 },
+  { name: 'a NetworkPolicy', world: { objects: [policy('deny', 'api')] }, seed: 4 },
+  { name: 'a service mesh', world: { objects: [meshed] }, seed: 5 },
+  { name: 'an external client', world: outside(), seed: 6 },
+])('never says reaches for a connection that was seen to fail, with $name', async ({ world, seed }) => {
   const failure = fc.constantFrom(refused, dropped, closed, 'bad address', answer(404), answer(401), answer(503))
   const any = fc.oneof(failure, fc.constantFrom(answer(200), redirect('/'), '', 'no tool'))
-  const worlds = fc.constantFrom(
-    {},
-    { replicas: 2 },
-    { objects: [cilium] },
-    { objects: [policy('deny', 'api')] },
-    { objects: [meshed] },
-    outside(),
-  )
   const errors = fc.constantFrom(
     {},
     { 'exec pod/api': noShell },
@@ -494,12 +493,11 @@ it('never says reaches for a connection that was seen to fail', async () => {
   const lookups = fc.constantFrom('', 'exit 2', dropped, '10.96.0.80 STREAM', 'proxy except ,')
   await fc.assert(
     fc.asyncProperty(
-      worlds,
       failure,
       lookups,
       fc.tuple(any, any, any, any),
       errors,
-      async (world, seen, resolve, [a, b, c, d], errors) => {
+      async (seen, resolve, [a, b, c, d], errors) => {
         const outputs = {
           ' http (api|shop.test) ': seen,
           resolve,
@@ -511,6 +509,6 @@ it('never says reaches for a connection that was seen to fail', async () => {
         expect((await probeIn({ ...world, outputs, errors })).probed.verdict).not.toBe('reaches')
       },
     ),
-    { numRuns: process.env.KUBEWIRE_THOROUGH ? 1000 : 30 },
+    { seed, numRuns: process.env.KUBEWIRE_THOROUGH ? 170 : 5 },
   )
 })
