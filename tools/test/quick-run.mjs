@@ -36,7 +36,6 @@ export const slowUnitTests = [
   'apps/ingress-ts/src/certificates/webhook-certificate.test.ts',
   'apps/ingress-ts/src/report/mistakes.test.ts',
   'apps/ingress-ts/src/serve.test.ts',
-  'apps/kube-proxy-ts/src/kernel/conntrack-program.test.ts',
   'apps/kube-proxy-ts/src/kernel/programs.test.ts',
   'apps/kube-proxy-ts/src/main.test.ts',
   'apps/kube-proxy-ts/src/startup/start-proxying.test.ts',

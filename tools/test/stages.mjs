@@ -11,6 +11,7 @@ const timed = [
   'test/dns/udp-backends.kernel.ts',
   'test/ingress/boundary.kernel.ts',
   'test/ingress/reload.kernel.ts',
+  'test/proxy/conntrack-listing.kernel.ts',
   'test/proxy/sync-latency.kernel.ts',
   'test/start.kernel.ts',
 ]

@@ -103,18 +103,3 @@ it('groups the flows of a listing that is larger than the output limit', async (
   )
   expect(await conntrack.list(4, () => true)).toMatchObject([{ replySource: '10.244.1.5', count: 50_000 }])
 })
-
-// A real table of this size needs a host-wide sysctl, so a shell pipeline produces the same amount of output instead.
-it('lists and deletes a million entries, 150 MB of output each time', async () => {
-  const line =
-    'ipv4     2 udp      17 29 src=10.244.100.100 dst=10.96.0.10 sport=40000 dport=53 src=10.244.1.5 dst=10.244.100.100 sport=53 dport=40000 mark=0 use=1'
-  const verbs: unknown[] = []
-  const conntrack = createConntrackProgram(([verb], options) => {
-    verbs.push(verb)
-    return runCommand('sh', ['-c', 'yes "$0" | head -n 1000000', line], options)
-  })
-  const flows = await conntrack.list(4, () => true)
-  expect(flows).toMatchObject([{ replySource: '10.244.1.5', count: 1_000_000 }])
-  await conntrack.remove(4, flows)
-  expect(verbs).toEqual(['-L', '-D'])
-})
