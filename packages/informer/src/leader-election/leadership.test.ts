@@ -126,6 +126,49 @@ describe('watchLeadership', () => {
     one.stop()
   })
 
+  describe('if a renewal conflicts and requests are slow', () => {
+    /** Starts a leader whose renewal at 2 s conflicts. Its next requests take `latenciesMs`, or time out. */
+    async function leaderWithLatencies(latenciesMs) {
+      const { server, cluster } = leaseServer()
+      const clock = fakeClock()
+      const pending = []
+      const slow = {
+        ...cluster,
+        request: async (request) => {
+          const latencyMs = pending.shift() ?? 0
+          if (latencyMs > 0) await clock.sleep(Math.min(latencyMs, request.timeoutMs), request.signal)
+          if (latencyMs > request.timeoutMs)
+            throw new WatchError({ code: 'INF_CONNECT', step: 'request', message: 'timed out' })
+          return cluster.request(request)
+        },
+      }
+      const leader = candidate(slow, 'one', clock)
+      await settle()
+      server.lease = { ...server.lease, metadata: { ...server.lease.metadata, resourceVersion: '99' } }
+      pending.push(...latenciesMs)
+      return { clock, leader }
+    }
+
+    it.each([
+      ['the read', [7_000, 60_000]],
+      ['the second write', [3_000, 3_000, 60_000]],
+    ])('gives up leadership at the renew deadline if %s hangs', async (_, latenciesMs) => {
+      const { clock, leader } = await leaderWithLatencies(latenciesMs)
+      await clock.advance(9_900)
+      expect(leader.log).toEqual(['leads one'])
+      await clock.advance(200)
+      expect(leader.log).toEqual(['leads one', 'follows one'])
+      leader.stop()
+    })
+
+    it('keeps leadership if all three requests finish before the renew deadline', async () => {
+      const { clock, leader } = await leaderWithLatencies([2_600, 2_600, 2_600])
+      await clock.advance(30_000)
+      expect([leader.log, leader.errors]).toEqual([['leads one'], []])
+      leader.stop()
+    })
+  })
+
   it('does not lead if another candidate creates the Lease first', async () => {
     const { server, cluster } = leaseServer()
     const clock = fakeClock()

@@ -259,22 +259,25 @@ async function tryAcquireOrRenew(
   signal: AbortSignal,
 ): Promise<Attempt> {
   const { candidate, clock } = election
-  const limits = { signal, timeoutMs: requestTimeoutMs(state, election) }
+  // An attempt makes up to three requests. They share one deadline, or a leader could wait for them until after its
+  // Lease has expired.
+  const deadlineMs = clock.nowMs() + attemptTimeoutMs(state, election)
+  const limits = (): RequestLimits => ({ signal, timeoutMs: Math.max(1, deadlineMs - clock.nowMs()) })
   try {
     // The leader first tries to renew without reading the Lease. After a conflict it continues like any other
     // candidate.
     if (holdsLease(state, candidate, clock.nowMs())) {
-      const renewed = await writeLease(cluster, election, state, limits)
+      const renewed = await writeLease(cluster, election, state, limits())
       if (renewed !== undefined) return { state: renewed, isDecided: true }
     }
     const storedLease = await cluster
-      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits })
+      .request<Lease>({ method: 'GET', path: leasePath(candidate), ...limits() })
       .catch(ignoreNotFound)
     const observed =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
     if (!canAcquire(observed, candidate, clock.nowMs()))
       return { state: { ...observed, renewedAtMs: undefined }, isDecided: true }
-    const written = await writeLease(cluster, election, observed, limits)
+    const written = await writeLease(cluster, election, observed, limits())
     // If another candidate wrote first, the next attempt finds out which one.
     return { state: written ?? observed, isDecided: written !== undefined }
   } catch (thrown) {
@@ -284,11 +287,11 @@ async function tryAcquireOrRenew(
 }
 
 /**
- * Returns the timeout for the requests of one attempt. For the holder of the Lease it is the time left until its renew
- * deadline, so that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one
- * second, and capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
+ * Returns how long one attempt may take. For the holder of the Lease it is the time left until its renew deadline, so
+ * that a hanging request cannot hide the loss of leadership for long. That time is raised to at least one second, and
+ * capped at `renewDeadlineMs`. Other candidates get `renewDeadlineMs`.
  */
-function requestTimeoutMs(state: LeaseState, election: Election): number {
+function attemptTimeoutMs(state: LeaseState, election: Election): number {
   const { candidate, clock, renewDeadlineMs } = election
   if (!holdsLease(state, candidate, clock.nowMs())) return renewDeadlineMs
   return Math.min(Math.max(1000, msUntilRenewDeadline(state, election)), renewDeadlineMs)
