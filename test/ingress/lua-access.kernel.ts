@@ -331,13 +331,13 @@ describe.skipIf(!hasLua)('a refused session', () => {
           if not before[id] then known:add(open[id], id:match("%S+")) end
         end
         for id, session in pairs(before) do if not open[id] then known:remove(session) end end
-        known:take({}, refused and { refusals = {} } or nil, now)
-        local asked, refusals = known:doubted(), {}
-        known:question(asked)
+        known:apply_response({}, refused and { refusals = {} } or nil, now)
+        local asked, refusals = known:list_undecided(), {}
+        known:build_query(asked)
         for i, session in ipairs(asked) do refusals[i] = refused and refused:find(session.id, 1, true) ~= nil end
-        known:take(asked, refused and { refusals = refusals, changed = {}, graceSeconds = 240 } or nil, now)
+        known:apply_response(asked, refused and { refusals = refusals, changed = {}, graceSeconds = 240 } or nil, now)
         local orders = ${luaValue(orders)}
-        local ending, stuck = known:to_end(now, orders.endsShared, orders.busy or {})
+        local ending, stuck = known:list_expired(now, orders.endsShared, orders.busy or {})
         for _, session in ipairs(ending) do io.write(now, " ends ", session.id, "\\n") end
         for _, session in ipairs(stuck) do io.write(now, " stuck ", session.id, "\\n") end
       end`)
@@ -415,9 +415,9 @@ describe.skipIf(!hasLua)('a refused session', () => {
     const output = await runLua(`
       local known, a, b = require("kubewire.sessions").new(), {}, {}
       local function ask(asked, site, changed)
-        local left = known:question(asked).left
-        known:take(asked, { refusals = { false }, notes = { { site = site } }, changed = { changed } }, 0)
-        io.write(#known:doubted(), left[1] or "", " ")
+        local left = known:build_query(asked).left
+        known:apply_response(asked, { refusals = { false }, notes = { { site = site } }, changed = { changed } }, 0)
+        io.write(#known:list_undecided(), left[1] or "", " ")
       end
       known:add(a, "one")
       known:add(b, "two")

@@ -71,7 +71,7 @@ function _M.begin(backend)
   -- After an internal redirect, both the original and the redirected request must stay allowed, so keep both records.
   if tracked and ngx.req.is_internal() and socket_of(tracked) == socket_of(request) then
     tracked.redirected = request
-    worker_sessions:doubt(tracked)
+    worker_sessions:require_decision(tracked)
   else
     if tracked then
       -- An earlier request with this ID was never finished, because a user's snippet replaced the log phase handler.
@@ -96,7 +96,7 @@ function _M.note_admission()
     request.client = var.remote_addr
     -- A value that starts with `kubewire_` names the variable that has the method. Any other is the method itself.
     request.login = auth_method:find("^kubewire_") and var[auth_method] or auth_method
-    worker_sessions:doubt(tracked)
+    worker_sessions:require_decision(tracked)
   end
 end
 

@@ -4,10 +4,7 @@
 -- this, even an old worker that is draining after a reload.
 --
 -- Each worker has a file in `sessions/` until its last client is gone, so a leftover file indicates a crash. New TCP
--- and UDP sessions are also reported through that file (streams.lua). Field names say "refused" for denied.
---
--- `open_sessions` (sessions.lua) keeps the state and does no I/O. Its `question` builds a query, `take` stores the
--- response, `doubted` lists the sessions without a valid decision, and `has_news` says whether a query is due.
+-- and UDP sessions are also reported through that file (streams.lua).
 
 local cjson = require("cjson.safe")
 local requests = require("kubewire.requests")
@@ -22,7 +19,7 @@ local max_sessions_per_query = 250
 -- The time after which the worker polls for rule changes. The timer runs once a second, so it polls every 2 seconds.
 local poll_seconds = 1.5
 
--- This worker's open sessions (see sessions.lua).
+-- This worker's open sessions, with the controller's decisions on them. sessions.lua keeps this state and does no I/O.
 local open_sessions = sessions.new()
 -- The controller's Unix socket, and this worker's file in `sessions/`.
 local address, own_file
@@ -35,7 +32,7 @@ local sequence = 0
 -- Statistics for the next query. `stuck` lists why each stuck session is denied. `ended` maps a cause of denial to the
 -- number of sessions that were ended for it.
 local stuck, ended = {}, {}
-local reported_refused_count = 0
+local reported_denied_count = 0
 -- `has_closed_clients`: `close_all` has run.
 -- `is_checking`: `check` is running, and may be waiting for the controller.
 -- `is_failing`: the last query got no response.
@@ -65,20 +62,20 @@ end
 -- rule changes. Returns the number of sessions that the controller decided on, or nil if it did not answer.
 local function send_query(submitted)
   sequence = sequence + 1
-  local query = open_sessions:question(submitted)
+  local query = open_sessions:build_query(submitted)
   query.pid, query.sequence, query.stuck, query.ended = ngx.worker.pid(), sequence, stuck, ended
   local response, err = exchange(query)
   if not response and not is_failing then
     ngx.log(ngx.WARN, "failed to ask the controller which sessions are refused, retrying: ", err)
   end
   is_failing = not response
-  open_sessions:take(submitted, response, ngx.now())
+  open_sessions:apply_response(submitted, response, ngx.now())
   if not response then
     -- Skip a number, to tell the controller that this worker may have missed a change.
     sequence = sequence + 1
     return nil
   end
-  last_response, response_time, reported_refused_count = response, ngx.now(), query.refusedCount
+  last_response, response_time, reported_denied_count = response, ngx.now(), query.refusedCount
   -- `changed` says for which hosts and ports the rules have changed, and is absent if that may be all. Their sessions
   -- will be submitted again, so first drop the TCP and UDP sessions that have closed.
   if not response.changed or response.changed[1] then
@@ -91,7 +88,7 @@ end
 -- Asks which rules have changed, and then submits every session that has no valid decision.
 local function catch_up()
   local decided_count = send_query({})
-  local undecided = decided_count and open_sessions:doubted() or {}
+  local undecided = decided_count and open_sessions:list_undecided() or {}
   local first, batch_size = 1, max_sessions_per_query
   while decided_count and undecided[first] do
     decided_count = send_query({ unpack(undecided, first, math.min(#undecided, first + batch_size - 1)) })
@@ -103,7 +100,7 @@ end
 
 -- Sends an empty query if the counts of ended or denied sessions have changed.
 local function report_counts()
-  local have_counts_changed = next(ended) or open_sessions.refused_count ~= reported_refused_count
+  local have_counts_changed = next(ended) or open_sessions.denied_count ~= reported_denied_count
   if have_counts_changed and not is_failing then
     send_query({})
   end
@@ -156,20 +153,20 @@ local function check()
   local now = ngx.now()
   -- Add the new HTTP sessions, and the new TCP and UDP sessions.
   requests.follow()
-  streams.follow(own_file, open_sessions)
+  streams.update(own_file, open_sessions)
   -- With a short grace period, poll more often.
   local is_poll_due = now - response_time >= math.min(poll_seconds, open_sessions.grace_seconds / 20)
   local needs_polling = exit_time or not open_sessions:is_empty()
-  if open_sessions:has_news() or (is_poll_due and needs_polling) then
+  if open_sessions:should_query() or (is_poll_due and needs_polling) then
     catch_up()
   end
   stuck = {}
   if must_close_all(now) then
     close_all()
-  elseif open_sessions.refused_count > 0 then
+  elseif open_sessions.denied_count > 0 then
     -- With `endsShared`, the controller allows closing an HTTP/2 connection that also carries other requests.
     -- `young_sockets` returns the connections with requests that are too recent to be tracked as sessions.
-    local ending, stuck_sessions = open_sessions:to_end(now, last_response.endsShared, requests.young_sockets())
+    local ending, stuck_sessions = open_sessions:list_expired(now, last_response.endsShared, requests.young_sockets())
     for i = 1, math.min(#stuck_sessions, max_reported_stuck) do
       stuck[i] = stuck_sessions[i].reason
     end
@@ -190,7 +187,7 @@ local function has_clients()
   if client_fd and serves_client(sockets.describe(client_fd)) then
     return true
   end
-  streams.follow(own_file, open_sessions)
+  streams.update(own_file, open_sessions)
   for fd, key, is_client in sockets.connected() do
     if serves_client(key, is_client) then
       client_fd = fd
