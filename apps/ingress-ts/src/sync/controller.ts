@@ -73,7 +73,7 @@ export function createController(parts: ControllerParts): SyncController {
     // Called after the configuration is generated, to wait for the Secrets and DNS addresses that it needs. Resolving
     // to true makes the synchronizer generate it again, with what has arrived. `names` lists the host names of
     // ExternalName Services, or is `undefined` if they are unchanged. `hasStarted` is true after the first sync.
-    settle: async (names, hasStarted) => {
+    waitForDependencies: async (names, hasStarted) => {
       // `streams.note` starts an update of the TCP/UDP nginx, which need not wait for the HTTP sync.
       if (hasStarted) streams.note()
       const dnsLookups = names && resolver.follow(names)

@@ -226,7 +226,7 @@ export class SyncSimulation extends SimulatedCluster {
       },
       beforeUpdate: () => {},
       // Pretends to resolve the DNS names of ExternalName Services.
-      settle: async (names) => {
+      waitForDependencies: async (names) => {
         this.followed = names ?? this.followed
         return false
       },

@@ -44,9 +44,9 @@ export class PipelineUpdater {
       this.#updateOnce()
       const names = externalNames.changes().length > 0 ? externalNames.entries().map(([name]) => name) : undefined
       externalNames.commit()
-      // `settle` waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
+      // The port waits for the Secrets that the update looked up, and starts resolving `names` if they have changed.
       // Until the first sync has completed, it also waits for those DNS results.
-      const needsUpdate = await this.#port.settle(names, this.#hasStarted())
+      const needsUpdate = await this.#port.waitForDependencies(names, this.#hasStarted())
       if (!needsUpdate) break
     }
     if (added(patterns).length > 0) return true

@@ -2,7 +2,8 @@
 // daemon, ingress-ts, implements it, and tests simulate it.
 //
 // The synchronizer brings nginx up to date with the cluster, and one such run is a "sync". It either reloads nginx, or
-// "pushes" backends, certificates and routes to nginx's shared memory, which needs no reload.
+// "pushes" data to nginx's shared memory, which needs no reload. That data consists of backends, certificates and
+// routes: the entries of the table in which Lua looks up a request's host and path.
 
 import type { Ingress, ObjectRef, Problem } from '@kubewire/kube-model'
 import type { DynamicData } from '../../generate/shared-memory/backends.ts'
@@ -35,54 +36,66 @@ export interface Accepted {
   readonly ingresses: readonly Ingress[]
   readonly problems: readonly Problem[]
   readonly certificates: readonly (readonly [host: string, certificate: Certificate])[]
-  /** The `KIND namespace/name` of each Gateway API route that was changed or deleted. */
+  /** The `KIND namespace/name` of each Gateway API route object, such as an HTTPRoute, that was changed or deleted. */
   readonly routes: readonly string[]
   readonly haveGatewaysChanged: boolean
 }
 
-/**
- * An event that the synchronizer reports to the daemon. `adopted` means that it took over a running nginx without a
- * reload, and `quarantined` that it excluded something that nginx rejects.
- */
+/** An event of a sync, for the daemon's log, metrics and Kubernetes Events. */
 export type SyncReport =
   | ({ readonly kind: 'accepted' } & Accepted)
   | {
       readonly kind: 'reloaded'
+      /** What required the reload, for the log, such as `setting keep-alive changed`. */
       readonly reasons: readonly string[]
+      /** The kind of each reason, for metrics. */
       readonly causes: readonly ReloadCause['kind'][]
+      /** The new nginx.conf. */
       readonly text: string
     }
+  /** The controller took over a running nginx without a reload. `text` is its nginx.conf. */
   | { readonly kind: 'adopted'; readonly text: string }
   | { readonly kind: 'rejected'; readonly message: string }
+  /** An object or setting that nginx rejects was excluded from the configuration. */
   | { readonly kind: 'quarantined'; readonly entry: Quarantined }
   /**
-   * A change to the access checks of an Ingress or route is waiting for a reload that keeps failing. If `isDenied` is
-   * set, its paths answer 503.
+   * A change to an access restriction of `object`, such as `auth-url`, is waiting for a reload that keeps failing.
+   * If `isDenied` is true, the restriction is new, and its paths answer 503 until a reload succeeds.
    */
   | { readonly kind: 'access-pending'; readonly object: ObjectRef; readonly isDenied: boolean }
-  /** nginx rejects what the operator's extension in `file` adds to nginx.conf, so that version of it is ignored. */
+  /**
+   * nginx rejects the configuration that an extension generates. `file` is the JavaScript module that `--extension`
+   * loads, and its current version is ignored.
+   */
   | { readonly kind: 'extension-rejected'; readonly file: string; readonly message: string }
   /** The start of nginx is waiting for `count` referenced Secrets to be read. */
   | { readonly kind: 'unread-secrets'; readonly count: number }
-  /** Reported by the `SyncPort` implementation, which retries the push itself. */
+  /** One attempt to push failed. The `SyncPort` implementation reports this itself, before it tries again. */
   | { readonly kind: 'push-failed'; readonly error: unknown }
+  /** The sync failed. `failures` is the number of consecutive failed syncs. */
   | { readonly kind: 'failed'; readonly error: unknown; readonly failures: number }
 
-/** The synchronizer's side effects. A rejected promise fails the sync, which is then retried. */
+/**
+ * The synchronizer's side effects. A rejected promise fails the sync, which is then retried. `PatternCompiler` adds a
+ * method that has the running nginx check whether regexes compile.
+ */
 export interface SyncPort extends PatternCompiler {
   nowMs(): number
   /** Sets the timer that wakes the synchronizer at `atMs`. It replaces any earlier request. */
   wakeAt(atMs: number): void
-  /** Called just before the synchronizer reads the cluster state that the next `accepted` report will describe. */
+  /**
+   * Called just before the synchronizer reads the cluster state. The daemon records its resource versions here, to
+   * know which ones the next `accepted` report covers.
+   */
   beforeUpdate(): void
   /**
-   * Called after cluster objects have been translated into configuration. Waits briefly for the Secrets that they
-   * refer to for the first time, and resolves to true if the translation should be repeated.
+   * Waits briefly for newly referenced Secrets, after cluster objects have been translated into configuration.
+   * Resolves to true if the translation should be repeated with what has arrived.
    *
-   * @param externalNames - the host names of ExternalName Services to start resolving, if they have changed
+   * @param externalNames - the host names of ExternalName Services to start resolving, or `undefined` if unchanged
    * @param hasStarted - whether the first sync has completed. Until then, the call also waits for those DNS lookups.
    */
-  settle(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
+  waitForDependencies(externalNames: readonly string[] | undefined, hasStarted: boolean): Promise<boolean>
   writeFiles(files: readonly NamedFile[]): Promise<void>
   pushChange(change: DataChange): Promise<void>
   /** Pushes the complete data rather than a change. `routes` may be omitted, as after a reload that loaded them. */
