@@ -1,9 +1,12 @@
 // Renders a cluster snapshot as the complete state that nginx should have: nginx.conf, files and shared memory.
 // Deprecated, and kept for library users.
 //
-// The renderer remembers the last valid ("good") version of each Ingress: the one in the last state that nginx
-// accepted. If an update of an Ingress fails validation here, that version is served instead. If nginx rejects an
-// update, the caller chooses between that version and omitting the Ingress.
+// The renderer remembers the last good version of each Ingress: the one in the last state that nginx accepted. If an
+// update of an Ingress fails validation here, that version is served instead. If nginx rejects an update, the caller
+// chooses between that version and omitting the Ingress.
+//
+// With dynamic routing, hosts and paths are entries of a Lua routing table instead of server blocks. nginx.conf then
+// has one named location, a *settings class*, for each distinct set of location settings. Adding one needs a reload.
 
 import {
   type ClusterSnapshot,
@@ -51,8 +54,8 @@ export interface WantedState extends NginxState {
 }
 
 /**
- * Whether to serve an Ingress as it is, serve its last valid version (`previous`), or omit it (`drop`). If there is no
- * valid version, `previous` means `drop`.
+ * Whether to serve an Ingress as it is, serve its last good version (`previous`), or omit it (`drop`). If there is no
+ * good version, `previous` means `drop`.
  */
 export type IngressFate = 'serve' | 'previous' | 'drop'
 
@@ -61,36 +64,39 @@ export type IngressFate = 'serve' | 'previous' | 'drop'
  * accepted.
  */
 export interface StateRenderer {
-  /** Renders a snapshot. `fateOf` decides which Ingresses are served in their last valid version, or not at all. */
+  /** Renders a snapshot. `fateOf` decides which Ingresses are served in their last good version, or not at all. */
   render(snapshot: ClusterSnapshot, fateOf: (ingress: Ingress) => IngressFate): WantedState
   /** Renders a cluster that has only these Ingresses. This is cheap, and does not affect the caches of `render`. */
   renderOnly(snapshot: ClusterSnapshot, ingresses: readonly Ingress[]): WantedState
   /** The settings that nginx last accepted. */
   readonly goodSettings: SettingTexts
-  /** Discards the last valid value of a setting. Call it when nginx rejects that value too. */
+  /** Discards the last good value of a setting. Call it when nginx rejects that value too. */
   forgetSetting(key: string): void
-  /** Reports whether nginx has accepted this version of an Ingress. */
+  /** Reports whether nginx has accepted this Ingress. It is compared by object identity. */
   isAccepted(ingress: Ingress): boolean
   /** Changes options for all later renderings. */
   configure(options: Partial<ControllerOptions>): void
   /**
-   * Records which settings classes (shared named locations) the running nginx has, so that unused ones can be kept for
-   * a while.
+   * Records which settings classes the running nginx has. Unused ones then stay in nginx.conf, so that using one again
+   * needs no reload.
    */
   keepClasses(names: readonly string[]): void
   /** Returns the state with the current endpoints of these Services, or `undefined` if the change needs `render`. */
   refresh(state: WantedState, snapshot: ClusterSnapshot, services: ReadonlySet<ObjectKey>): WantedState | undefined
-  /** Records that nginx accepted a state. Its Ingresses, settings and extension become the last valid versions. */
+  /**
+   * Records that nginx accepted a state. Its Ingresses and settings become the last good versions, and so does the
+   * current extension, so do not call `extend` between `render` and `accept`.
+   */
   accept(state: WantedState): void
   /** Like `accept`, but records only the Ingresses. */
   acceptIngresses(served: WantedState['served']): void
-  /** Reports whether an Ingress has a last valid version. */
+  /** Reports whether an Ingress has a last good version. */
   hasGood(key: ObjectKey): boolean
   /** Sets the extension (the module that `--extension` loads) for all later renderings. */
   extend(extension: NamedExtension | undefined): void
   /**
-   * Reverts to the last extension that nginx accepted. Returns the abandoned extension, or `undefined` if the accepted
-   * one was already in use.
+   * Reverts to the last extension that nginx accepted. Returns the abandoned extension, or `undefined` if none was
+   * abandoned.
    */
   giveUpExtension(): NamedExtension | undefined
 }
@@ -99,7 +105,7 @@ export interface StateRenderer {
 const noClasses: RunningClasses = { all: [], entered: [] }
 
 /**
- * Creates a `StateRenderer` that has no last valid versions yet.
+ * Creates a `StateRenderer` that has no last good versions yet.
  *
  * @deprecated Since 0.2.0. Use `translateIngresses` and `renderRouted`.
  */
@@ -114,52 +120,62 @@ export function createStateRenderer(parts: StateRendererOptions): StateRenderer 
   // `render` and `renderOnly` each have their own caches.
   const fullRenderer = createCachedRenderer(parts)
   const subsetRenderer = createCachedRenderer(parts)
-  const configure = (changed: Partial<ControllerOptions>): void => {
-    options = { ...options, ...changed }
+  const recreateTranslators = (): void => {
+    // An extension can define its own groups (`families`) of annotations.
     for (const cachedRenderer of [fullRenderer, subsetRenderer])
       cachedRenderer.translator = createTranslator({ ...options, extraFamilies: extension?.families ?? [] })
   }
   const extend = (next: NamedExtension | undefined): void => {
     if (next === extension) return
     extension = next
-    // Creates new translators, which know the extension's annotations.
-    configure({})
+    recreateTranslators()
   }
-  const render = (cachedRenderer: CachedRenderer, snapshot: ClusterSnapshot, classes: RunningClasses): WantedState => {
+  const renderWith = (
+    cachedRenderer: CachedRenderer,
+    snapshot: ClusterSnapshot,
+    classes: RunningClasses,
+  ): WantedState => {
     const configMapKey = options.configMap as ObjectKey | undefined
-    // An access restriction in the ConfigMap that does not parse keeps its last valid value.
-    const { value: withGoodSettings, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
-    const translation = cachedRenderer.translator.translate(withGoodSettings)
-    // A rejected update keeps the previous version active, as in ingress-nginx. That needs a second translation.
+    // If a ConfigMap key that restricts access, such as `whitelist-source-range`, does not parse, it keeps its last
+    // good value. Its default could allow more clients.
+    const { value: checkedSnapshot, problems } = withLastGoodSettings(snapshot, configMapKey, goodSettings)
+    let usedSnapshot = checkedSnapshot
+    let translation = cachedRenderer.translator.translate(usedSnapshot)
+    // Report the problems of this first translation, because the second one does not see the invalid updates.
+    const allProblems = [...problems, ...translation.problems]
+    // An invalid update keeps the previous version active, as in ingress-nginx. That needs a second translation.
     const revertedKeys = translation.refused
       .map((ref) => objectKey(ref.namespace, ref.name))
       .filter((key) => lastGoodIngresses.has(key))
-    const hasReverted = revertedKeys.length > 0
-    const used = hasReverted
-      ? withLastGoodVersions(withGoodSettings, new Set(revertedKeys), lastGoodIngresses)
-      : withGoodSettings
-    // `accepted` lists the Ingresses that passed the translation. nginx may still reject them.
-    const { value: model, accepted } = hasReverted ? cachedRenderer.translator.translate(used) : translation
+    if (revertedKeys.length > 0) {
+      usedSnapshot = withLastGoodVersions(usedSnapshot, new Set(revertedKeys), lastGoodIngresses)
+      translation = cachedRenderer.translator.translate(usedSnapshot)
+    }
+    const { value: model, accepted: validIngresses } = translation
     return {
       ...cachedRenderer.render(model, extension, classes),
-      problems: [...problems, ...translation.problems],
-      served: servedOf(used, accepted, lastGoodIngresses),
-      settingTexts: mainConfigMap(used, configMapKey)?.data ?? {},
+      problems: allProblems,
+      served: servedOf(usedSnapshot, validIngresses, lastGoodIngresses),
+      settingTexts: mainConfigMap(usedSnapshot, configMapKey)?.data ?? {},
     }
   }
   return {
     render: (snapshot, fateOf) =>
-      render(fullRenderer, withFatesApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
-    renderOnly: (snapshot, ingresses) => render(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noClasses),
+      renderWith(fullRenderer, withFatesApplied(snapshot, fateOf, lastGoodIngresses), runningClasses),
+    renderOnly: (snapshot, ingresses) =>
+      renderWith(subsetRenderer, snapshotOfIngresses(snapshot, ingresses), noClasses),
     get goodSettings() {
       return goodSettings
     },
     forgetSetting: (key) => {
-      // An empty value counts as having no last valid value.
+      // An empty value counts as having no last good value.
       goodSettings = { ...goodSettings, [key]: '' }
     },
     isAccepted: (ingress) => lastGoodIngresses.get(keyOf(ingress)) === ingress,
-    configure,
+    configure: (changed) => {
+      options = { ...options, ...changed }
+      recreateTranslators()
+    },
     refresh: (state, snapshot, services) => {
       const model = refreshEndpoints(state.model, snapshot, services)
       if (model === undefined) return undefined
@@ -207,39 +223,42 @@ function createCachedRenderer(parts: StateRendererOptions): CachedRenderer {
     const { filesDir } = parts
     const certificate = defaultCertificateFile(model, parts.fallbackCertificate)
     const paths = { ...parts.paths, filesDir, sharedDicts, defaultCertificate: `${filesDir}/${certificate.name}` }
-    // An extension that transforms the tree expects a server block for each host, so it disables dynamic routing, in
-    // which hosts are served from a Lua routing table.
-    // Otherwise `routes: 'data'` enables it.
+    // `routes: 'data'` enables dynamic routing. An extension that transforms nginx.conf turns it off again, because
+    // such an extension expects a server block for each host.
     const usesRoutingTable = parts.routes === 'data' && extension?.transform === undefined
-    const { table, ...form } = usesRoutingTable
-      ? routedForm(routedRenderer.render(model, paths, classes.all, classes.entered))
-      : staticForm(printTransformed(renderer.render(model, paths), extension, model))
+    const { table, ...fields } = usesRoutingTable
+      ? withRoutingTable(routedRenderer.render(model, paths, classes.all, classes.entered))
+      : withoutRoutingTable(printTransformed(renderer.render(model, paths), extension, model))
     const data = dynamicData(model, parts.resolve, table)
     const bytesOfKind = (kind: keyof typeof data): number =>
       Object.entries(data[kind]).reduce((sum, [key, text]) => sum + storedBytes(key, text), 0)
     sharedDicts = grownDictionaries(bytesOfKind, model.settings, sharedDicts)
     // If the data has outgrown the shared dictionaries, render again with their new sizes.
     if (!deepEqual(sharedDicts, paths.sharedDicts)) return render(model, extension, classes)
-    return { ...form, model, data, files: [...model.files, certificate] }
+    return { ...fields, model, data, files: [...model.files, certificate] }
   }
   return { translator: createTranslator(parts.options), render }
 }
 
 /**
- * The fields of a state that depend on whether there is a routing table. `classes` lists the settings classes that
- * routes use, and `rendered` lists those in nginx.conf. `frame` identifies nginx.conf apart from its settings classes.
- * `routed` lists the hosts that are served from the routing table.
+ * The fields of a state that depend on whether there is a routing table:
+ *
+ * - `frame`: compared to detect a change that needs a reload. It is a hash of nginx.conf without the settings classes,
+ *   or the whole text if there is no routing table.
+ * - `rendered`: the settings classes in nginx.conf.
+ * - `classes`: those of them that are in use.
+ * - `routed`: the hosts that are served from the routing table.
  */
-type StateForm = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
+type RoutingFields = Pick<NginxState, 'text' | 'frame' | 'classes' | 'rendered' | 'routed'> & {
   readonly table: RoutedConfig['table']
 }
 
-function routedForm({ tree, frame, classes, rendered, table, hosts }: RoutedConfig): StateForm {
+function withRoutingTable({ tree, frame, classes, rendered, table, hosts }: RoutedConfig): RoutingFields {
   const routed = new Set(hosts.filter(({ kind }) => kind === 'routed').map(({ host }) => host))
   return { text: printConfig(tree), frame, classes, rendered, routed, table }
 }
 
-function staticForm(text: string): StateForm {
+function withoutRoutingTable(text: string): RoutingFields {
   return { text, frame: text, classes: [], rendered: [], routed: new Set(), table: {} }
 }
 
@@ -250,12 +269,12 @@ function printTransformed(tree: ConfigTree, extension: Extension | undefined, mo
 /** Returns the served Ingresses by key, beginning with those that nginx has already accepted. */
 function servedOf(
   snapshot: ClusterSnapshot,
-  accepted: readonly ObjectRef[],
+  validIngresses: readonly ObjectRef[],
   lastGoodIngresses: ReadonlyMap<ObjectKey, Ingress>,
 ): ReadonlyMap<ObjectKey, Ingress> {
   const served = new Map<ObjectKey, Ingress>()
   const notYetAccepted = new Map<ObjectKey, Ingress>()
-  for (const { namespace, name } of accepted) {
+  for (const { namespace, name } of validIngresses) {
     const ingress = snapshot.ingresses.get(name, namespace)
     if (ingress === undefined) continue
     const key = objectKey(namespace, name)

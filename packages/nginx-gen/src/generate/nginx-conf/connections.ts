@@ -1,5 +1,5 @@
 // Computes `worker_connections`, and the `limit_conn` directives that restrict TCP and UDP sessions to a share of those
-// connections. The controller can run two nginx instances, one for HTTP and one for TCP and UDP. Both use this file.
+// connections. TCP and UDP are served either by the nginx that serves HTTP, or by a second instance, the TCP/UDP nginx.
 
 import { type ConfigNode, directive, interpolated } from '../../language/syntax/node.ts'
 import { defaultConnections } from '../../read/config-map/workers.ts'
@@ -7,14 +7,14 @@ import type { Model } from '../../read/model/model.ts'
 import { listenAddresses } from './listeners.ts'
 
 /**
- * The connections that the TCP/UDP nginx uses regardless of its ports: three listening sockets, the channel to the
- * master process, the resolver and a timer.
+ * The connection slots that a worker of the TCP/UDP nginx uses even without TCP or UDP ports: one each for three
+ * listening sockets of its own, the channel to the master process, the resolver and a timer.
  */
 const fixedConnections = 6
 
 /**
- * Returns the value of `worker_connections`, or 0 if `max-worker-connections` is 0 and the open-file limit
- * (`options.openFiles`) is unknown.
+ * Returns the configured value of `worker_connections`. A result of 0 means that `defaultConnections` applies, because
+ * `max-worker-connections` is 0 and the open-file limit (`options.openFiles`) is unknown.
  *
  * COMPAT: `max-worker-connections: 0` means three quarters of `max-worker-open-files`. That setting defaults to the
  * open-file limit minus 1,024, but at least 1,024 (ingress-nginx, `generateTemplate` in nginx.go).
@@ -27,13 +27,16 @@ export function connectionsOf({ settings, options }: Model): number {
 }
 
 /**
- * Returns `worker_connections` for the TCP/UDP nginx: the configured value, plus the connections that nginx itself
- * needs (one for each listening socket, and `fixedConnections`). Those are added twice, as headroom: when only a
- * sixteenth of the connections is free, nginx closes those whose request it has not yet read, such as a health check's.
+ * Returns `worker_connections` for the TCP/UDP nginx: the configured value, plus a reserve for nginx's own sockets.
+ *
+ * More than a sixteenth of the total must stay free. Otherwise nginx closes connections whose request it has not yet
+ * read, such as a health check's. Adding the reserve a second time ensures that margin for any number of ports.
  */
 export function streamConnectionsOf(model: Model): number {
-  const ports = model.stream.length + (model.gateway?.streams?.length ?? 0)
-  const reserved = ports * listenAddresses(model).length + fixedConnections
+  const configMapPorts = model.stream.length
+  const gatewayPorts = model.gateway?.streams?.length ?? 0
+  const listeningSockets = (configMapPorts + gatewayPorts) * listenAddresses(model).length
+  const reserved = listeningSockets + fixedConnections
   return (connectionsOf(model) || defaultConnections) + 2 * reserved
 }
 
@@ -50,7 +53,7 @@ export function renderSessionZones(): readonly ConfigNode[] {
 }
 
 /**
- * Renders the session limits of one stream server, as shares of a worker's connections:
+ * Renders the session limits of one stream server, as shares of the configured connections of one worker:
  *
  * - All UDP sessions may use half, which leaves the rest for TCP.
  * - One TCP port may use three quarters.

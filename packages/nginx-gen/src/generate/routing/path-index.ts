@@ -1,6 +1,6 @@
 // Indexes the routes of one host by path, for the routing table in which nginx's Lua code looks up each request.
 // Ingresses and Gateway API routes use the same index. `candidateRoutes` is a TypeScript copy of the lookup in
-// lua/kubewire/match.lua.
+// lua/kubewire/match.lua, for simulating requests without nginx.
 
 import { byteLength } from '../../language/syntax/byte-length.ts'
 import { compilePattern } from '../../language/values/pattern.ts'
@@ -34,14 +34,14 @@ export interface PathIndex<R extends IndexedRoute> extends Paths {
   readonly isCaseSensitive?: boolean
 }
 
-/** A path, with the index of its first route. */
+/** A path, with the position of its first route. */
 export type IndexedPath =
   | { readonly match: Exclude<Route['match'], 'regex'>; readonly path: string; readonly route: number }
   | PathPattern
 
 /**
- * Builds the lookup tables for a list of distinct paths. Regexes keep their order. `odd` stays empty here:
- * host-routes.ts fills it with the paths that nginx answers itself, such as the health check.
+ * Builds the lookup tables for a list of distinct paths. Prefixes must end in a slash, and regexes keep their order.
+ * `odd` stays empty here: host-routes.ts fills it with the paths that nginx answers itself, such as the health check.
  */
 export function indexPaths(paths: readonly IndexedPath[]): Paths {
   const byMatch = { exact: new Map<string, number>(), prefix: new Map<string, number>() }
@@ -81,24 +81,31 @@ export function* candidateRoutes<R extends IndexedRoute>(
   const { routes, exact, prefix } = index
   const routeAt = (position: number | undefined): R | undefined =>
     position === undefined ? undefined : routes[position]
-  // Yields the route at an index, and then the routes that are chained to it by `next`.
+  // Yields the route at a position, and then the routes that are chained to it by `next`.
   function* chainFrom(first: number | undefined): Generator<RouteCandidate<R>> {
     for (let route = routeAt(first); route !== undefined; route = routeAt(route.next))
       yield { route, lacksSlash: false }
   }
   yield* chainFrom(lookUp(exact, uri))
-  const [slashlessPrefix, slashlessRoute] = index.odd.find(([path]) => uri.startsWith(path)) ?? []
-  // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a location itself.
-  const routeWithSlash = routeAt(lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`))
-  if (routeWithSlash?.slash !== undefined && slashlessPrefix !== uri) yield { route: routeWithSlash, lacksSlash: true }
+
+  // The longest matching prefix that does not end in a slash, such as `/healthz`. Most URIs have none.
+  const [slashlessPrefix, slashlessPosition] = index.odd.find(([path]) => uri.startsWith(path)) ?? []
+
+  // As in nginx, `/a` is redirected to a location `/a/` before regexes are tried, unless `/a` is a prefix itself.
+  const redirectTarget = routeAt(lookUp(prefix, `${uri}/`) ?? lookUp(exact, `${uri}/`))
+  const isPrefixItself = uri === slashlessPrefix
+  if (redirectTarget?.slash !== undefined && !isPrefixItself) yield { route: redirectTarget, lacksSlash: true }
+
   for (const { pattern, route } of index.patterns)
     if (compilePattern(pattern, !index.isCaseSensitive)?.test(uri)) yield* chainFrom(route)
+
+  // Try the prefixes that end in a slash, longest first: `/a/b/`, `/a/` and `/` for the URI `/a/b/c`. Those that are
+  // shorter than `slashlessPrefix` lose to it, and are skipped.
   const path = index.isBySegment ? `${uri}/` : uri
-  // Try the prefixes that end in a slash, longest first. If a prefix without a slash matches, it outranks the
-  // shorter ones, so stop at its length and yield it last.
-  for (let end = path.length; end >= (slashlessPrefix?.length ?? 1); end--)
+  const minPrefixLength = slashlessPrefix?.length ?? 1
+  for (let end = path.length; end >= minPrefixLength; end--)
     if (path[end - 1] === '/') yield* chainFrom(lookUp(prefix, path.slice(0, end)))
-  yield* chainFrom(slashlessRoute)
+  yield* chainFrom(slashlessPosition)
 }
 
 function lookUp(entries: { readonly [path: string]: number }, path: string): number | undefined {
