@@ -46,11 +46,14 @@ export interface LeaseOptions {
   /** The random source for jitter. Defaults to `Math.random`. */
   readonly random?: () => number
   /**
-   * Returns the time to write into the Lease, in milliseconds since the epoch. Defaults to the time of `clock`, or else
-   * the system time.
+   * Returns the time to write into the Lease, in milliseconds since the epoch. Defaults to the system time, or to the
+   * time of `clock` if you pass one.
    */
   readonly wallMs?: () => number
-  /** Called when a request fails, other than by a lost race or a missing Lease. The election continues. */
+  /**
+   * Called when a request fails. The election continues. Losing a race to another candidate is not an error, and
+   * neither is finding that the Lease does not exist yet.
+   */
   readonly onError?: (error: WatchError) => void
 }
 
@@ -144,6 +147,7 @@ export async function runAsLeader(
     if (isLeader && term === undefined) beginTerm()
     else if (!isLeader && term !== undefined) await endTerm()
   }
+  // On shutdown, notify `lead` immediately. `campaign` then awaits `endTerm`, and only afterwards releases the Lease.
   lifetime.signal.addEventListener('abort', abortTerm)
   try {
     await campaign(cluster, election, lifetime.signal, onChange, endTerm)
@@ -216,14 +220,15 @@ async function campaign(
     state = attempt.state
     isWriteInDoubt = signal.aborted && !attempt.isDecided
     if (signal.aborted) break
-    // An attempt is undecided after an error, or if another candidate wrote the Lease first. Only a leader needs to
-    // report then, because it may have passed its renew deadline.
+    // Report the result of a decided attempt. After an error or a lost race there is none, but a leader must still
+    // check whether it has passed its renew deadline.
     if (attempt.isDecided || reported?.isLeader) await announce({ isLeader: stillLeads(state, election) })
     // A leader wakes up no later than its renew deadline. Other candidates add jitter.
     const pauseMs = reported?.isLeader
       ? Math.min(retryMs, msUntilRenewDeadline(state, election))
       : retryMs * (1 + jitterFactor * random())
     await clock.sleep(pauseMs, signal)
+    // If the deadline passed during the pause, step down before the next request, which may hang.
     if (reported?.isLeader && !stillLeads(state, election)) await announce({ isLeader: false })
   }
   await beforeRelease()
@@ -259,8 +264,8 @@ async function tryAcquireOrRenew(
   signal: AbortSignal,
 ): Promise<Attempt> {
   const { candidate, clock } = election
-  // An attempt makes up to three requests. They share one deadline, or a leader could wait for them until after its
-  // Lease has expired.
+  // An attempt makes up to three requests. They share one deadline. Otherwise a leader could still be waiting for
+  // them when its Lease expires.
   const deadlineMs = clock.nowMs() + attemptTimeoutMs(state, election)
   const limits = (): RequestLimits => ({ signal, timeoutMs: Math.max(1, deadlineMs - clock.nowMs()) })
   try {
@@ -275,6 +280,7 @@ async function tryAcquireOrRenew(
       .catch(ignoreNotFound)
     const observed =
       storedLease === undefined ? { ...state, lease: undefined } : observeLease(state, storedLease, clock.nowMs())
+    // If another candidate holds the Lease, discard the time of this candidate's last renewal.
     if (!canAcquire(observed, candidate, clock.nowMs()))
       return { state: { ...observed, renewedAtMs: undefined }, isDecided: true }
     const written = await writeLease(cluster, election, observed, limits())

@@ -29,24 +29,28 @@ export function proxyTrust(host: string, material: TlsMaterial, env: Environment
 /** The OIDs of the extended key usages anyExtendedKeyUsage and serverAuth. */
 const anyUsage = '2.5.29.37.0'
 const serverAuth = '1.3.6.1.5.5.7.3.1'
-/** An OpenSSL X509_CERT_AUX structure that marks a certificate as trusted for serverAuth. */
+/**
+ * OpenSSL's trust settings (X509_CERT_AUX) in DER: `SEQUENCE { SEQUENCE { OID serverAuth } }`. With these, OpenSSL
+ * accepts a certificate for a server regardless of its extended key usages.
+ */
 const trustedForServers = Buffer.from('300c300a06082b06010505070301', 'hex')
 
 /**
- * Returns the options for a second handshake that trusts only `peer`, the server's certificate. This is needed because
- * Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does not. Returns `undefined` unless
- * `isValidThroughAnyUsage` accepts `peer` with one of the cluster's CAs.
+ * Go accepts anyExtendedKeyUsage in place of serverAuth, but OpenSSL does not. When a handshake fails for that reason,
+ * this function checks the server's certificate, `peer`, against the cluster's CAs. It returns the options for a second
+ * handshake that trusts only `peer`, or `undefined` if the check fails.
  *
- * Call it only after OpenSSL has rejected `peer` for its key usage. OpenSSL checks the issuer, then the usage, then the
- * dates and name constraints, and reports only the last error. A usage error therefore proves that the dates and name
- * constraints are valid. It can hide a wrong issuer, so the issuer is verified again here.
+ * Call it only after OpenSSL has reported a key usage error. OpenSSL checks the issuer, then the usage, then the dates
+ * and name constraints. It continues after an error, and each later error replaces the earlier one. So a usage error
+ * proves that the dates and name constraints are valid, but not the issuer, which is verified again here.
  */
 export function anyUsageTrust(
   host: string,
   material: TlsMaterial,
   peer: X509Certificate,
 ): ConnectionOptions | undefined {
-  if (!certificatesIn(String(material.ca)).some((caPem) => isValidThroughAnyUsage(peer, caPem))) return undefined
+  const caPems = certificatesIn(String(material.ca ?? ''))
+  if (!caPems.some((caPem) => isValidThroughAnyUsage(peer, caPem))) return undefined
   // OpenSSL's TRUSTED CERTIFICATE format is the certificate followed by its trust settings, in 64-column base64.
   const lines = Buffer.concat([peer.raw, trustedForServers])
     .toString('base64')
@@ -56,8 +60,11 @@ export function anyUsageTrust(
 }
 
 /**
- * Reports whether `peer` is this CA or is signed by it, both may be used for a server, and at least one of them has
- * anyExtendedKeyUsage.
+ * Reports whether all of these are true:
+ *
+ * - `peer` is signed by the CA, or is the CA.
+ * - Each of the two certificates may be used for a server.
+ * - At least one of them has anyExtendedKeyUsage.
  */
 function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
   try {
@@ -77,8 +84,8 @@ function isValidThroughAnyUsage(peer: X509Certificate, caPem: string): boolean {
 type Authorities = (string | Buffer)[]
 
 /**
- * Returns the whole text of `ca`, and then each of its certificates. The text covers PEM blocks of other types than
- * CERTIFICATE. The separate certificates are needed because OpenSSL stops reading a text at the first damaged one.
+ * Returns the whole text of `ca`, and then each of its CERTIFICATE blocks. The whole text also loads blocks of other
+ * types, such as TRUSTED CERTIFICATE. The separate blocks are needed because OpenSSL stops at the first damaged one.
  */
 function clusterAuthorities({ ca }: TlsMaterial): Authorities {
   return ca ? [ca, ...certificatesIn(String(ca))] : []
