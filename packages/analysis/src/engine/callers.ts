@@ -1,5 +1,8 @@
-// Summarizes which Pods NetworkPolicy allows to connect to each port of a Service. Workloads are grouped by namespace
-// where they all get the same result.
+// For each port of a Service, lists the clients (`Callers`) that may connect under NetworkPolicy. If a namespace has
+// several workloads and all get the same result, they are listed as one group.
+//
+// The input is a set of manifests, or the objects of a cluster. It need not contain Pods, so a `KnownPod` can also be
+// a workload's Pod template, or a placeholder that was inferred from a Service's selector.
 
 import { compareText, groupBy, type ObjectRef, printRef } from '@kubewire/kube-model'
 import type { Input } from '../input/input.ts'
@@ -11,8 +14,12 @@ import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */
 export interface Callers {
-  /** A label such as `any Pod`, `no Pod`, `other Pods`, `namespace shop` or `shop/tea`. */
+  /**
+   * A label such as `any Pod`, `no Pod`, `namespace shop` or `shop/tea`. `other Pods` means Pods that are not in the
+   * input.
+   */
   readonly name: string
+  /** `allowed`, `denied`, `partly allowed` if only some endpoints are allowed, or `not known`. */
   readonly access: PolicyAccess
   /** Whether the group is the whole namespace of `example`, or only that workload. Absent for wider groups. */
   readonly scope?: 'namespace' | 'workload'
@@ -50,29 +57,37 @@ const unknownPod: KnownPod = { ...typicalDnsPod, namespace: '(another)', labels:
  */
 export function callersOfServices(input: Input): (service: ObjectRef) => ServiceCallers {
   const context = createExplainContext(input, {})
-  const callees = groupBy(calleesOf(context).values(), ({ subject }) => subject)
+  // A `Callee` is one port of a Service, with its endpoints. Its `subject` names the Service.
+  const portsByService = groupBy(calleesOf(context).values(), ({ subject }) => subject)
   const clients = distinctClients(context)
   return (service) => {
-    // A `Callee` is one port of the Service, with its endpoints.
-    const servicePorts = callees.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
+    const servicePorts = portsByService.get(printRef(service)) ?? portsWithoutKnownPods(context, service)
     const perPort = servicePorts.map((callee) => ({ callee, callers: callersOf(context, clients, callee) }))
     const pods = servicePorts.flatMap(({ endpoints }) =>
       endpoints.flatMap(({ peer }) => (peer.kind === 'pod' ? [peer.pod.ref] : [])),
     )
-    // A placeholder Pod that was assumed from a Service's selector has that Service as its `ref`. It is not a workload.
+    // A placeholder Pod has its Service as its `ref`, and is not a workload.
     const workloads = new Map(pods.filter(({ kind }) => kind !== 'Service').map((ref) => [printRef(ref), ref]))
     return {
       workloads: [...workloads.values()],
-      // Merge the ports that allow the same clients. `TCP 80` is printed as `80/TCP`.
+      // Merge the ports that allow the same clients.
       called: [...groupBy(perPort, ({ callers }) => JSON.stringify(callers)).values()].map((group) => ({
-        ports: group.map(({ callee }) => callee.name.split(' ').reverse().join('/')),
+        ports: group.map(({ callee }) => portLabel(callee)),
         callers: group[0]?.callers ?? [],
       })),
     }
   }
 }
 
-/** The fallback for a Service that leads to no Pod of the input. Returns its ports that have any other endpoints. */
+/** Returns `80/TCP` for the port named `TCP 80`. */
+function portLabel({ name }: Callee): string {
+  return name.split(' ').reverse().join('/')
+}
+
+/**
+ * The fallback for a Service that leads to no Pod of the input. Returns its ports that still have endpoints, such as
+ * the addresses of a manually written EndpointSlice.
+ */
 function portsWithoutKnownPods(context: ExplainContext, ref: ObjectRef): readonly Callee[] {
   const service = context.snapshot.services.get(ref.name, ref.namespace)
   if (service === undefined) return []
@@ -115,7 +130,8 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
   const example = (nearby ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
-  // Otherwise list only the clients that are not denied: a whole namespace if its workloads agree, or each workload.
+  // Otherwise list only the clients that are not denied: a whole namespace if it has several workloads with
+  // the same result, or else each workload.
   const groups = [...groupBy(accessByPod, ({ pod }) => pod.namespace)].flatMap(
     ([namespace, members]): readonly Callers[] => {
       const [first] = members

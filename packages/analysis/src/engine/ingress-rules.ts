@@ -1,6 +1,7 @@
-// Flattens Ingresses into one `IngressPathRule` for each path, and builds the steps of `explain` from a rule to its
-// backend. `explain` follows a connection step by step: a `Hop` is the reported result of one step, and a `Plan` lists
-// hops and the steps still to run. `diff` uses the rules too.
+// Helpers for matching requests against Ingress rules, for the commands `kubewire explain` and `kubewire diff`.
+//
+// `explain` follows a connection step by step, for example from the client to the ingress controller, to a Service and
+// to a Pod. A `Hop` is the reported result of one step. A `Plan` is a list of hops and of steps that are still to run.
 
 import { type Ingress, type IngressBackend, refOf } from '@kubewire/kube-model'
 import type { Peer } from '../policy/network-policy.ts'
@@ -27,7 +28,8 @@ export interface IngressPathRule {
  * undefined for no match.
  */
 export function hostRank(pattern: string, host: string): number | undefined {
-  const rank = [host, host.replace(/^[^.]+/, '*'), ''].indexOf(pattern)
+  const wildcardHost = host.replace(/^[^.]+/, '*')
+  const rank = [host, wildcardHost, ''].indexOf(pattern)
   return rank < 0 ? undefined : rank
 }
 
@@ -64,8 +66,8 @@ export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule
  * returns a hop with the verdict `unknown` instead.
  *
  * @param from - the ingress controller, which opens the connection to the backend
- * @param servicePort - overrides the rule's port. ingress-nginx also accepts a `targetPort` in a rule, so its caller
- * passes the matching `port` of the Service.
+ * @param servicePort - overrides the rule's port. ingress-nginx lets a rule's port match the Service's `targetPort`
+ * too. In that case, pass the Service's `port` here.
  */
 export function toBackend(
   from: Peer,
@@ -85,6 +87,7 @@ export function toBackend(
         fix: "see the controller's documentation",
       }),
     ]
+  // The Service is in the Ingress's namespace.
   const service = { ...owner, kind: 'Service', name }
   const reference = {
     owner,

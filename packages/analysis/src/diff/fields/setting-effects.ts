@@ -1,17 +1,26 @@
-// Lists every setting of an ingress controller (per location, per host and global), so that `kubewire diff` can compare
+// Lists the settings of an ingress controller (per location, per host and global), so that `kubewire diff` can compare
 // the settings before and after a change. The controller's model is flattened into leaves, which are dotted paths such
 // as `proxy.bodySize`, so a new annotation or ConfigMap key is compared without any change to this file.
 //
-// Each setting becomes an "effect", which has these fields:
+// `diff` compares *effects*. An effect is a question about a subject, with its answer. For a setting, the question is
+// its name and the answer its value:
 //
-// - `question` and `answer`: the setting's name and value.
-// - `subject` and `subjectPart`: where it applies, such as a host and one of its paths.
+//   { subject: 'host shop.example', subjectPart: '/api', question: 'proxy.bodySize', answer: '8m' }
+//
+// An effect can also have these fields:
+//
 // - `settingGroup`: settings of one group that are added or removed together are reported in one line.
-// - `isDefault`: the value is the default, so it is no change if the other side lacks the setting.
+// - `isDefault`: the value is the default, so adding or removing the setting is not reported as a change.
 // - `because`: returns the annotations or ConfigMap that set the value.
 
 import type { ClusterSnapshot, ObjectRef } from '@kubewire/kube-model'
-import { type Backend, type Location, type Model, type Server, settings } from '@kubewire/nginx-gen'
+import {
+  type Backend,
+  type Location,
+  type Model,
+  type Server,
+  settings as settingDefinitions,
+} from '@kubewire/nginx-gen'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
@@ -35,10 +44,15 @@ export function settingEffects(snapshot: ClusterSnapshot, model: Model): readonl
     ...model.wwwRedirects.map(({ from, to, certificate }) => ({
       subject: `host ${from}`,
       question: 'any path',
-      answer: `redirects to ${to}${certificate === undefined ? '' : `, certificate ${certificate.slice(0, 8)}`}`,
+      answer: `redirects to ${to}${certificate === undefined ? '' : `, certificate ${shortId(certificate)}`}`,
     })),
     ...model.stream.map((service) => streamEffect(service)),
   ]
+}
+
+/** The model refers to a certificate by an ID, which is shortened for display. */
+function shortId(certificateId: string): string {
+  return certificateId.slice(0, 8)
 }
 
 type LocationEffects = (server: Server, location: Location) => readonly ObservedEffect[]
@@ -46,11 +60,11 @@ type LocationEffects = (server: Server, location: Location) => readonly Observed
 function createLocationEffects(snapshot: ClusterSnapshot, model: Model, causesOf: AnnotationCauses): LocationEffects {
   // `model.plain` has the settings of an Ingress without annotations.
   const defaults = flattenValue(model.plain)
-  // The flattened settings are cached, because thousands of locations share a few settings objects.
+  // `features` has the settings that an Ingress's annotations give a location. Thousands of locations share a few such
+  // objects, so the flattened settings are cached.
   const leafCache = new Map<Location['features'], ReadonlyMap<string, string>>()
   const canaries = canariesOf(snapshot, model)
   return ({ host }, { features, denied, route }) => {
-    // `features` has the settings that the Ingress's annotations give this location.
     const leaves = leafCache.get(features) ?? settingLeaves(features)
     leafCache.set(features, leaves)
     const subject = `host ${host}`
@@ -85,7 +99,7 @@ function settingLeaves(features: Location['features']): ReadonlyMap<string, stri
 
 interface AttachedCanary {
   readonly leaves: ReadonlyMap<string, string>
-  /** Returns the Ingresses that refer to the canary's Service. */
+  /** Returns the Ingresses whose rules refer to the canary's Service. */
   readonly ingresses: () => readonly ObjectRef[]
 }
 
@@ -113,7 +127,7 @@ function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly 
     .map(({ metadata }) => ({ kind: 'Ingress', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }))
 }
 
-/** Returns the settings of a host, without those of its locations. The certificate is shown with a shortened ID. */
+/** Returns the settings of a host, without those of its locations. */
 function serverEffects(server: Server, model: Model): readonly ObservedEffect[] {
   const { host, locations: _locations, certificate, ...rest } = server
   const subject = `host ${host}`
@@ -132,19 +146,22 @@ function serverEffects(server: Server, model: Model): readonly ObservedEffect[] 
     {
       subject,
       question: 'certificate',
-      answer: `${explainCertificate(model, host).what} (${certificate.slice(0, 8)})`,
+      answer: `${explainCertificate(model, host).what} (${shortId(certificate)})`,
     },
   ]
 }
 
-/** Returns the settings that come from the controller's ConfigMap. */
-function globalEffects({ settings: values, global, options }: Model): readonly ObservedEffect[] {
+/**
+ * Returns the keys of the controller's ConfigMap (`settings`), and the contents of the ConfigMaps and Secrets that
+ * those keys refer to (`global`).
+ */
+function globalEffects({ settings, global, options }: Model): readonly ObservedEffect[] {
   const because = (): readonly string[] => (options.configMap === undefined ? [] : [`ConfigMap ${options.configMap}`])
   // The default value of each ConfigMap key.
   const defaults = flattenValue(
-    Object.fromEntries(Object.entries(settings).map(([key, { fallback }]) => [key, fallback])),
+    Object.fromEntries(Object.entries(settingDefinitions).map(([key, { fallback }]) => [key, fallback])),
   )
-  return [...flattenValue(values), ...flattenValue(global)].map(([question, answer]) => ({
+  return [...flattenValue(settings), ...flattenValue(global)].map(([question, answer]) => ({
     subject: 'every host',
     question,
     answer,
@@ -154,7 +171,8 @@ function globalEffects({ settings: values, global, options }: Model): readonly O
 }
 
 function controllerEffects({ options, tls, streamSnippets }: Model): readonly ObservedEffect[] {
-  // The ConfigMap and the Gateway API objects are compared elsewhere, and `keyMatches` is a function.
+  // Three options are left out. `globalEffects` covers the ConfigMap, `diff` compares Gateway API separately, and
+  // `keyMatches` is a function, which cannot be compared.
   const { configMap: _configMap, keyMatches: _keyMatches, gateway: _gateway, ...flags } = options
   return leafEffects('every host', {
     controller: flags,
