@@ -26,14 +26,20 @@ export interface CaseArea {
     CaseFile['data'] & { readonly manifests?: readonly string[]; readonly environment?: string }
   >
   /**
-   * Returns one result per assertion (a "probe"). `manifests` has the objects that the file refers to, and
-   * `environment` is the deployment in kubewire.yaml that it names. Only the `connections` area uses these two. For the
+   * Returns one result per assertion (a "probe"). Only the `connections` area uses the optional arguments. For the
    * other areas, the caller has already merged them into `file`.
+   *
+   * @param manifests - the Kubernetes objects that the scenario refers to
+   * @param environment - the environment that the scenario selects, such as `staging`, from the project file
+   * kubewire.yaml
    */
   readonly run: (file: CaseFile, manifests?: Input, environment?: Environment) => Promise<readonly ProbeResult[]>
 }
 
-/** A file belongs to the first area in this list that matches it. */
+/**
+ * A file belongs to the first area in this list that matches it. `isDnsCase` and `isProxyCase` look for nested fields
+ * that a file may lack, so the top-level keys `queries` and `flows` select those areas too.
+ */
 export const caseAreas: readonly CaseArea[] = [
   {
     name: 'connections',
@@ -65,8 +71,9 @@ async function runProxy(file: CaseFile): Promise<readonly ProbeResult[]> {
       ? skipped(`steps[${at}] restoreContains and restoreLacks`, 'need a running kube-proxy')
       : [],
   )
-  // The "driver" applies the scenario's changes and evaluates its packets. This one does so in memory.
-  return [...(await runProxyCase(createLibraryDriver(configureCase), data)), ...skippedProbes]
+  // The driver applies the scenario's changes and evaluates its packets. `configureCase` parses its `config`.
+  const inMemoryDriver = createLibraryDriver(configureCase)
+  return [...(await runProxyCase(inMemoryDriver, data)), ...skippedProbes]
 }
 
 async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
@@ -86,12 +93,14 @@ async function runIngress(file: CaseFile): Promise<readonly ProbeResult[]> {
   const stepAssertions = steps.map((step) => [step.requests, step.reload])
   const assertions = [admission, requests, config, metrics, status, flagErrors, safety, stepAssertions]
   if (!hasContent(assertions)) return []
-  // A list under `admission` is simulated. A single mapping is a test of the real webhook.
+  // `admission` is either a list of objects to validate, which runs here, or a mapping that tests a running webhook
+  // server, which is skipped.
   const skippedProbes = isMapping(admission)
     ? [skipped('admission', 'needs the webhook server; a list of objects does not')]
     : []
-  // `'data'` simulates the requests against dynamic routing (the Lua routing table), not one server block per host.
-  return [...runIngressCase(file, await makeKeyPairs(certificates), 'data'), ...skippedProbes]
+  // Simulate the requests against the Lua routing table, instead of one server block per host.
+  const dynamicRouting = 'data'
+  return [...runIngressCase(file, await makeKeyPairs(certificates), dynamicRouting), ...skippedProbes]
 }
 
 const skipped = (probe: string, detail: string): ProbeResult => ({ probe, outcome: 'skipped', detail })
