@@ -45,8 +45,8 @@ export function appliedObjects(objects: readonly AnyObject[]): readonly KubeObje
 
 /** Drops custom resources that are named like a built-in kind, applies defaults, and keeps the last of duplicates. */
 function asApplied(objects: readonly KubeObject[]): readonly KubeObject[] {
-  // A core Service has `apiVersion: v1`. Drop a Service with any API group, even one that `isLookalikeResource` does
-  // not take for a custom resource's, such as a misspelt one.
+  // `isLookalikeResource` misses some API groups, such as misspelt ones. A core Service has no group
+  // (`apiVersion: v1`), so drop every Service that has one.
   const isServiceWithGroup = ({ kind, apiVersion }: KubeObject): boolean =>
     kind === 'Service' && apiVersion?.includes('/') === true
   const complete = objects

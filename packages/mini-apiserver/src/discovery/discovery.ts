@@ -14,8 +14,8 @@ import type { ServerState } from '../server-state.ts'
 import type { ApiResponse, ResponseHeaders } from '../verbs/api-response.ts'
 
 /**
- * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for an unknown path or
- * group, and throws 404 for an unknown version.
+ * Returns the response for `/api`, `/apis`, a group or a group version. Returns `undefined` for another prefix or an
+ * unknown group, and throws 404 for an unknown version. Path segments after the version are ignored.
  */
 export function discoveryResponse(state: ServerState, request: ApiRequest, path: string): ApiResponse | undefined {
   const [root, ...rest] = path.split('/').slice(1)
