@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { mustRun } from '../harness/process.ts'
@@ -38,7 +38,10 @@ async function project(name, ...packages) {
 }
 
 it('npm installs the command line and the daemons from git', { timeout: timeoutMs }, async () => {
-  const cwd = await project('git', `git+file://${root}`)
+  // npm clones a repository several times, and with its whole history unless the host is a known one, such as GitHub.
+  const repository = join(dir, 'repository.git')
+  await run(dir, 'git', 'clone', '--quiet', '--bare', '--depth=1', pathToFileURL(root).href, repository)
+  const cwd = await project('git', `git+${pathToFileURL(repository).href}`)
   const bin = (name, ...args) => run(cwd, `node_modules/.bin/${name}`, ...args)
   await bin('kubewire', 'test', '--init')
   expect(await bin('kubewire', 'test')).toContain('0 failed')
