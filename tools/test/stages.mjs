@@ -75,11 +75,13 @@ export function planStages({ unit, kernel, hasChecks }, read, { cores, ownNetwor
   })
   const half = Math.ceil(cores / 2)
   const hasFewKernelTests = kernel.filter((file) => !isQuick(file)).length <= 2 * cores
+  // On two cores, `packages` and `kernel` already saturate the machine. More workers only add contention and timeouts.
+  const beforeUnit = hasChecks && cores <= 2 ? ['checks', 'packages'] : ['checks']
   return [
     // These are short and never wait, so they can keep every core busy to the end. In a long run they leave the first
     // minutes to the checks, on which `packages` waits.
     stage('unit', 'unit', {
-      after: ['programs', ...(hasFewKernelTests ? [] : ['checks'])],
+      after: ['programs', ...(hasFewKernelTests ? [] : beforeUnit)],
       maxWorkers: Math.min(cores, 8),
     }),
     stage('isolated', 'isolated', { maxWorkers: half }),

@@ -29,6 +29,15 @@ it('starts the unit stage after the checks, except in the quick run', () => {
   expect(unitStage(kernel)).toMatchObject({ name: 'unit', maxWorkers: 2, after: ['programs', 'checks'] })
 })
 
+it.each([
+  [2, ['programs', 'checks', 'packages']],
+  [4, ['programs', 'checks']],
+])('in a full run on %d cores, starts the unit stage after %j', (cores, after) => {
+  const many = Array.from({ length: 20 }, (_, index) => `test/${index}.kernel.ts`)
+  const [unitStage] = planStages({ unit, kernel: many, hasChecks: true }, read, { cores, ownNetwork: true })
+  expect(unitStage).toMatchObject({ name: 'unit', after })
+})
+
 it('runs the tests of the packages in parallel if the checks have packed the tarballs', () => {
   const stages = planStages({ unit, kernel, hasChecks: true }, read, { cores: 2, ownNetwork: true })
   expect(stages.find(({ name }) => name === 'packages')).toMatchObject({ maxWorkers: 2, after: ['programs', 'checks'] })
