@@ -1,5 +1,6 @@
-// Bundles the libraries for the stages of `npm test` that start a process for each file. Vitest fetches and evaluates each
-// source file separately, which takes seconds for a library. Node loads a bundle natively, so `vi.mock` does not affect it.
+// Bundles the libraries for the stages of `npm test`. Vitest fetches and evaluates each source file separately, which takes
+// seconds for a library, and routes every use of an import through a getter. Node loads a bundle natively, so `vi.mock`
+// does not affect it. A library's own tests still import its source.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'

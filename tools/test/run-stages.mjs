@@ -52,8 +52,7 @@ export async function runStages(files, otherJobs, env, { hasNewerNginxStage = fa
   const stages = (hasNewerNginxStage ? withNewerNginxStage(planned, machine) : planned).map((stage) => ({
     ...stage,
     env,
-    // The workers of `unit` load each library once, and need its source for its own tests.
-    usesBundles: hasBundles && stage.project !== 'unit',
+    usesBundles: hasBundles,
   }))
   const removeBundles = () => rmSync(bundles, { recursive: true, force: true })
   // A killed run with the same process ID may have left some.
