@@ -327,7 +327,7 @@ it.each([
   const world = new SyncSimulation(tea)
   let count = 0
   world.port.beforeUpdate = () => count++
-  world.port.settle = async () => count <= arrivals
+  world.port.waitForDependencies = async () => count <= arrivals
   await world.settled()
   expect(count).toBe(readings)
 })
