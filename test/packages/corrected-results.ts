@@ -131,6 +131,28 @@ export const correctedKinds: readonly CorrectedKind[] = [
     reason: 'By the Pod API, a port that is not listed is reachable all the same.',
   },
   {
+    name: 'an internal Ingress or Gateway',
+    wrongIn: ['a60a79a9', '5ae877ea'],
+    withoutTrigger: triggers.withoutInternalLoadBalancer,
+    directions: [
+      { subjects: ['loadCluster'], asked: 'toReach http', wrong: ['passes', 'throws'], right: ['fails'] },
+      // A matcher throws if its result is uncertain, for example because the input defines the Gateway several times.
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails', 'throws'], right: ['passes', 'throws'] },
+    ],
+    reason: 'The cloud provider gives its load balancer a private address, which no client on the internet can reach.',
+  },
+  {
+    name: "a probe's undeclared port name",
+    wrongIn: ['a60a79a9', '5ae877ea'],
+    withoutTrigger: triggers.withoutProbesOfUndeclaredPorts,
+    directions: [
+      { subjects: ['lint'], asked: 'call', wrong: ['exit 0'], right: ['exit 1'] },
+      { subjects: ['loadCluster'], asked: 'toReach', wrong: ['passes'], right: ['fails'] },
+      { subjects: ['loadCluster'], asked: 'toIsolate', wrong: ['fails'], right: ['throws'] },
+    ],
+    reason: 'The kubelet cannot run such a readiness or startup probe, so the Pod never becomes ready.',
+  },
+  {
     name: 'weakened protections',
     wrongIn: ['a60a79a9'],
     withoutTrigger: triggers.withoutRulesOfOtherProtections,

@@ -38,3 +38,17 @@ it.runIf(canRun)(
     expect([status, stdout.match(/(?<=^not compared: )\S+/gm)]).toEqual([1, [empty]])
   },
 )
+
+it.runIf(canRun)(
+  'lists the corrections for an internal Gateway and for a probe with an undeclared port name',
+  { timeout: 300_000 },
+  () => {
+    const directories = ['internal-gateway', 'undeclared-probe-port'].map((name) => `test/releases/fixtures/${name}`)
+    const { status, stdout } = against('--no-examples', '--seeds=0', '--release=5ae877ea', ...directories)
+    expect(status, stdout).toBe(0)
+    expect(stdout.match(/(?<=^corrected: ).*(?= \(results)/gm)).toEqual([
+      "a probe's undeclared port name",
+      'an internal Ingress or Gateway',
+    ])
+  },
+)

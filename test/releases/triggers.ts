@@ -3,6 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Fields, fieldsAt, isFields, namespaceOf, textAt, valuesAt, withEdited, withoutEntries } from './fields.ts'
 
+const containerPaths = ['spec.containers', 'spec.template.spec.containers']
+
 export function withoutNulls(object: Fields): Fields {
   const blank = (fields: Fields): Fields =>
     Object.fromEntries(Object.entries(fields).map(([key, value]) => [key, value ?? '']))
@@ -73,19 +75,43 @@ export function withoutCanaries(object: Fields): Fields | undefined {
   return fieldsAt(object, 'metadata.annotations')['nginx.ingress.kubernetes.io/canary'] === 'true' ? undefined : object
 }
 
+/** Removes from an Ingress or Gateway the annotations with which cloud providers create an internal load balancer. */
+export function withoutInternalLoadBalancer(object: Fields): Fields {
+  if (!['Ingress', 'Gateway'].includes(textAt(object, 'kind'))) return object
+  const isInternal = (key: string, value: unknown): boolean =>
+    /^(?:internal|private|intranet)$/i.test(String(value)) ||
+    (/load-?balancer/.test(key) && /internal|private/.test(key) && value !== 'false')
+  return ['metadata.annotations', 'spec.infrastructure.annotations'].reduce(
+    (one, path) => withoutEntries(one, path, isInternal),
+    object,
+  )
+}
+
+/** Removes each readiness or startup probe whose port is a name that its container does not declare. */
+export function withoutProbesOfUndeclaredPorts(object: Fields): Fields {
+  const withoutProbes = (container: Fields): Fields => {
+    const declared = valuesAt(container, 'ports.name')
+    const isUndeclared = (port: unknown): boolean => typeof port === 'string' && !declared.includes(port)
+    return withoutEntries(container, '', (key, probe) => {
+      const ports = [...valuesAt(probe, 'httpGet.port'), ...valuesAt(probe, 'tcpSocket.port')]
+      return ['readinessProbe', 'startupProbe'].includes(key) && ports.some(isUndeclared)
+    })
+  }
+  return containerPaths.reduce((one, path) => withEdited(one, path, withoutProbes), object)
+}
+
 /** Gives a container the ports that another one with its image lists, whatever the tag. */
 export function withPortsOfSameImage(object: Fields, all: readonly Fields[]): Fields {
-  const paths = ['spec.containers', 'spec.template.spec.containers']
   const imageOf = (container: unknown): string => textAt(container, 'image').replace(/:[\w.-]+$/, '')
   const hasPorts = (container: unknown): boolean => valuesAt(container, 'ports').length > 0
   const withPorts = (container: Fields): Fields => {
     const neighbours = all.filter((one) => namespaceOf(one) === namespaceOf(object))
-    const twin = paths
+    const twin = containerPaths
       .flatMap((path) => valuesAt(neighbours, path))
       .find((one) => hasPorts(one) && imageOf(one) === imageOf(container))
     return hasPorts(container) || twin === undefined ? container : { ...container, ports: valuesAt(twin, 'ports') }
   }
-  return paths.reduce((one, path) => withEdited(one, path, withPorts), object)
+  return containerPaths.reduce((one, path) => withEdited(one, path, withPorts), object)
 }
 
 /** `diff` is asked about deleting the last Ingress. This removes those of the other Ingresses of its hosts that match. */
