@@ -57,7 +57,7 @@ jobs:
             (cd "$directory" && npm pkg set repository.type=git "repository.directory=$directory" \
               "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git")
           done
-          pnpm -r --filter './packages/*' --filter './apps/*' pack --pack-destination "$PWD/release"
+          node tools/release/pack-for-registry.mjs release
           for name in $DAEMONS kubewire; do node tools/release/sbom.mjs "$name" > "release/$name.cdx.json"; done
       - uses: actions/upload-artifact@b7c566a772e6b6bfb58ed0dc250532a479d7789f # v6.0.0
         with: { name: release-packages, path: release }

@@ -4,9 +4,10 @@ import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { packPackages } from '../../tools/release/pack-packages.mjs'
 import { sharedTarballs } from '../../tools/release/shared-tarballs.mjs'
 import { mustRun } from '../harness/process.ts'
 import { dependenciesOn, mustInstall, writeFiles } from './install-tarballs.ts'
@@ -114,6 +115,20 @@ describe('the packed libraries', () => {
     expect(await run(cwd, process.execPath, 'esm.mjs')).toContain('NOERROR true true')
     expect(await run(cwd, process.execPath, '--test', '--test-reporter=tap', 'node-rules.mjs')).toContain('# pass 2')
     expect(await run(cwd, 'node_modules/.bin/kubewire', 'dns', 'render', '-f', 'manifests')).toContain('api.shop.svc')
+  })
+
+  it('have the same files and exports when packed for a registry, and keep their dependencies', {
+    timeout: timeoutMs,
+  }, async () => {
+    const [forRegistry] = await packPackages(dir, { filters: ['./packages/dns-core'], isForRegistry: true })
+    const local = join(packed, basename(forRegistry))
+    const manifestOf = async (tarball) => JSON.parse(await run(dir, 'tar', '-xOzf', tarball, 'package/package.json'))
+    const files = await run(dir, 'tar', '-tzf', forRegistry)
+    expect(files).toContain('package/dist/cjs/index.js')
+    expect(files).toBe(await run(dir, 'tar', '-tzf', local))
+    const { exports, dependencies } = await manifestOf(forRegistry)
+    expect(exports).toEqual((await manifestOf(local)).exports)
+    expect(dependencies['@kubewire/kube-model']).toMatch(/^\^\d/)
   })
 
   // One workspace, so that the three projects share the download and resolution of everything else.

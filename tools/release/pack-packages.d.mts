@@ -3,7 +3,7 @@
 /** Packs what is published into a folder, which is emptied first; gives the paths of the tarballs. */
 export declare function packPackages(
   outDir: string,
-  which?: { readonly filters?: readonly string[] },
+  options?: { readonly filters?: readonly string[]; readonly isForRegistry?: boolean },
 ): Promise<readonly string[]>
 
 /** The pnpm that runs this process, else one that npx brings. */

@@ -9,10 +9,11 @@ import { pnpm, root } from '../setup/set-up.mjs'
  * Packs every library, the daemons and the command line into a folder.
  *
  * @param {string} outDir - emptied first
- * @param {{ filters?: readonly string[] }} [which] - fewer packages
+ * @param {{ filters?: readonly string[], isForRegistry?: boolean }} [options] - `filters` selects fewer packages. With
+ *   `isForRegistry`, the packages keep their dependencies on each other, which the registry resolves.
  * @returns {Promise<readonly string[]>} paths of the tarballs
  */
-export async function packPackages(outDir, { filters = ['./packages/*', './apps/*'] } = {}) {
+export async function packPackages(outDir, { filters = ['./packages/*', './apps/*'], isForRegistry = false } = {}) {
   rmSync(outDir, { recursive: true, force: true })
   mkdirSync(outDir, { recursive: true })
   const filtered = filters.flatMap((filter) => ['--filter', filter])
@@ -24,11 +25,12 @@ export async function packPackages(outDir, { filters = ['./packages/*', './apps/
     .filter((name) => name.endsWith('.tgz'))
     .sort()
     .map((name) => join(outDir, name))
-  for (const path of tarballs) await makeSelfContained(path, join(outDir, 'unpacked'))
+  for (const path of tarballs) await repack(path, join(outDir, 'unpacked'), isForRegistry)
   return tarballs
 }
 
-async function makeSelfContained(tarball, scratch) {
+/** Adds a library's module formats. A tarball that is installed from a file is also made independent of the registry. */
+async function repack(tarball, scratch, isForRegistry) {
   mkdirSync(scratch)
   execFileSync('tar', ['-xzf', tarball, '-C', scratch])
   const unpacked = join(scratch, 'package')
@@ -41,8 +43,11 @@ async function makeSelfContained(tarball, scratch) {
   const files = readdirSync(scratch, { recursive: true, encoding: 'utf8' })
     .filter((file) => statSync(join(scratch, file)).isFile())
     .sort()
-  writeFileSync(manifestFile, `${JSON.stringify(unlinkedFromRegistry(manifest), undefined, 2)}\n`)
-  writeFileSync(readmeFile, withoutOuterLinks(readFileSync(readmeFile, 'utf8'), manifest.name, files))
+  const finalManifest = isForRegistry ? manifest : unlinkedFromRegistry(manifest)
+  writeFileSync(manifestFile, `${JSON.stringify(finalManifest, undefined, 2)}\n`)
+  // npm's website resolves relative links against the `repository` field.
+  if (!isForRegistry)
+    writeFileSync(readmeFile, withoutOuterLinks(readFileSync(readmeFile, 'utf8'), manifest.name, files))
   execFileSync('tar', ['-czf', tarball, '-C', scratch, '-T', '-'], { input: files.join('\n') })
   rmSync(scratch, { recursive: true })
 }
