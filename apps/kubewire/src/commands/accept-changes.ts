@@ -9,8 +9,8 @@ import { createHash } from 'node:crypto'
 import type { EffectChange, NetworkDiff } from '@kubewire/analysis'
 import { describeChange, type EditedField, editedFields, sectionNames } from '@kubewire/analysis/internal'
 import { type AcceptedEntry, keyOfEntry } from '../input/accepted-file.ts'
+import type { DiffSides } from '../input/diff-sides.ts'
 import { matchEntries } from '../input/entry-files.ts'
-import type { DiffSides } from '../input/read-sides.ts'
 
 /**
  * A finding of the diff, with the entry that would accept it. A finding is a change in behaviour, or a string that

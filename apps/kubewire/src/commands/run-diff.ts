@@ -11,9 +11,10 @@ import { type DiffResult, type EffectChange, type Input, type NetworkDiff, print
 import { isUnreadable, titledListLines } from '@kubewire/analysis/internal'
 import { groupBy, printRef } from '@kubewire/kube-model'
 import { type ExitCode, exitCode, UsageError } from '../exit-code.ts'
+import type { DiffSides, SideValues } from '../input/diff-sides.ts'
 import { inEnvironment } from '../input/environment-values.ts'
 import { directoryFlags } from '../input/read-input.ts'
-import { type DiffSides, readSides, type SideValues } from '../input/read-sides.ts'
+import { readSides } from '../input/read-sides.ts'
 import { noteLines, type Output, reportProblems } from '../output/output.ts'
 
 const ownFlags = {

@@ -1,0 +1,63 @@
+// The result of reading the two sides (OLD and NEW) of a diff command, and the functions with which read-sides.ts and
+// read-environments.ts build it.
+//
+// A "repair" is a change after which the files render, although the old side's do not. It is reported as not compared
+// instead of as an error.
+
+import { type Input, readManifests } from '@kubewire/analysis'
+import { type EditedField, editedFields, selectInputs } from '@kubewire/analysis/internal'
+import type { Environment, ProjectSettings } from '@kubewire/manifests/internal'
+import { InputError } from '../exit-code.ts'
+import type { AcceptedFile } from './accepted-file.ts'
+import type { DiffSide } from './git-revision.ts'
+import type { InputValues } from './read-input.ts'
+import type { OutsideChanges } from './unread-changes.ts'
+
+/** The flag values that determine what a diff reads. */
+export interface SideValues extends Omit<InputValues, 'filename' | 'kustomize'> {
+  readonly kustomize: boolean
+  readonly live: boolean
+  readonly env: string
+  /**
+   * The file of accepted changes, relative to each side's directory. `''` means the one that kubewire.yaml names.
+   * Absent for commands without `--accepted`.
+   */
+  readonly accepted?: string
+}
+
+/** The old and the new input of one environment. */
+export interface InputPair {
+  readonly before: Input
+  readonly after: Input
+  /** The environment as the old side declares it, or as the new side does if it was added. */
+  readonly environment?: Environment | undefined
+}
+
+/** Everything that a diff compares. */
+export interface DiffSides {
+  readonly pairs: readonly InputPair[]
+  /** The differences that no pair shows, such as edits of files that no environment reads. */
+  readonly outsideChanges?: OutsideChanges
+  readonly accepted?: AcceptedFile | undefined
+  /** The `diff` settings of the old side's kubewire.yaml, so that a change cannot relax the checks that apply to it. */
+  readonly settings?: ProjectSettings['diff']
+}
+
+/** Applies the filters `-n` and `-l` to the old and the new input. */
+export function pairOf(inputs: readonly Input[], values: SideValues, environment: Environment | undefined): InputPair {
+  const [before, after] = selectInputs(inputs, values)
+  if (before === undefined || after === undefined) throw new Error('two inputs are compared')
+  return { before, after, environment }
+}
+
+/**
+ * Describes a rendering error of the old side as a repair, which is reported as not compared. Rethrows any error other
+ * than an InputError.
+ */
+export function describeRepair(oldSide: DiffSide, error: unknown): string {
+  if (!(error instanceof InputError)) throw error
+  return `what only the new side renders: ${oldSide.displayPaths(error.message)}`
+}
+
+/** Returns every field of the input as an edit, by comparing it with an empty input. */
+export const allFieldsOf = (input: Input): readonly EditedField[] => editedFields(readManifests([]), input)
