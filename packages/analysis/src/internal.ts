@@ -24,7 +24,7 @@ export { type ChangedValues, changedValues, titledListLines } from './diff/uncom
 export { mayBeHarmless } from './diff/uncompared/may-be-harmless.ts'
 export { unrenderedChanges } from './diff/uncompared/uncompared.ts'
 export { type CalledPorts, type Callers, callersOfServices, type ServiceCallers } from './engine/callers.ts'
-export { isDeniedByGateway } from './engine/dns-hop.ts'
+export { isDeniedByGateway } from './engine/dns-failures.ts'
 export { furtherFailures, routedServices } from './engine/hop.ts'
 export { explainOtherController } from './engine/other-controller.ts'
 export { sampleUrl } from './engine/publications.ts'

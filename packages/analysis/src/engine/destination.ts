@@ -14,7 +14,6 @@ import { ArgumentError } from '../errors.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
 import type { Flow, Peer } from '../policy/network-policy.ts'
 import { gatewayOfService } from './controller-pods.ts'
-import { isIngressOrRouteHost } from './dns-hop.ts'
 import {
   type ExplainContext,
   externalAddresses,
@@ -28,6 +27,7 @@ import {
 } from './explain-context.ts'
 import { anyHostRank, exactHostRank, unmatchedRank } from './gateway-hop.ts'
 import { fails, type Hop, unknown } from './hop.ts'
+import { isIngressOrRouteHost } from './intended-service.ts'
 import type { EntryPoint, ServiceCall } from './plan.ts'
 import { after, next, oneOf, type Plan, type StepInputs, toEndpoint } from './plan.ts'
 import { requestTo, toService } from './proxy-service.ts'

@@ -6,7 +6,7 @@
 // DNS lookup or the NetworkPolicy check, each with a verdict.
 
 import { keyOf, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
-import { withoutClusterDns } from '../../engine/dns-hop.ts'
+import { withoutClusterDns } from '../../engine/dns-failures.ts'
 import { type ExplainContext, portOf } from '../../engine/explain-context.ts'
 import type { Hop } from '../../engine/hop.ts'
 import { follow } from '../../engine/hops.ts'

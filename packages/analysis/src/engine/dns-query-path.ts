@@ -1,0 +1,70 @@
+// Checks that a Pod's DNS query reaches the DNS Pods, for the DNS step of `explain` (dns-hop.ts). A NetworkPolicy or a
+// kube-dns Service without endpoints can prevent that.
+//
+// A *hop* is one reported result. In a `Plan`, `next` names a step to run, and `after` runs steps and passes their hops
+// to a callback.
+
+import type { Service } from '@kubewire/kube-model'
+import type { KnownPod } from '../input/pod-index.ts'
+import { slicesOf } from '../input/slices-of.ts'
+import { rulesOf, typicalDnsPod } from '../policy/network-policy.ts'
+import { selectsNothing } from './dns-failures.ts'
+import { type ExplainContext, peerOf } from './explain-context.ts'
+import { decidingHop, type Hop, type UntriedHop } from './hop.ts'
+import { after, next, type Plan } from './plan.ts'
+
+/** Follows the Pod's query to the DNS Pods. Yields one hop if the query may not arrive, and none otherwise. */
+export function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
+  const from = peerOf(pod)
+  const service = context.snapshot.services.get('kube-dns', 'kube-system')
+  // If the DNS Pods are not known, check only the client's egress to a typical DNS Pod.
+  const areDnsPodsKnown = service !== undefined && hasKnownDnsPods(context, service)
+  const flow = { from, to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
+  const query = areDnsPodsKnown
+    ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
+    : next('policy', { flow, directions: ['egress'] })
+  return [after([query], (hops) => queryHops(context, pod, decidingHop(hops), areDnsPodsKnown))]
+}
+
+/** Reports whether the input shows the Pods behind UDP port 53 of the kube-dns Service, or shows that it has none. */
+function hasKnownDnsPods(context: ExplainContext, service: Service): boolean {
+  if (!service.spec?.ports?.some(({ port, protocol }) => port === 53 && protocol === 'UDP')) return false
+  const pods = context.pods.select('kube-system', { matchLabels: service.spec.selector ?? selectsNothing })
+  if (pods.length > 0) return true
+  if (!context.input.isCluster) return false
+  // A cluster shows that there are no DNS Pods if the Service has no endpoints and all Pods of kube-system were listed.
+  const hasNoEndpoints = slicesOf(context.snapshot, service).every(({ endpoints = [] }) => endpoints.length === 0)
+  return hasNoEndpoints && context.hasAll('Pod', 'kube-system')
+}
+
+/**
+ * Converts the hop that blocks the DNS query, if any, into a `dns` hop.
+ *
+ * @param areDnsPodsKnown - If false, the labels of the DNS Pods were assumed.
+ */
+function queryHops(
+  context: ExplainContext,
+  pod: KnownPod,
+  hop: Hop | undefined,
+  areDnsPodsKnown: boolean,
+): readonly Hop[] {
+  if (hop === undefined) return []
+  const dnsHop = { ...hop, stage: 'dns', what: `the DNS query: ${hop.what}` } as const
+  const unknownHop = (fix: string): UntriedHop => ({ ...dnsHop, verdict: 'unknown', fix, edits: [] })
+  if (hop.verdict !== 'fails') return [dnsHop]
+  if (context.pods.select('kube-system', { matchLabels: { 'k8s-app': 'node-local-dns' } }).length > 0)
+    return [unknownHop('NodeLocal DNSCache may answer it instead; try the lookup')]
+  if (areDnsPodsKnown) return [dnsHop]
+  // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
+  // this cluster's real DNS Pods.
+  const allowsOtherDnsPeers = context.policies
+    .isolating(pod, 'egress')
+    .flatMap((policy) => rulesOf(policy, 'egress') ?? [])
+    .some(
+      ({ ports, peers }) =>
+        ports.some(({ port, protocol }) => protocol === 'UDP' && (port === 53 || port === 5353)) &&
+        peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
+    )
+  const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
+  return [allowsOtherDnsPeers ? unknownHop(fix) : dnsHop]
+}
