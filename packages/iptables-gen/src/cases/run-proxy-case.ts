@@ -10,47 +10,22 @@
 
 import type { ProbeResult } from '@kubewire/kube-model/cases'
 import { expectProblem } from '@kubewire/kube-model/internal'
-import type { CaseDriver, CaseTracked, FlowResult } from './case-driver.ts'
+import type { CaseDriver, FlowResult } from './case-driver.ts'
 import { familiesOf, flowName } from './case-options.ts'
-import {
-  chainDifference,
-  isListedChain,
-  readSaved,
-  ruleToSaveForm,
-  type SavedTables,
-  toSaveForm,
-} from './compare-saved.ts'
-import { applyTableChanges, compareTables } from './compare-tables.ts'
+import { checkConntrack, seedConntrack } from './check-conntrack.ts'
+import { applySavedChanges, checkRules, checkSaved, checkTables } from './check-rules.ts'
+import { applyTableChanges } from './compare-tables.ts'
 import { differ } from './differ.ts'
+import { Probes } from './probes.ts'
 import {
   type CaseFlow,
   type CaseRequest,
   type CaseStep,
-  type CaseTrackedFlow,
   expectKeys,
   type NftTables,
   type ProxyCase,
   type SavedState,
 } from './proxy-case.ts'
-
-/** Collects probe results. A probe fails if it returns a message or throws. */
-class Probes {
-  readonly results: ProbeResult[] = []
-
-  async check(probe: string, body: () => Promise<string | undefined> | string | undefined): Promise<void> {
-    try {
-      const detail = await body()
-      this.results.push(detail === undefined ? { probe, outcome: 'passed' } : { probe, outcome: 'failed', detail })
-    } catch (error) {
-      const detail = error instanceof Error ? (error.stack ?? error.message) : String(error)
-      this.results.push({ probe, outcome: 'failed', detail })
-    }
-  }
-
-  skip(probe: string, detail: string): void {
-    this.results.push({ probe, outcome: 'skipped', detail })
-  }
-}
 
 /** Runs a scenario, including its steps, and returns one result for each probe. */
 export async function runProxyCase(driver: CaseDriver, scenario: ProxyCase): Promise<readonly ProbeResult[]> {
@@ -119,12 +94,7 @@ interface StepContext {
 /** Creates the step's conntrack entries, applies its changes to the cluster, and then checks its expectations. */
 async function runStep(driver: CaseDriver, scenario: ProxyCase, step: CaseStep, context: StepContext): Promise<void> {
   const { name, expectedRules, expectedTables, probes } = context
-  // Scenario files have two formats for the conntrack entries that exist before a step.
-  const conntrackEntries = [
-    ...(step.seed ?? []).map(fromSeedEntry),
-    ...(step.conntrackTable ?? []).map(fromConntrackTableEntry),
-  ]
-  if (conntrackEntries.length > 0) await driver.seed(conntrackEntries)
+  await seedConntrack(driver, step)
   await driver.step(step)
   await checkRules(driver, step, `${name}.`, probes)
   if (step.conntrack !== undefined || step.remaining !== undefined) await checkConntrack(driver, step, name, probes)
@@ -181,103 +151,6 @@ async function checkRestoreInput(driver: CaseDriver, step: CaseStep, { name, pro
     await probes.check(`${name}.restoreLacks`, () => (restoreText.includes(text) ? `found ${text}` : undefined))
 }
 
-/**
- * Checks the installed iptables rules against whole `chains`, single `rules`, chains or text that must be `absent`, and
- * a complete `ruleset`. `prefix` is as in `checkHealth`.
- */
-async function checkRules(
-  driver: CaseDriver,
-  scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
-  prefix: string,
-  probes: Probes,
-): Promise<void> {
-  for (const [i, { table, chain, family, rules, saved }] of (scenario.chains ?? []).entries())
-    await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
-      const ipFamily = parseFamily(family)
-      const expected = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, ipFamily))
-      const installed = await driver.saved(ipFamily)
-      return chainDifference(table, chain, expected, installed.get(table)?.get(chain))
-    })
-  for (const [i, { table, family, rule, saved }] of (scenario.rules ?? []).entries())
-    await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
-      const ipFamily = parseFamily(family)
-      // Accept the rule as written, in its recorded iptables-save form, or converted to that form.
-      const expected = [rule, saved, ruleToSaveForm(table, rule, ipFamily)]
-      const found = linesOf(await driver.saved(ipFamily), table)
-      return found.some((line) => expected.includes(line)) ? undefined : `missing: ${saved ?? rule}`
-    })
-  for (const [i, absence] of (scenario.absent ?? []).entries())
-    await probes.check(`${prefix}absent[${i}]`, async () => {
-      const saved = await driver.saved(parseFamily(absence.family))
-      if (absence.chain !== undefined && saved.get(absence.table)?.has(absence.chain))
-        return `${absence.table} ${absence.chain} exists`
-      const text = absence.contains ?? absence.rule
-      const hit = text === undefined ? undefined : linesOf(saved, absence.table).find((line) => line.includes(text))
-      return hit === undefined ? undefined : `found ${hit}`
-    })
-  for (const [family, text] of Object.entries(scenario.ruleset ?? {}))
-    await probes.check(`ruleset ${family}`, async () => {
-      const ipFamily = parseFamily(family)
-      return rulesetDifference(readSaved(toSaveForm(text, ipFamily)), await driver.saved(ipFamily))
-    })
-}
-
-// Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the
-// installed ones. Both missing and extra chains count.
-function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
-  const differences: string[] = []
-  for (const table of ['filter', 'nat']) {
-    const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
-    for (const chain of chains) {
-      const rules = found.get(table)?.get(chain)
-      // `isListedChain` excludes KUBE-PROXY-CANARY and the kubelet's chains.
-      if (!chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])) continue
-      const expectedRules = expected.get(table)?.get(chain)
-      // kube-proxy creates KUBE-FIREWALL outside the iptables-restore input, so `ruleset` may lack it if it is empty.
-      const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
-      if (isEmptyFirewall && expectedRules === undefined) continue
-      const difference = chainDifference(table, chain, expectedRules, rules)
-      if (difference !== undefined) differences.push(difference)
-    }
-  }
-  return differences.length === 0 ? undefined : differences.join('\n')
-}
-
-/**
- * Compares the expected chains with the installed ones, both in the form that iptables-save prints. It ignores
- * KUBE-PROXY-CANARY, the kubelet's chains, and empty chains other than KUBE-* among those installed (`isListedChain`).
- */
-async function checkSaved(driver: CaseDriver, expectedRules: SavedState, name: string, probes: Probes): Promise<void> {
-  for (const [family, tables] of Object.entries(expectedRules)) {
-    const found = await driver.saved(parseFamily(family))
-    for (const [table, chains] of Object.entries(tables)) {
-      await probes.check(`${name} ${family} ${table}`, () => {
-        const existing = new Map([...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules)))
-        const names = new Set([...Object.keys(chains), ...existing.keys()])
-        const differences = [...names].flatMap(
-          (chain) => chainDifference(table, chain, chains[chain] ?? undefined, existing.get(chain)) ?? [],
-        )
-        return differences.length === 0 ? undefined : differences.join('\n')
-      })
-    }
-  }
-}
-
-async function checkTables(
-  driver: CaseDriver,
-  tables: NonNullable<ProxyCase['tables']>,
-  name: string,
-  probes: Probes,
-): Promise<void> {
-  for (const [family, expected] of Object.entries(tables)) {
-    if (driver.tables === undefined) probes.skip(`${name} ${family}`, 'nftables mode is not run by this driver')
-    else
-      await probes.check(`${name} ${family}`, async () =>
-        compareTables(expected, (await driver.tables?.(parseFamily(family))) ?? {}),
-      )
-  }
-}
-
 async function checkFlow(driver: CaseDriver, flow: CaseFlow, name: string, probes: Probes): Promise<void> {
   await probes.check(`${name} ${flowName(flow)}`, async () => {
     // Fail on a malformed `expect`, which would otherwise check less than its author intended.
@@ -330,77 +203,4 @@ async function checkRequest(
       { status, headers: foundHeaders, text, json: JSON.parse(text) as unknown },
     )
   })
-}
-
-/**
- * Checks which conntrack entries survived the step. `step.remaining` lists the IDs of all survivors, and
- * `step.conntrack` says of single entries whether they must be kept (`op: keep`) or deleted.
- */
-async function checkConntrack(driver: CaseDriver, step: CaseStep, name: string, probes: Probes): Promise<void> {
-  const remaining = new Set(await driver.remaining())
-  if (step.remaining !== undefined)
-    await probes.check(`${name}.remaining`, () =>
-      differ([...(step.remaining ?? [])].map(String).sort(), [...remaining].sort()),
-    )
-  for (const [i, expected] of (step.conntrack ?? []).entries()) {
-    // Without an ID, the expectation identifies a `seed` entry by its protocol, addresses and ports.
-    const id = expected['id'] === undefined ? fromSeedEntry(expected).id : String(expected['id'])
-    await probes.check(`${name}.conntrack[${i}] ${String(expected['op'])} ${id}`, () => {
-      const isKept = remaining.has(id)
-      const mustBeKept = expected['op'] === 'keep'
-      return isKept === mustBeKept ? undefined : `the flow is ${isKept ? 'still there' : 'gone'}`
-    })
-  }
-}
-
-// Converts a `seed` entry. These entries have no ID, so the protocol, source and original destination serve as one.
-function fromSeedEntry(entry: Readonly<Record<string, unknown>>): CaseTracked {
-  const { protocol, src, srcPort, origDst, origDstPort, replySrc, replySrcPort } = entry
-  return {
-    id: `${protocol} ${src}:${srcPort} ${origDst}:${origDstPort}`,
-    protocol: String(protocol).toLowerCase(),
-    source: String(src),
-    sourcePort: Number(srcPort),
-    destination: String(origDst),
-    destinationPort: Number(origDstPort),
-    replySource: String(replySrc),
-    replySourcePort: Number(replySrcPort),
-  }
-}
-
-function fromConntrackTableEntry(entry: CaseTrackedFlow): CaseTracked {
-  return {
-    id: String(entry.id),
-    protocol: entry.protocol.toLowerCase(),
-    source: entry.origSrc,
-    sourcePort: entry.origSrcPort,
-    destination: entry.origDst,
-    destinationPort: entry.origPort,
-    replySource: entry.replySrc,
-    replySourcePort: entry.replyPort,
-  }
-}
-
-/** Applies a step's `savedChanges` to a copy of the expected rules. `null` deletes a chain. */
-function applySavedChanges(expectedRules: SavedState, changes: SavedState): SavedState {
-  type RulesByChain = Record<string, readonly string[] | null>
-  const next = structuredClone(expectedRules) as Record<string, Record<string, RulesByChain>>
-  for (const [family, tables] of Object.entries(changes))
-    for (const [table, changedChains] of Object.entries(tables)) {
-      const chains = next[family]?.[table] ?? {}
-      next[family] = { ...next[family], [table]: chains }
-      for (const [chain, rules] of Object.entries(changedChains)) {
-        if (rules === null) delete chains[chain]
-        else chains[chain] = rules
-      }
-    }
-  return next
-}
-
-function parseFamily(name: string | undefined): 4 | 6 {
-  return name === 'IPv6' ? 6 : 4
-}
-
-function linesOf(saved: SavedTables, table: string): readonly string[] {
-  return [...(saved.get(table)?.values() ?? [])].flat()
 }

@@ -1,0 +1,142 @@
+// Compares the installed iptables or nftables rules with those that a proxy test scenario expects, for `runProxyCase`.
+// The driver wraps the implementation under test. `driver.saved` returns its rules as iptables-save prints them, and
+// `driver.tables` is the nftables equivalent. A check returns `undefined` if it passes, and otherwise a message.
+
+import type { CaseDriver } from './case-driver.ts'
+import {
+  chainDifference,
+  isListedChain,
+  readSaved,
+  ruleToSaveForm,
+  type SavedTables,
+  toSaveForm,
+} from './compare-saved.ts'
+import { compareTables } from './compare-tables.ts'
+import type { Probes } from './probes.ts'
+import type { ProxyCase, SavedState } from './proxy-case.ts'
+
+/**
+ * Checks the installed iptables rules against whole `chains`, single `rules`, chains or text that must be `absent`, and
+ * a complete `ruleset`. `prefix` starts the probe names: empty at the top level, or such as `steps[1].`.
+ */
+export async function checkRules(
+  driver: CaseDriver,
+  scenario: Pick<ProxyCase, 'chains' | 'rules' | 'absent' | 'ruleset'>,
+  prefix: string,
+  probes: Probes,
+): Promise<void> {
+  for (const [i, { table, chain, family, rules, saved }] of (scenario.chains ?? []).entries())
+    await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
+      const ipFamily = parseFamily(family)
+      const expected = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, ipFamily))
+      const installed = await driver.saved(ipFamily)
+      return chainDifference(table, chain, expected, installed.get(table)?.get(chain))
+    })
+  for (const [i, { table, family, rule, saved }] of (scenario.rules ?? []).entries())
+    await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
+      const ipFamily = parseFamily(family)
+      // Accept the rule as written, in its recorded iptables-save form, or converted to that form.
+      const expected = [rule, saved, ruleToSaveForm(table, rule, ipFamily)]
+      const found = linesOf(await driver.saved(ipFamily), table)
+      return found.some((line) => expected.includes(line)) ? undefined : `missing: ${saved ?? rule}`
+    })
+  for (const [i, absence] of (scenario.absent ?? []).entries())
+    await probes.check(`${prefix}absent[${i}]`, async () => {
+      const saved = await driver.saved(parseFamily(absence.family))
+      if (absence.chain !== undefined && saved.get(absence.table)?.has(absence.chain))
+        return `${absence.table} ${absence.chain} exists`
+      const text = absence.contains ?? absence.rule
+      const hit = text === undefined ? undefined : linesOf(saved, absence.table).find((line) => line.includes(text))
+      return hit === undefined ? undefined : `found ${hit}`
+    })
+  for (const [family, text] of Object.entries(scenario.ruleset ?? {}))
+    await probes.check(`ruleset ${family}`, async () => {
+      const ipFamily = parseFamily(family)
+      return rulesetDifference(readSaved(toSaveForm(text, ipFamily)), await driver.saved(ipFamily))
+    })
+}
+
+// Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the
+// installed ones. Both missing and extra chains count.
+function rulesetDifference(expected: SavedTables, found: SavedTables): string | undefined {
+  const differences: string[] = []
+  for (const table of ['filter', 'nat']) {
+    const chains = new Set([...(expected.get(table)?.keys() ?? []), ...(found.get(table)?.keys() ?? [])])
+    for (const chain of chains) {
+      const rules = found.get(table)?.get(chain)
+      // `isListedChain` excludes KUBE-PROXY-CANARY and the kubelet's chains.
+      if (!chain.startsWith('KUBE-') || !isListedChain(chain, rules ?? [])) continue
+      const expectedRules = expected.get(table)?.get(chain)
+      // kube-proxy creates KUBE-FIREWALL outside the iptables-restore input, so `ruleset` may lack it if it is empty.
+      const isEmptyFirewall = chain === 'KUBE-FIREWALL' && (rules?.length ?? 0) === 0
+      if (isEmptyFirewall && expectedRules === undefined) continue
+      const difference = chainDifference(table, chain, expectedRules, rules)
+      if (difference !== undefined) differences.push(difference)
+    }
+  }
+  return differences.length === 0 ? undefined : differences.join('\n')
+}
+
+/**
+ * Compares the expected chains with the installed ones, both in the form that iptables-save prints. It ignores
+ * KUBE-PROXY-CANARY, the kubelet's chains, and empty chains other than KUBE-* among those installed (`isListedChain`).
+ */
+export async function checkSaved(
+  driver: CaseDriver,
+  expectedRules: SavedState,
+  name: string,
+  probes: Probes,
+): Promise<void> {
+  for (const [family, tables] of Object.entries(expectedRules)) {
+    const found = await driver.saved(parseFamily(family))
+    for (const [table, chains] of Object.entries(tables)) {
+      await probes.check(`${name} ${family} ${table}`, () => {
+        const existing = new Map([...(found.get(table) ?? [])].filter(([chain, rules]) => isListedChain(chain, rules)))
+        const names = new Set([...Object.keys(chains), ...existing.keys()])
+        const differences = [...names].flatMap(
+          (chain) => chainDifference(table, chain, chains[chain] ?? undefined, existing.get(chain)) ?? [],
+        )
+        return differences.length === 0 ? undefined : differences.join('\n')
+      })
+    }
+  }
+}
+
+export async function checkTables(
+  driver: CaseDriver,
+  tables: NonNullable<ProxyCase['tables']>,
+  name: string,
+  probes: Probes,
+): Promise<void> {
+  for (const [family, expected] of Object.entries(tables)) {
+    if (driver.tables === undefined) probes.skip(`${name} ${family}`, 'nftables mode is not run by this driver')
+    else
+      await probes.check(`${name} ${family}`, async () =>
+        compareTables(expected, (await driver.tables?.(parseFamily(family))) ?? {}),
+      )
+  }
+}
+
+/** Applies a step's `savedChanges` to a copy of the expected rules. `null` deletes a chain. */
+export function applySavedChanges(expectedRules: SavedState, changes: SavedState): SavedState {
+  type RulesByChain = Record<string, readonly string[] | null>
+  const next = structuredClone(expectedRules) as Record<string, Record<string, RulesByChain>>
+  for (const [family, tables] of Object.entries(changes))
+    for (const [table, changedChains] of Object.entries(tables)) {
+      const chains = next[family]?.[table] ?? {}
+      next[family] = { ...next[family], [table]: chains }
+      for (const [chain, rules] of Object.entries(changedChains)) {
+        if (rules === null) delete chains[chain]
+        else chains[chain] = rules
+      }
+    }
+  return next
+}
+
+function parseFamily(name: string | undefined): 4 | 6 {
+  return name === 'IPv6' ? 6 : 4
+}
+
+function linesOf(saved: SavedTables, table: string): readonly string[] {
+  return [...(saved.get(table)?.values() ?? [])].flat()
+}
