@@ -30,10 +30,8 @@ import type { ControllerOptions } from '../../read/flags/controller-options.ts'
 import { chooseForm } from '../../read/flags/form.ts'
 import { defaultExtendedOptions } from '../../read/model/extended-options.ts'
 import type { Model } from '../../read/model/model.ts'
-import { denialOf } from '../../read/translate/denial.ts'
 import { translateBase } from '../../read/translate/model-parts.ts'
 import { createSelector } from '../../read/translate/select.ts'
-import { gainsProtection } from '../access/host-changes.ts'
 import { Graph, type PipelineStage, type PipelineTable } from '../graph/graph.ts'
 import { type ClusterView, inputName, objectOf, type PipelineChange, recordedInputs } from '../graph/inputs.ts'
 import { collectionOf } from '../quarantine/collection-of.ts'
@@ -45,13 +43,13 @@ import {
   withLastGoodSettings,
   withoutLeftOut,
 } from '../quarantine/rejected-settings.ts'
-import { isSameIngress } from '../quarantine/same-ingress.ts'
 import { defaultCertificateFile, type NamedExtension, type StateRendererOptions } from '../quarantine/state-options.ts'
 import type { SessionRules } from '../sessions/session-rules.ts'
 import { addBaseConfigStages, type BaseConfigStages, type WantedBaseConfig } from './base-config-stages.ts'
 import { addGatewayStages, type GatewayStages } from './gateway-stages.ts'
 import { addIngressStages, type IngressStages } from './ingress-stages.ts'
-import { type ChosenIngress, Outputs } from './outputs.ts'
+import { Outputs } from './outputs.ts'
+import { quarantineEntry } from './quarantine-entry.ts'
 import { createSessionRules } from './session-rules.ts'
 import type { PipelineSettings } from './stage-parts.ts'
 import type { WantedStreams } from './stream-stage.ts'
@@ -210,52 +208,9 @@ export class Pipeline {
    */
   quarantineEntryBuilder(): (key: string, reason: string) => readonly Quarantined[] {
     const translated = new Map(this.outputs.translated.entries())
-    return (key, reason) => this.#quarantineEntry(translated, key, reason)
-  }
-
-  /** Returns the entry as a list of one, or an empty list if the Ingress is not in `translated`. */
-  #quarantineEntry(
-    translated: ReadonlyMap<string, ChosenIngress>,
-    key: string,
-    reason: string,
-  ): readonly Quarantined[] {
-    const chosen = translated.get(key)
-    if (chosen === undefined) return []
     const { quarantine } = this
-    // `reader` parses an Ingress with its annotations.
-    const { reader, context } = this.settings
-    // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
-    // good version, or a denial (a replacement Ingress whose paths answer 503).
-    const { wanted, version, parsed } = chosen
-    const earlierEntry = quarantine
-      .list('ingress')
-      .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
-    const rejected = [...(earlierEntry?.rejected ?? []), { version, parsed }]
-    const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
-    let servesLastGood = false
-    if (lastGood !== undefined) {
-      // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
-      // too. Otherwise it is served, unless the new version adds an access check that it lacks.
-      if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
-      else servesLastGood = !gainsProtection(reader(lastGood, /* isLastGood */ true), parsed, context)
-    }
-    // The other Ingresses on the same hosts. A change to one of them releases the entry.
-    const neighbours = this.#ingress.groups.neighboursOf(parsed).flatMap((other) => translated.get(other)?.wanted ?? [])
-    // Only an Ingress with access rules has a denial. `prefix-denial`, a denial without regex paths, is the last
-    // version to try. If nginx has rejected that too, nothing answers 503.
-    const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
-    return [
-      {
-        kind: 'ingress',
-        key,
-        reason: earlierEntry?.reason ?? reason,
-        ingress: wanted,
-        rejected,
-        neighbours,
-        servesLastGood,
-        isDenied,
-      },
-    ]
+    return (key, reason) =>
+      quarantineEntry(key, reason, { translated, quarantine, settings: this.settings, groups: this.#ingress.groups })
   }
 
   /** Reports whether any cell depends on an object. */
