@@ -9,9 +9,10 @@ import { escapeLine } from '@kubewire/kube-model'
  */
 export function printJson(value: unknown): string {
   const json = JSON.stringify(value, jsonValue, 2)
-  // `JSON.stringify` leaves DEL, the C1 controls, the Unicode line separators and the bidirectional overrides as they
-  // are. `escapeLine`, which makes text safe to print on one line, turns each into `\uXXXX`.
-  const escaped = json.replaceAll(/[\u007f-\u009f\u2028-\u202e]/g, escapeLine).replaceAll('##[', '##\\u005b')
+  // `JSON.stringify` leaves DEL, the C1 controls, the Unicode line separators and the bidirectional controls as they
+  // are. `escapeLine` turns each unsafe character into `\uXXXX`. It gets only the text beyond printable ASCII, because
+  // its other escapes are not valid JSON.
+  const escaped = json.replaceAll(/[\u007f-\uffff]+/g, escapeLine).replaceAll('##[', '##\\u005b')
   return `${escaped}\n`
 }
 
