@@ -1,7 +1,7 @@
 // Lint rule `annotation-unknown`: reports annotations that have the ingress-nginx prefix but an unknown name. The
 // controller ignores them, so a typo silently disables a setting.
 
-import { nearestWord, sortedEntries, sortedObjects } from '@kubewire/kube-model'
+import { nearestWord, printRef, refOf, sortedEntries, sortedObjects } from '@kubewire/kube-model'
 import { annotations } from '@kubewire/nginx-gen'
 import { annotationPath, annotationPrefix } from '../ingress-annotations.ts'
 import { finding, type LintRule } from '../lint-rule.ts'
@@ -27,13 +27,14 @@ spec:
   check: (snapshot) => {
     const known = annotations.flatMap(({ names }) => names)
     // `translationOf` reads the Ingresses as the controller would. Skip the annotations for which it reports a problem
-    // on any Ingress, such as those that ingress-nginx has removed.
-    const reported = new Set(translationOf(snapshot).problems.map(({ path }) => path))
+    // on the same Ingress, such as those that ingress-nginx has removed.
+    const reported = new Set(translationOf(snapshot).problems.map(({ object, path }) => `${printRef(object)} ${path}`))
     return sortedObjects(snapshot.ingresses).flatMap((ingress) =>
       sortedEntries(ingress.metadata?.annotations)
         .filter(([key]) => key.startsWith(annotationPrefix))
         .map(([key]) => key.slice(annotationPrefix.length))
-        .filter((name) => !known.includes(name) && !reported.has(annotationPath(name)))
+        .filter((name) => !known.includes(name))
+        .filter((name) => !reported.has(`${printRef(refOf(ingress, 'Ingress'))} ${annotationPath(name)}`))
         .map((name) =>
           finding(ingress, annotationPath(name), `unknown annotation "${name}" is ignored${suggestion(name, known)}`),
         ),
