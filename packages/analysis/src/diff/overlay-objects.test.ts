@@ -25,6 +25,16 @@ it.each([
     { type: 'LoadBalancer' },
     { ...addresses, type: 'LoadBalancer', healthCheckNodePort: 32_000 },
   ],
+  [
+    'the health check port of the file',
+    { type: 'LoadBalancer', healthCheckNodePort: 32_001 },
+    { ...addresses, type: 'LoadBalancer', healthCheckNodePort: 32_001 },
+  ],
+  [
+    'its health check port, if the file has 0',
+    { type: 'LoadBalancer', healthCheckNodePort: 0 },
+    { ...addresses, type: 'LoadBalancer', healthCheckNodePort: 32_000 },
+  ],
 ])('an applied Service has %s', (_, spec, wanted) => {
   expect(applied(live, spec)).toStrictEqual(wanted)
 })

@@ -52,8 +52,8 @@ function applied(liveObject: KubeObject, fileObject: KubeObject): KubeObject {
 }
 
 /**
- * Copies to `service` what the API server allocated to the live Service. Cluster IPs, IP families and node ports are
- * copied only if `service` does not set them. The live `healthCheckNodePort` takes precedence over that of `service`.
+ * Copies to `service` what the API server allocated to the live Service. Cluster IPs, IP families, node ports and
+ * `healthCheckNodePort` are copied only if `service` does not set them.
  */
 function appliedService({ spec: liveSpec = {} }: Service, service: Service): Service {
   const { spec = {} } = service
@@ -62,6 +62,7 @@ function appliedService({ spec: liveSpec = {} }: Service, service: Service): Ser
   const keepsClusterIp = needsClusterIp && clusterIP !== undefined
   const keepsIpFamilies = keepsClusterIp && spec.ipFamilies === undefined
   const isExposed = spec.type === 'NodePort' || spec.type === 'LoadBalancer'
+  const keepsHealthCheckPort = isExposed && (spec.healthCheckNodePort ?? 0) === 0
   const ports = spec.ports?.map((port) => (isExposed ? withNodePort(port, liveSpec.ports ?? []) : port))
   return {
     ...service,
@@ -71,7 +72,7 @@ function appliedService({ spec: liveSpec = {} }: Service, service: Service): Ser
       ...(keepsClusterIp && clusterIPs !== undefined && { clusterIPs }),
       ...(keepsIpFamilies && ipFamilies !== undefined && { ipFamilies }),
       ...(ports !== undefined && { ports }),
-      ...(isExposed && healthCheckNodePort !== undefined && { healthCheckNodePort }),
+      ...(keepsHealthCheckPort && healthCheckNodePort !== undefined && { healthCheckNodePort }),
     },
   }
 }
