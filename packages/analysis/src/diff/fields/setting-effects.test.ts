@@ -120,6 +120,15 @@ it('a new canary names its backend, and no Ingress that only looks like it', () 
   ])
 })
 
+it('names the annotations of a canary that has only a defaultBackend as the cause of its new weight', () => {
+  const catchAll = (name, annotations) =>
+    ingress(name, [], annotations, { rules: [], defaultBackend: { service: { name, port: { number: 80 } } } })
+  const weighted = (weight) => [catchAll('tea'), catchAll('next', { canary: 'true', 'canary-weight': weight })]
+  expect(changes(weighted('10'), weighted('30'))).toMatchObject([
+    { question: '/: canary.weight', because: ['Ingress default/next canary, canary-weight'] },
+  ])
+})
+
 it('the name of an Ingress is no setting', () => {
   const named = (name) => ingress(name, ['/ Prefix tea'], { 'limit-rps': '5', 'mirror-target': 'http://copy.test/' })
   expect(changes(named('a'), named('b')).filter(({ question }) => question.endsWith('.id'))).toEqual([])

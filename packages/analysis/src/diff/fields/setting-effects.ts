@@ -21,6 +21,7 @@ import {
   type Server,
   settings as settingDefinitions,
 } from '@kubewire/nginx-gen'
+import { rulesIn } from '../../engine/ingress-rules.ts'
 import { explainCertificate } from '../../layers/ingress-backend.ts'
 import type { ObservedEffect } from '../report/effect.ts'
 import { leafEffects } from '../report/effect.ts'
@@ -99,7 +100,7 @@ function settingLeaves(features: Location['features']): ReadonlyMap<string, stri
 
 interface AttachedCanary {
   readonly leaves: ReadonlyMap<string, string>
-  /** Returns the Ingresses whose rules refer to the canary's Service. */
+  /** Returns the Ingresses whose rules or `defaultBackend` refer to the canary's Service. */
   readonly ingresses: () => readonly ObjectRef[]
 }
 
@@ -120,9 +121,9 @@ function canariesOf(snapshot: ClusterSnapshot, model: Model): ReadonlyMap<string
 function ingressesOf(snapshot: ClusterSnapshot, { service }: Backend): readonly ObjectRef[] {
   return [...snapshot.ingresses]
     .filter(
-      ({ metadata, spec }) =>
-        metadata?.namespace === service?.namespace &&
-        spec?.rules?.some(({ http }) => http?.paths?.some(({ backend }) => backend?.service?.name === service?.name)),
+      (ingress) =>
+        ingress.metadata?.namespace === service?.namespace &&
+        rulesIn([ingress]).some(({ backend }) => backend?.service?.name === service?.name),
     )
     .map(({ metadata }) => ({ kind: 'Ingress', namespace: metadata?.namespace ?? '', name: metadata?.name ?? '' }))
 }
