@@ -24,7 +24,7 @@ it.each([
   [
     'a client that may not call out',
     [policy('shop/job', 'job', { policyTypes: ['Egress'] })],
-    ['80/TCP: namespace ops (a), shop/web (web), other Pods (undefined)'],
+    ['80/TCP: namespace ops (a), shop/web (web), Pods not in the input (undefined)'],
   ],
   [
     'an endpoint outside the cluster',
@@ -47,7 +47,7 @@ it.each([
       slice('shop/api', ['203.0.113.7']),
       policy('shop/out', '', { policyTypes: ['Egress'] }),
     ],
-    ['80/TCP: namespace ops (a), other Pods (undefined)'],
+    ['80/TCP: namespace ops (a), Pods not in the input (undefined)'],
   ],
   ['a namespace of one workload', [deployment('solo/a'), from(named('solo'))], ['80/TCP: solo/a (a)']],
   ['replicas, for which one stands', [...replicas, from(peer('cart'))], ['80/TCP: shop/cart-1 (cart-1)']],

@@ -14,10 +14,7 @@ import { endpointsOf, slicesFor } from './service-endpoints.ts'
 
 /** A group of clients that NetworkPolicy treats alike. */
 export interface Callers {
-  /**
-   * A label such as `any Pod`, `no Pod`, `namespace shop` or `shop/tea`. `other Pods` means Pods that are not in the
-   * input.
-   */
+  /** A label such as `any Pod`, `no Pod`, `namespace shop`, `shop/tea` or `Pods not in the input`. */
   readonly name: string
   /** `allowed`, `denied`, `partly allowed` if only some endpoints are allowed, or `not known`. */
   readonly access: PolicyAccess
@@ -146,7 +143,7 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
       }))
     },
   )
-  return [...groups, { name: 'other Pods', access: unknownPodAccess, example: undefined }].filter(
+  return [...groups, { name: 'Pods not in the input', access: unknownPodAccess, example: undefined }].filter(
     ({ access }) => access !== 'denied',
   )
 }
