@@ -38,8 +38,8 @@ export function contentOf(
 }
 
 /**
- * Returns the response headers that `add_header` and `more_set_headers` add. `status` filters only `add_header`; if it
- * is `undefined` (unknown), every such directive applies.
+ * Returns the response headers that `add_header` and `more_set_headers` add. If `status` is `undefined` (unknown), the
+ * directives that depend on the status all apply.
  */
 export function addedHeaders(
   levels: readonly (readonly SourceNode[])[],
@@ -55,7 +55,7 @@ export function addedHeaders(
   }
   // Unlike `add_header`, headers-more applies the directives of every level, outermost first.
   for (const level of levels) {
-    for (const node of level.filter((child) => child.name === 'more_set_headers'))
+    for (const node of level.filter((child) => child.name === 'more_set_headers' && appliesToStatus(child, status)))
       applyMoreSetHeaders(node, headers, state)
   }
   return headers
@@ -64,7 +64,16 @@ export function addedHeaders(
 // Without `always`, `add_header` applies only to these statuses.
 const addHeaderStatuses: ReadonlySet<number> = new Set([200, 201, 204, 206, 301, 302, 303, 304, 307, 308])
 
-/** Applies each `Name: value` argument. An empty value removes the header. Options such as `-s 404` are ignored. */
+/** Checks the `-s` options of `more_set_headers`, each of which has a list of statuses, such as `-s '404 500'`. */
+function appliesToStatus({ args }: SourceNode, status: number | undefined): boolean {
+  const statuses = args.flatMap((arg, index) => (args[index - 1] === '-s' ? (arg.match(/\d+/g) ?? []) : []))
+  return status === undefined || statuses.length === 0 || statuses.map(Number).includes(status)
+}
+
+/**
+ * Applies each `Name: value` argument. An empty value removes the header. The option `-t` is ignored, because the
+ * simulator does not know the content type of the response.
+ */
 function applyMoreSetHeaders(node: SourceNode, headers: { [name: string]: string }, state: RequestState): void {
   for (const arg of node.args) {
     const colon = arg.indexOf(':')

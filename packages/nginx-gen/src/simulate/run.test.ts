@@ -23,6 +23,46 @@ describe('variables and headers', () => {
     expect([header('ONE'), header('two'), header('other')]).toEqual(['1', 't:wo', 'd'])
   })
 
+  // The expected values of the next two tables are those of nginx 1.22.1.
+  it.each([
+    ['example.com', 'dot'],
+    ['www.example.com', 'dot'],
+    ['example.com.', 'dot'],
+    ['xexample.com', 'none'],
+    ['a.example.com', 'dot'],
+    ['x.a.example.com', 'star'],
+    ['b.example.com', 'upper'],
+    ['exact.example.com.', 'exact'],
+    ['www.example.net', 'long'],
+    ['www.example', 'short'],
+    ['www', 'none'],
+  ])('a map with hostnames maps %s to %s', (host, value) => {
+    const entries =
+      '.example.com dot; *.a.example.com star; .B.example.com upper; exact.example.com exact; www.* short; www.example.* long;'
+    const config = http(
+      `map $http_x $y { hostnames; default none; ${entries} } server { add_header Y $y; return 200; }`,
+    )
+    expect(simulateRequest(config(), { host: 'h', headers: { X: host } }).responseHeaders).toEqual({ y: value })
+  })
+
+  it.each([
+    ['-s 404 "A: new"', 'return 404', 'new'],
+    ['-s 404 "A: new"', 'return 200', 'old'],
+    ['-s "200 404" "A: new"', 'return 404', 'new'],
+    ['-s 200 -s 404 "A: new"', 'return 404', 'new'],
+    ['"A: new" -s 404', 'return 200', 'old'],
+    ['-s 404 "A:"', 'return 404', undefined],
+    ['-s 404 "A:"', 'return 200', 'old'],
+  ])('more_set_headers %s with %s leaves the header A as %s', (args, action, value) => {
+    const config = http(`server { more_set_headers "A: old"; location / { more_set_headers ${args}; ${action}; } }`)
+    expect(simulateRequest(config(), { host: 'h' }).responseHeaders['a']).toBe(value)
+  })
+
+  it('more_set_headers -s applies to a proxied response, whose status is unknown', () => {
+    const config = http('server { location / { more_set_headers -s 404 "A: b"; proxy_pass http://u; } }')
+    expect(simulateRequest(config(), { host: 'h' }).responseHeaders).toEqual({ a: 'b' })
+  })
+
   it('only the proxy_set_header directives of the innermost level that has any are sent', () => {
     const text = `http { proxy_set_header A http; server { listen 80; location / { proxy_set_header B "$scheme-$host"; proxy_pass http://u; } location /in { proxy_pass http://u; } } }`
     const headers = (path: string) => {

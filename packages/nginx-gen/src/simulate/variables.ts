@@ -128,20 +128,16 @@ function mapOrGeoValue(name: string, state: RequestState): string | undefined {
 // Evaluates a `map`. It tries exact keys (case-insensitively), then wildcards if the map has `hostnames`, then regexes
 // in order, and finally the default.
 function mapValue(map: SourceNode, state: RequestState): string {
-  const key = expand(map.args[0] ?? '', state)
+  const hasHostnames = map.children.some((entry) => entry.name === 'hostnames')
+  const source = expand(map.args[0] ?? '', state)
+  const key = hasHostnames ? source.replace(/\.$/, '') : source
   const lowerKey = key.toLowerCase()
   // Each line of the map is parsed as a directive: its `name` is the key, and its first argument is the value.
   const entries = map.children.filter((entry) => !mapKeywords.has(entry.name))
   const exact = entries.find((entry) => !entry.name.startsWith('~') && plainKey(entry.name).toLowerCase() === lowerKey)
   if (exact !== undefined && exact.name !== 'default') return expand(exact.args[0] ?? '', state)
-  if (map.children.some((entry) => entry.name === 'hostnames')) {
-    // Only leading wildcards (`*.example.com` and `.example.com`) are simulated, as suffixes. The longest one wins.
-    const wildcards = entries.filter(
-      (entry) => /^\*?\./.test(entry.name) && lowerKey.endsWith(entry.name.replace(/^\*/, '')),
-    )
-    const best = wildcards.sort((a, b) => b.name.length - a.name.length)[0]
-    if (best !== undefined) return expand(best.args[0] ?? '', state)
-  }
+  const wildcard = hasHostnames ? wildcardEntry(entries, lowerKey) : undefined
+  if (wildcard !== undefined) return expand(wildcard.args[0] ?? '', state)
   for (const entry of entries) {
     if (!entry.name.startsWith('~')) continue
     const ignoresCase = entry.name.startsWith('~*')
@@ -162,6 +158,19 @@ function mapValue(map: SourceNode, state: RequestState): string {
 }
 
 const mapKeywords: ReadonlySet<string> = new Set(['hostnames', 'include', 'volatile'])
+
+/**
+ * Returns the longest matching key that starts with a wildcard, or else the longest that ends with one. Unlike
+ * `*.example.com`, the key `.example.com` also matches `example.com`.
+ */
+function wildcardEntry(entries: readonly SourceNode[], host: string): SourceNode | undefined {
+  const longest = (matches: (key: string) => boolean): SourceNode | undefined =>
+    entries.filter(({ name }) => matches(name.toLowerCase())).sort((a, b) => b.name.length - a.name.length)[0]
+  return (
+    longest((key) => key === `.${host}` || (/^\*?\./.test(key) && host.endsWith(key.replace(/^\*/, '')))) ??
+    longest((key) => key.endsWith('.*') && host.startsWith(key.slice(0, -1)))
+  )
+}
 
 // Removes the backslash that stops a key from being read as a keyword or a regex.
 function plainKey(name: string): string {
