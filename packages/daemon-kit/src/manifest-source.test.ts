@@ -44,3 +44,24 @@ test('a folder cannot be written to', async () => {
     status: { code: 405 },
   })
 })
+
+test.each([{ labelSelector: 'app===web' }, { fieldSelector: 'metadata.name' }])(
+  'rejects a list and a watch with the invalid selector %j with 400',
+  async (scope) => {
+    cluster = await manifestCluster(folder)
+    const source = cluster.source(Services, scope)
+    const { signal } = new AbortController()
+    await expect(source.list({}, signal)).rejects.toMatchObject({ step: 'list', status: { code: 400 } })
+    await expect(source.watch({}, signal)).rejects.toMatchObject({ step: 'watch', status: { code: 400 } })
+  },
+)
+
+test.each([{ labelSelector: 'app==web' }, { labelSelector: '' }, { fieldSelector: 'metadata.name!=,' }])(
+  'lists a matching Service with the valid selector %j',
+  async (scope) => {
+    await writeFile(join(folder, 'a.yaml'), service('tea', 'web'))
+    cluster = await manifestCluster(folder)
+    const { items } = await cluster.source(Services, scope).list({}, new AbortController().signal)
+    expect(items).toMatchObject([{ metadata: { name: 'tea' } }])
+  },
+)

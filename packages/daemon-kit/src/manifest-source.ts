@@ -12,7 +12,7 @@ import {
   type WatchFrame,
   type WatchOptions,
 } from '@kubewire/informer'
-import { type KubeObject, matchesSelector, type Problem, parseSelector } from '@kubewire/kube-model'
+import { type KubeObject, matchesSelector, type Problem, parseSelector, type Selector } from '@kubewire/kube-model'
 import { decodeText, isManifestName } from '@kubewire/kube-model/manifest'
 import { Subject } from 'rxjs'
 import { emptyManifestDirectory, type ManifestChange, readManifestDirectory } from './manifest-directory.ts'
@@ -81,7 +81,13 @@ function manifestSource<T extends KubeObject>(
   resource: Resource<T>,
   scope: Scope,
 ): ResourceSource<T> {
-  const matches = scopeFilter(resource, scope)
+  const labels = parseSelector(scope.labelSelector ?? '')
+  if (labels === undefined) return rejectingSource(`invalid label selector ${JSON.stringify(scope.labelSelector)}`)
+  const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
+  if (!fields.every((field) => fieldTerm.test(field))) {
+    return rejectingSource(`invalid field selector ${JSON.stringify(scope.fieldSelector)}`)
+  }
+  const matches = scopeFilter(resource, scope, labels, fields)
   // Returns the object after the resource's optional `transform` function. Returns `undefined` if the object is absent,
   // is outside the resource or scope, or is dropped by `transform`.
   const select = (object: KubeObject | undefined): T | undefined => {
@@ -95,6 +101,14 @@ function manifestSource<T extends KubeObject>(
     watch: async (options: WatchOptions, signal) =>
       cancellable(signal, (end) => watchEvents(state, select, current, options, end)),
   }
+}
+
+/** Returns a source that fails every list and watch with 400, as an API server does for an invalid selector. */
+function rejectingSource<T extends KubeObject>(message: string): ResourceSource<T> {
+  const status = { code: 400, reason: 'BadRequest', message }
+  const reject = (step: 'list' | 'watch'): Promise<never> =>
+    Promise.reject(new WatchError({ code: 'INF_SERVER', step, message: `${step}: 400 ${message}`, status }))
+  return { list: () => reject('list'), watch: () => reject('watch') }
 }
 
 // Makes a generator cancellable. A generator's own `return` cannot interrupt a pending `await`, so this wrapper first
@@ -185,10 +199,12 @@ function nextChange(changed: Subject<void>, signal: AbortSignal, timeoutMs: numb
 }
 
 /** Returns a test for whether an object belongs to the resource and matches the scope's namespace and selectors. */
-function scopeFilter<T extends KubeObject>(resource: Resource<T>, scope: Scope): (object: KubeObject) => boolean {
-  // An invalid label selector is treated as an empty one, which matches every object.
-  const labels = parseSelector(scope.labelSelector ?? '') ?? []
-  const fields = (scope.fieldSelector ?? '').split(',').filter((part) => part !== '')
+function scopeFilter<T extends KubeObject>(
+  resource: Resource<T>,
+  scope: Scope,
+  labels: Selector,
+  fields: readonly string[],
+): (object: KubeObject) => boolean {
   // The core group has no prefix: its `apiVersion` is just the version.
   const apiVersionPrefix = resource.group === '' ? resource.version : `${resource.group}/`
   return (object) =>
@@ -199,10 +215,12 @@ function scopeFilter<T extends KubeObject>(resource: Resource<T>, scope: Scope):
     fields.every((field) => matchesField(field, object))
 }
 
+const fieldTerm = /^([^=!]+)(==|=|!=)(.*)$/
+
 // Evaluates one field selector term: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. Any path to a string or a number is
 // supported.
 function matchesField(field: string, object: KubeObject): boolean {
-  const [, path = '', operator, wanted] = /^([^=!]+)(==|=|!=)(.*)$/.exec(field) ?? []
+  const [, path = '', operator, wanted] = fieldTerm.exec(field) ?? []
   const found = path
     .split('.')
     .reduce<unknown>((value, key) => (value as { [key: string]: unknown } | undefined)?.[key], object)
