@@ -1,3 +1,5 @@
+import { spawnSync } from 'node:child_process'
+import { get } from 'node:https'
 import { connect } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import { afterEach, expect, test } from 'vitest'
@@ -104,4 +106,28 @@ test.each([
       () => false,
     )
   expect([await answers('127.0.0.1'), await answers('[::1]')]).toEqual(expected)
+})
+
+const hasOpenssl = spawnSync('openssl', ['version']).error === undefined
+
+function selfSigned(name: string): { cert: string; key: string } {
+  const command = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -subj /CN=${name}`
+  // The output contains both PEM blocks, and each option reads the block of its own type.
+  const pem = spawnSync('openssl', command.split(' '), { encoding: 'utf8' }).stdout
+  return { cert: pem, key: pem }
+}
+
+test.skipIf(!hasOpenssl)('setTls keeps the last ca until it is given another', async () => {
+  const [server, ann, bob] = ['server', 'ann', 'bob'].map(selfSigned)
+  await serve({ tls: { ...server, ca: ann.cert, requestCert: true } })
+  const isAccepted = (client) =>
+    new Promise((resolve) => {
+      const options = { ...client, agent: false, rejectUnauthorized: false }
+      get(`https://127.0.0.1:${open.port}/healthz`, options, () => resolve(true)).on('error', () => resolve(false))
+    })
+  open.setTls(server)
+  expect([await isAccepted(ann), await isAccepted(bob)]).toEqual([true, false])
+  open.setTls({ ...server, ca: bob.cert })
+  open.setTls(server)
+  expect([await isAccepted(ann), await isAccepted(bob)]).toEqual([false, true])
 })

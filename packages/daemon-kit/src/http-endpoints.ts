@@ -63,7 +63,7 @@ export interface EndpointOptions {
 /** A running server, as returned by `serveEndpoints`. */
 export interface Endpoints {
   readonly port: number
-  /** Replaces the certificate and keeps existing connections open. Has no effect on a plain HTTP server. */
+  /** Replaces the certificate, and keeps the `ca` and existing connections. Has no effect on a plain HTTP server. */
   setTls(tls: { readonly cert: string; readonly key: string }): void
   /** Stops listening and closes every connection. */
   close(): Promise<void>
@@ -92,9 +92,15 @@ export async function serveEndpoints(options: EndpointOptions): Promise<Endpoint
     server.listen(listenOptionsOf(options), resolve)
   })
   server.on('error', (error) => options.log?.error(`http endpoint: ${error.message}`))
+  let ca = options.tls?.ca
   return {
     port: (server.address() as AddressInfo).port,
-    setTls: (tls) => tlsServer?.setSecureContext(tls),
+    setTls: (tls) => {
+      // `setSecureContext` resets every option that it is not given.
+      const next = { ca, ...tls }
+      tlsServer?.setSecureContext(next)
+      ca = next.ca
+    },
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve())
