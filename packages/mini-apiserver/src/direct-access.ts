@@ -100,7 +100,10 @@ function writeStatus(
   // The write may have deleted the object, by removing its last finalizer while it was terminating.
   if (!latest) return
   const current = kind.fromStorage(latest)
-  const wanted = { ...current, status: { ...(isObject(current['status']) ? current['status'] : {}), ...given } }
+  const kept = { ...(isObject(current['status']) ? current['status'] : {}) }
+  // A stored `podIP` would take precedence over the manifest's `podIPs`.
+  if (kind.storage === 'pods' && 'podIPs' in given) delete kept['podIP']
+  const wanted = { ...current, status: { ...kept, ...given } }
   updateObject(state, kind, current, decodeLeniently(wanted, kind), request, { subresource: 'status', isPatch: true })
 }
 

@@ -17,7 +17,6 @@ import {
   objectsAt,
   required,
   textAt,
-  textsAt,
 } from '@kubewire/kube-model/internal/api'
 import type { FieldError } from '../api-status.ts'
 import {
@@ -119,6 +118,15 @@ function setPodDefaults(pod: ApiObject): void {
   pod['spec'] = spec
   setPodSpecDefaults(spec)
   spec['enableServiceLinks'] ??= true
+}
+
+/** Makes `podIP` the first of `podIPs`. As in kube-apiserver, `podIP` takes precedence if the two differ. */
+function syncPodIps(podStatus: JsonObject): void {
+  const single = textAt(podStatus, 'podIP')
+  const first = textAt(objectsAt(podStatus, 'podIPs')[0], 'ip')
+  if (single === first) return
+  if (single === '') podStatus['podIP'] = first
+  else podStatus['podIPs'] = [{ ip: single }]
 }
 
 function qosClassOf(spec: JsonObject): string {
@@ -283,7 +291,7 @@ export const pod: ApiKind = defineKind({
     'spec.serviceAccountName': (object) => textAt(spec(object), 'serviceAccountName'),
     'spec.hostNetwork': (object) => String(spec(object)['hostNetwork'] === true),
     'status.phase': (object) => textAt(status(object), 'phase'),
-    'status.podIP': (object) => textAt(status(object), 'podIP') || textsAt(status(object), 'podIPs')[0] || '',
+    'status.podIP': (object) => textAt(status(object), 'podIP'),
     'status.podIPs': (object) => textAt(objectsAt(status(object), 'podIPs')[0], 'ip'),
     'status.nominatedNodeName': (object) => textAt(status(object), 'nominatedNodeName'),
   },
@@ -300,6 +308,7 @@ export const pod: ApiKind = defineKind({
     },
     prepareStatus: (object, old) => {
       objectAt(object, 'status')['qosClass'] ??= objectAt(old, 'status')['qosClass']
+      syncPodIps(objectAt(object, 'status'))
     },
     setDefaults: setPodDefaults,
     validate: validatePod,

@@ -1,0 +1,36 @@
+import { expect, test } from 'vitest'
+import { applyDirectly } from '../direct-access.ts'
+import { createTestServer } from '../testing/in-process.ts'
+
+const path = '/api/v1/namespaces/default/pods'
+const pod = {
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'p' },
+  spec: { containers: [{ name: 'c', image: 'i' }] },
+}
+const [first, second, ipv6] = [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }, { ip: '2001:db8::1' }]
+
+test.each([
+  [{ podIP: first.ip }, [first]],
+  [{ podIPs: [first, ipv6] }, [first, ipv6]],
+  [{ podIP: first.ip, podIPs: [first, ipv6] }, [first, ipv6]],
+  [{ podIP: first.ip, podIPs: [second, ipv6] }, [first]],
+])('the status %j gives the podIPs %j, whose first is the podIP', async (status, podIPs) => {
+  const { ask } = createTestServer()
+  await ask(`POST ${path}`, pod)
+  await ask(`PATCH ${path}/p/status`, { status }, 'application/merge-patch+json')
+  const { body } = await ask(`GET ${path}?fieldSelector=status.podIP=${first.ip}`)
+  expect(body['items']).toMatchObject([{ status: { podIP: first.ip, podIPs } }])
+})
+
+test.each([{ podIP: second.ip }, { podIPs: [second] }])(
+  'a manifest with the status %j replaces the IP',
+  async (status) => {
+    const { state, ask } = createTestServer()
+    applyDirectly(state, { ...pod, status: { podIPs: [first] } })
+    const { spec } = (await ask(`GET ${path}/p`)).body
+    applyDirectly(state, { ...pod, spec, status })
+    expect((await ask(`GET ${path}/p`)).body['status']).toMatchObject({ podIP: second.ip, podIPs: [second] })
+  },
+)
