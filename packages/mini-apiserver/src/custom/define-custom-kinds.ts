@@ -141,6 +141,7 @@ function subresourcesOf(given: JsonObject): Subresource[] {
     name: 'scale',
     verbs: ['get', 'patch', 'update'],
     responseKind: { group: 'autoscaling', version: 'v1', kind: 'Scale' },
+    scalePaths: objectAt(given, 'scale'),
   }
   return [...(isObject(given['status']) ? [statusSubresource] : []), ...(isObject(given['scale']) ? [scale] : [])]
 }

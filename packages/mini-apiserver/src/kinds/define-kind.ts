@@ -82,6 +82,8 @@ export interface Subresource {
   readonly verbs: readonly string[]
   /** The kind that discovery lists, if it differs from the parent's. */
   readonly responseKind?: { readonly group: string; readonly version: string; readonly kind: string }
+  /** For the `scale` of a custom kind, the CRD's `specReplicasPath`, `statusReplicasPath` and `labelSelectorPath`. */
+  readonly scalePaths?: JsonObject
 }
 
 /** The kind-specific steps of a write. They receive a private copy of the object, which they may modify. */

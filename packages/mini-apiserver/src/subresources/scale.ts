@@ -9,8 +9,10 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
+  textAt,
 } from '@kubewire/kube-model/internal/api'
 import { badRequest } from '../api-status.ts'
+import { readJsonPath } from '../custom/json-path.ts'
 import { applyJsonPatch } from '../patch/json-patch.ts'
 import { mergePatch } from '../patch/merge-patch.ts'
 import { decodeText } from '../request/decode-body.ts'
@@ -20,26 +22,30 @@ import { updateObject } from '../verbs/update.ts'
 import { readJsonBody } from './read-json-body.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** Handles GET, PUT and PATCH. A write updates the workload's `spec.replicas`. The response is the resulting Scale. */
+/** Handles GET, PUT and PATCH. A write updates the workload's replica count. The response is the resulting Scale. */
 export const scaleWorkload: SubresourceHandler = async (state, request, route, kind) => {
   const object = requireObject(state, kind, route)
-  if (request.method === 'GET') return { kind: 'document', status: 200, document: scaleOf(object) }
+  const paths = kind.subresources.find(({ name }) => name === 'scale')?.scalePaths
+  if (request.method === 'GET') return { kind: 'document', status: 200, document: scaleOf(object, paths) }
   const optionsKind = request.method === 'PUT' ? 'UpdateOptions' : 'PatchOptions'
   const { manager, isDryRun } = parseWriteOptions(request.query, optionsKind, request.userAgent)
   const requestedScale =
     request.method === 'PUT'
       ? await readJsonBody(request, 'autoscaling.Scale')
-      : patchScale(scaleOf(object), decodeText(await request.body()))
-  const next = copyJson(object)
+      : patchScale(scaleOf(object, paths), decodeText(await request.body()))
   // A Scale omits `spec.replicas` when it is 0.
-  next['spec'] = { ...objectAt(next, 'spec'), replicas: numberAt(objectAt(requestedScale, 'spec'), 'replicas') ?? 0 }
+  const replicas = numberAt(objectAt(requestedScale, 'spec'), 'replicas') ?? 0
+  // `.spec.replicas` becomes the patch `{ spec: { replicas } }`.
+  const keys = specReplicasPath(paths).split('.').slice(1)
+  const patch = keys.reduceRight<Json>((value, key) => ({ [key]: value }), replicas)
+  const next = mergePatch(copyJson(object), patch) as ApiObject
   // Pass on the client's resourceVersion, so that the update fails with a conflict if the workload has changed since.
   const version = objectAt(requestedScale, 'metadata')['resourceVersion']
   if (typeof version === 'string') next.metadata.resourceVersion = version
   const write = { namespace: route.namespace, name: route.name, user: request.user.name, manager, isDryRun }
   // This is an update of the workload itself. `isPatch` makes the resourceVersion optional, even for a PUT.
   const updated = updateObject(state, kind, object, next, write, { subresource: '', isPatch: true })
-  return { kind: 'document', status: 200, document: scaleOf(updated) }
+  return { kind: 'document', status: 200, document: scaleOf(updated, paths) }
 }
 
 // Applies an array as a JSON Patch and anything else as a JSON Merge Patch, whatever the request's Content-Type.
@@ -55,11 +61,25 @@ function patchScale(scale: JsonObject, text: string): JsonObject {
   return isObject(result) ? result : scale
 }
 
-function scaleOf(object: ApiObject): JsonObject {
+function specReplicasPath(paths: JsonObject | undefined): string {
+  return textAt(paths, 'specReplicasPath') || '.spec.replicas'
+}
+
+/** Returns the label selector as text, which is empty if the workload has none. */
+function selectorTextOf(object: ApiObject, paths: JsonObject | undefined): string {
+  if (!paths) return printSelector(selectorOf(objectAt(objectAt(object, 'spec'), 'selector') as LabelSelector) ?? [])
+  const selector = readJsonPath(object, textAt(paths, 'labelSelectorPath'))
+  return typeof selector === 'string' ? selector : ''
+}
+
+function scaleOf(object: ApiObject, paths: JsonObject | undefined): JsonObject {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata
-  const spec = objectAt(object, 'spec')
-  const selector = selectorOf(objectAt(spec, 'selector') as LabelSelector)
-  const replicas = numberAt(spec, 'replicas')
+  const countAt = (path: string): number => {
+    const count = readJsonPath(object, path)
+    return typeof count === 'number' ? count : 0
+  }
+  const selector = selectorTextOf(object, paths)
+  const replicas = countAt(specReplicasPath(paths))
   return {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
@@ -67,8 +87,8 @@ function scaleOf(object: ApiObject): JsonObject {
     metadata: JSON.parse(JSON.stringify({ name, namespace, uid, resourceVersion, creationTimestamp })) as JsonObject,
     spec: replicas ? { replicas } : {},
     status: {
-      replicas: numberAt(objectAt(object, 'status'), 'replicas') ?? 0,
-      ...(selector && selector.length > 0 ? { selector: printSelector(selector) } : {}),
+      replicas: countAt(textAt(paths, 'statusReplicasPath') || '.status.replicas'),
+      ...(selector === '' ? {} : { selector }),
     },
   }
 }
