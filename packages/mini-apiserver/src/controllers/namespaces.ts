@@ -1,7 +1,8 @@
 // The namespace controller, which deletes the contents of a terminating Namespace and then the Namespace itself. Like
 // kube-controller-manager, it waits briefly first, so clients can observe the Terminating phase.
 
-import { keyOfObject } from '@kubewire/kube-model/internal/api'
+import { keyOfObject, objectAt, textsAt } from '@kubewire/kube-model/internal/api'
+import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import type { ServerState } from '../server-state.ts'
 import { deleteObject } from '../verbs/delete.ts'
 
@@ -23,15 +24,22 @@ export function runNamespaceController(state: ServerState): () => void {
       before?.metadata.deletionTimestamp === undefined && after?.metadata.deletionTimestamp !== undefined
     if (startedTerminating) scheduleFinalize(key)
   })
+  // A rollback can restore a terminating Namespace, and reports no change.
+  const stopOnRollBack = state.storage.onRollBack(() => {
+    for (const namespace of state.storage.collection('namespaces').list()) {
+      if (namespace.metadata.deletionTimestamp !== undefined) scheduleFinalize(keyOfObject(namespace))
+    }
+  })
   return () => {
     unsubscribe()
+    stopOnRollBack()
     for (const cancel of timerCancellers) cancel()
   }
 }
 
 /**
- * Deletes the Namespace's contents, and then the Namespace if it is empty. Returns false if objects remain, for example
- * because of finalizers.
+ * Deletes the Namespace's contents, then its `kubernetes` finalizer, and the Namespace itself unless it has other
+ * finalizers. Returns false if objects remain in it, for example because of their own finalizers.
  */
 function finalizeNamespace(state: ServerState, name: string): boolean {
   const namespace = state.storage.collection('namespaces').get(name)
@@ -53,6 +61,12 @@ function finalizeNamespace(state: ServerState, name: string): boolean {
       if (collection.get(keyOfObject(object))) isEmpty = false
     }
   }
-  if (isEmpty) state.storage.remove('namespaces', name)
-  return isEmpty
+  if (!isEmpty) return false
+  const finalizers = textsAt(objectAt(namespace, 'spec'), 'finalizers').filter(
+    (finalizer) => finalizer !== 'kubernetes',
+  )
+  const finalized = { ...namespace, spec: finalizers.length === 0 ? {} : { finalizers } }
+  if (hasNamespaceFinalizers(finalized)) state.storage.put('namespaces', finalized)
+  else state.storage.remove('namespaces', name)
+  return true
 }

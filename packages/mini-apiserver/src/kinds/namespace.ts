@@ -1,13 +1,18 @@
 // Defines the Namespace kind. A deleted Namespace stays Terminating until controllers/namespaces.ts has emptied it, or
 // a client clears its finalizers through the `finalize` subresource.
 
-import { type ApiObject, copyJson, dnsLabelProblem, objectAt, textAt } from '@kubewire/kube-model/internal/api'
+import { type ApiObject, copyJson, dnsLabelProblem, objectAt, textAt, textsAt } from '@kubewire/kube-model/internal/api'
 import { type ApiKind, ageColumn, allVerbs, defineKind, nameColumn, statusSubresource } from './define-kind.ts'
 
 const phase = (object: ApiObject) => textAt(objectAt(object, 'status'), 'phase')
 
 function setNameLabel({ metadata }: ApiObject): void {
   metadata.labels = { ...metadata.labels, 'kubernetes.io/metadata.name': metadata.name ?? '' }
+}
+
+/** Reports whether `spec.finalizers` or `metadata.finalizers` keeps a terminating Namespace from being removed. */
+export function hasNamespaceFinalizers(object: ApiObject): boolean {
+  return textsAt(objectAt(object, 'spec'), 'finalizers').length > 0 || (object.metadata.finalizers ?? []).length > 0
 }
 
 /** Namespace (v1). */

@@ -1,12 +1,13 @@
 // The `finalize` subresource of a Namespace, through which a client changes `spec.finalizers`.
 
-import { copyJson, keyOfObject, objectAt } from '@kubewire/kube-model/internal/api'
+import { copyJson, keyOfObject, objectAt, textsAt } from '@kubewire/kube-model/internal/api'
+import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import { decodeBody } from '../request/decode-body.ts'
 import { requireName } from '../verbs/create.ts'
 import { requireObject } from '../verbs/require-object.ts'
 import type { SubresourceHandler } from './subresource-handler.ts'
 
-/** Handles the PUT by replacing `spec.finalizers`. If none remain, a terminating Namespace is removed. */
+/** Handles the PUT by replacing both lists of finalizers. If none remain, a terminating Namespace is removed. */
 export const finalizeNamespace: SubresourceHandler = async (state, request, route, kind) => {
   const { object } = decodeBody(await request.body(), request.contentType, kind, 'Warn')
   requireName(object, route.name)
@@ -14,8 +15,10 @@ export const finalizeNamespace: SubresourceHandler = async (state, request, rout
   const finalizers = objectAt(object, 'spec')['finalizers']
   const isEmpty = !Array.isArray(finalizers) || finalizers.length === 0
   namespace['spec'] = isEmpty ? {} : { finalizers }
-  const isTerminating = namespace.metadata.deletionTimestamp !== undefined
-  if (isEmpty && isTerminating) state.storage.remove(kind.storage, keyOfObject(namespace))
-  const written = isEmpty && isTerminating ? namespace : state.storage.put(kind.storage, namespace)
+  namespace.metadata.finalizers = [...textsAt(objectAt(object, 'metadata'), 'finalizers')]
+  if (namespace.metadata.finalizers.length === 0) delete namespace.metadata.finalizers
+  const isRemoved = namespace.metadata.deletionTimestamp !== undefined && !hasNamespaceFinalizers(namespace)
+  if (isRemoved) state.storage.remove(kind.storage, keyOfObject(namespace))
+  const written = isRemoved ? namespace : state.storage.put(kind.storage, namespace)
   return { kind: 'object', status: 200, of: kind, object: written }
 }

@@ -12,6 +12,7 @@ import {
 import { conflict, type FieldError, internalError, invalid, missingVersion } from '../api-status.ts'
 import { createCustomKinds } from '../custom/define-custom-kinds.ts'
 import type { ApiKind } from '../kinds/define-kind.ts'
+import { hasNamespaceFinalizers } from '../kinds/namespace.ts'
 import { type FieldOwner, managedFieldsAfterUpdate, parseOwners } from '../patch/managed-fields.ts'
 import { type ServerState, writeContext } from '../server-state.ts'
 import { inGoFieldOrder, namespaceMismatch, type WriteRequest } from './create.ts'
@@ -95,7 +96,7 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
   if (isUnchanged(next, old)) return old
   const result = { ...next, metadata: { ...next.metadata, resourceVersion: old.metadata.resourceVersion ?? '' } }
   if (isDryRun) return result
-  if (isReadyForRemoval(next)) {
+  if (isReadyForRemoval(kind, next)) {
     state.storage.remove(kind.storage, keyOfObject(kind.toStorage(old)))
     return result
   }
@@ -208,7 +209,9 @@ function managedFieldsWithoutTimes({ metadata }: ApiObject): JsonObject[] {
   return (metadata.managedFields ?? []).map(({ time: _time, ...entry }) => entry)
 }
 
-function isReadyForRemoval({ metadata }: ApiObject): boolean {
-  const hasFinalizers = (metadata.finalizers ?? []).length > 0
+function isReadyForRemoval(kind: ApiKind, object: ApiObject): boolean {
+  const { metadata } = object
+  const hasFinalizers =
+    kind.storage === 'namespaces' ? hasNamespaceFinalizers(object) : (metadata.finalizers ?? []).length > 0
   return metadata.deletionTimestamp !== undefined && !hasFinalizers && (metadata.deletionGracePeriodSeconds ?? 0) === 0
 }
