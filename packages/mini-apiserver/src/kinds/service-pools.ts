@@ -40,7 +40,13 @@ export function createServicePools(storage: Storage, options: PoolOptions): Serv
     adjustCounts(addresses, addressesOf(service), delta)
     adjustCounts(ports, nodePortsOf(service), delta)
   }
-  for (const service of storage.collection('services').list()) trackService(service, 1)
+  const recount = () => {
+    addresses.clear()
+    ports.clear()
+    for (const service of storage.collection('services').list()) trackService(service, 1)
+  }
+  recount()
+  storage.onRollBack(recount)
   storage.collection('services').subscribe(({ before, after }) => {
     trackService(before, -1)
     trackService(after, 1)

@@ -134,6 +134,21 @@ describe('what Services get and give back', () => {
     expect((await create('b', { ...local, ports: P })).body['message']).toMatch(/HealthCheck NodePort 0: range is full/)
   })
 
+  it('frees the cluster IP and node port of a Service that a rollback removes, and reserves those it restores', async () => {
+    const server = createTestServer()
+    const create = async (name: string, n: number) => {
+      const spec = { type: 'NodePort', clusterIP: `10.96.5.${n}`, ports: [{ port: 80, nodePort: 30000 + n }] }
+      return (await server.ask(`POST ${path}`, { metadata: { name }, spec })).status
+    }
+    await create('restored', 1)
+    const version = server.state.storage.version()
+    await server.ask(`DELETE ${path}/restored`)
+    await create('removed', 2)
+    server.state.storage.rollBack(version)
+    expect([await create('a', 1), await create('b', 2)]).toEqual([422, 201])
+    expect(server.state.pools.isPortTaken(30001, 'TCP')).toBe(true)
+  })
+
   it('a range that is full refuses', async () => {
     const server = createTestServer({ serviceCidrs: ['192.0.2.0/30'] })
     const make = (name: string) => server.ask(`POST ${path}`, { metadata: { name }, spec: { ports: P } })
