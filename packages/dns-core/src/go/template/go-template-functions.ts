@@ -3,6 +3,7 @@
 
 import { compareText } from '@kubewire/kube-model'
 import { Buffer } from '../../wire/buffer.ts'
+import { parseUint } from '../parse-uint.ts'
 import { isTrue, printValue, type TemplateObject, type TemplateValue } from './go-template-values.ts'
 
 /** A template function. A piped value is passed as the last argument. */
@@ -56,16 +57,16 @@ export const templateFunctions: { readonly [name: string]: TemplateFunction } = 
     encodeURIComponent(concatenate(args))
       .replaceAll('%20', '+')
       .replaceAll(/[!'()*]/g, percentEscape),
-  // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates. A third argument is ignored.
-  parseInt: ([text, base]) => {
-    const digits = String(text)
+  // Go's strconv.ParseUint(text, base, bits), which CoreDNS provides to templates.
+  parseInt: ([text, base, bits = 0]) => {
     const radix = Number(base)
-    const value = Number.parseInt(digits, radix)
-    // `Number.parseInt` ignores trailing garbage, so check that the value prints as the same digits.
-    if (digits === '' || value.toString(radix) !== digits.toLowerCase().replace(/^0+(?=.)/, '')) {
-      throw new Error(`strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`)
+    const value = parseUint(String(text), radix, Number(bits))
+    if (typeof value === 'string') throw new Error(value)
+    // The other functions work on `number`, so a value above 2^53 fails if converting it would change its digits.
+    if (Number(value).toString(radix || 10) !== value.toString(radix || 10)) {
+      throw new Error(`parseInt: ${value} is too large to represent exactly`)
     }
-    return value
+    return Number(value)
   },
 }
 

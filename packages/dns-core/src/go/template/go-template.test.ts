@@ -11,6 +11,16 @@ test.each([
   ['{{$i := 9}}{{$x := 9}}{{range $i, $x = .List}}{{end}}{{$i}}{{$x}}', '1b'],
   ['{{$x := 1}}{{if true}}{{$x := 2}}{{$x = 3}}{{$x}}{{end}}{{$x}}', '31'],
   ['{{$x := 1}}{{range $x := .List}}{{$x}}{{end}}{{$x}}', 'ab1'],
+  ['{{parseInt "0x1f" 0 8}}', '31'],
+  ['{{parseInt "ff" 16 8}}', '255'],
+  ['{{parseInt "9007199254740992" 10 64}}', '9007199254740992'],
 ])('%s renders as %s', (text, expected) => {
   expect(compileTemplate(text)({ List: ['a', 'b'] })).toBe(expected)
+})
+
+test.each([
+  ['{{parseInt "100" 16 8}}', 'value out of range'],
+  ['{{parseInt "9007199254740993" 10 64}}', 'too large to represent exactly'],
+])('%s fails with %j', (text, message) => {
+  expect(() => compileTemplate(text)({})).toThrow(message)
 })

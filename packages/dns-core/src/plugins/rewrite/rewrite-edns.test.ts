@@ -33,6 +33,7 @@ describe('rewrite edns0', () => {
   it.each([
     ['sets the subnet of an IPv4 client', 'subnet set 20 56', { client: client4 }, '8:00011400c00000'],
     ['sets the subnet of an IPv6 client', 'subnet set 24 52', { client: client6 }, '8:0002340020010db8123450'],
+    ['reads the prefix length 024 as octal', 'subnet set 024 0x38', { client: client4 }, '8:00011400c00000'],
     ['sets a subnet without an address for prefix length 0', 'subnet set 0 0', { client: client4 }, '8:00010000'],
     [
       'replaces the subnet option that the client sent',

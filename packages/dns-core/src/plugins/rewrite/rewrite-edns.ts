@@ -6,10 +6,10 @@
 // Error messages, and behaviour marked COMPAT, match CoreDNS.
 
 import type { MetadataLabels } from '../../chain/plugin.ts'
+import { parseUint } from '../../go/parse-uint.ts'
 import type { EdnsOption, Query } from '../../message/query.ts'
 import { writeIpv4, writeIpv6 } from '../../wire/address-bytes.ts'
 import { writeUint16 } from '../../wire/write-record.ts'
-import { goSyntaxError } from '../shared/zone-arguments.ts'
 import { type RewriteRule, RuleError } from './rewrite-rules.ts'
 
 /** Computes an option's data for a query. `undefined` means that the rule does not apply. */
@@ -83,7 +83,7 @@ function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption 
   switch (type) {
     case 'local':
       if (optionArgs.length !== 1) throw new RuleError('local unset action requires exactly two arguments')
-      return { ...noData, code: codeOf(optionArgs[0] ?? ''), isLocal: true }
+      return { ...noData, code: uint16Of(optionArgs[0] ?? ''), isLocal: true }
     case 'nsid':
     case 'subnet':
       if (optionArgs.length !== 0) throw new RuleError(`${type} unset action requires exactly one argument`)
@@ -101,7 +101,7 @@ function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
       return { code: nsidCode, data: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
     case 'local': {
       if (optionArgs.length !== 2) throw new RuleError('EDNS0 local rules require three or four args')
-      const code = codeOf(first)
+      const code = uint16Of(first)
       // Only an option with constant data may be added twice, not one with a `{variable}`.
       return { code, data: localData(second), allowsDuplicates: !/^\{.*\}$/.test(second), isLocal: true }
     }
@@ -116,22 +116,17 @@ function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
   }
 }
 
-/**
- * Parses an option code in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`), like Go's
- * strconv.ParseUint with base 0.
- */
-function codeOf(text: string): number {
-  const isNumber = /^(?:0[xX][0-9a-fA-F]+|0[oO]?[0-7]+|0[bB][01]+|[1-9][0-9]*|0)$/.test(text)
-  if (!isNumber) throw new RuleError(goSyntaxError('ParseUint', text))
-  const code = Number(text.replace(/^0([0-7])/, '0o$1'))
-  if (code > 0xffff) throw new RuleError(`strconv.ParseUint: parsing ${JSON.stringify(text)}: value out of range`)
-  return code
+/** Parses an option code or prefix length in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`). */
+function uint16Of(text: string): number {
+  const value = parseUint(text, 0, 16)
+  if (typeof value === 'string') throw new RuleError(value)
+  return Number(value)
 }
 
 function bitsOf(text: string, max: number): number {
-  if (!/^[0-9]{1,3}$/.test(text)) throw new RuleError(goSyntaxError('ParseUint', text))
-  if (Number(text) > max) throw new RuleError(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${text}`)
-  return Number(text)
+  const bits = uint16Of(text)
+  if (bits > max) throw new RuleError(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${bits}`)
+  return bits
 }
 
 /**
