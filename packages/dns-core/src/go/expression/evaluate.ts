@@ -222,9 +222,15 @@ function applyToNumbers(operator: string, a: number, b: number): ExpressionValue
   }
 }
 
-/** Compares two values. Lists and maps are compared as JSON text, so the order of a map's keys matters. */
+/** Compares lists item by item, and maps regardless of key order. Unlike in `deepEqual`, 0 equals -0. */
 function isEqual(a: ExpressionValue, b: ExpressionValue): boolean {
-  return a === b || (typeof a === 'object' && typeof b === 'object' && JSON.stringify(a) === JSON.stringify(b))
+  if (Array.isArray(a) && Array.isArray(b)) return a.length === b.length && a.every((item, i) => isEqual(item, b[i]))
+  if (!isMap(a) || !isMap(b)) return a === b
+  const entries = Object.entries(a)
+  return (
+    entries.length === Object.keys(b).length &&
+    entries.every(([key, item]) => Object.hasOwn(b, key) && isEqual(item, b[key] ?? null))
+  )
 }
 
 /** Evaluates `object[key]` or `object.key`. `isOptional` is true for `object?.key`. */
