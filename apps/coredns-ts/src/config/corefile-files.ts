@@ -62,7 +62,7 @@ export const processEnvironment: CorefileSurroundings = {
 
 /**
  * Expands `*` and `?` in any segment of a path. They match hidden files too, as in Go's filepath.Match, which CoreDNS
- * uses. Character classes such as `[a-z]` are matched literally.
+ * uses. The Corefile parser rejects character classes such as `[a-z]`.
  */
 function expandGlob(path: string): string[] {
   if (!/[*?]/.test(path)) return [path]

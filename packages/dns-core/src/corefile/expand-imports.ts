@@ -148,8 +148,9 @@ function importOne(target: Token, expansion: Expansion): readonly TokenSource[] 
     }
     return [sourceOf(target.text, snippet)]
   }
-  const wildcardCount = target.text.match(/[*?]/g)?.length ?? 0
-  if (wildcardCount > 1) {
+  // COMPAT: CoreDNS allows one `*` and one `?`, and rejects character classes such as `[a-z]` with the same message.
+  const hasBrackets = target.text.includes('[') && target.text.includes(']')
+  if (hasBrackets || /\*.*\*|\?.*\?/s.test(target.text)) {
     expansion.problems.push(
       corefileProblem(`Glob pattern may only contain one wildcard (*), but has others: ${target.text}`, target),
     )
@@ -157,7 +158,7 @@ function importOne(target: Token, expansion: Expansion): readonly TokenSource[] 
   }
   const matchedFiles = expansion.files.read(target.text, target.file)
   // A glob may match nothing, but a plain path must exist.
-  if (matchedFiles.length === 0 && wildcardCount === 0) {
+  if (matchedFiles.length === 0 && !/[*?]/.test(target.text)) {
     expansion.problems.push(corefileProblem(`File to import not found: ${target.text}`, target))
   }
   return matchedFiles.flatMap(({ file, text }) => {

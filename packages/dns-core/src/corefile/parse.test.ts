@@ -53,4 +53,12 @@ describe('parseCorefile', () => {
   ])('parses %j', (text, expected) => {
     expect(parse(text, { other: 'whoami x' })).toEqual(expected)
   })
+
+  it.each(['[a-z].conf', '[a-z]*.conf', '*.c*', '?.con?'])('rejects the import pattern %s', (pattern) => {
+    expect(parse(`. {\n import ${pattern}\n}`).join()).toContain('Glob pattern may only contain one wildcard')
+  })
+
+  it.each(['*.conf', '?.c*', 'a].conf'])('imports the files that match %s', (pattern) => {
+    expect(parse(`. {\n import ${pattern}\n}`, { [pattern]: 'whoami' })).toEqual(['.: whoami'])
+  })
 })
