@@ -73,3 +73,23 @@ it.each([
   }
   expect([probes, log.mock.calls.map(([level]) => level)]).toEqual([failures + 1, levels])
 })
+
+it('tries 4 upstreams in each of the 24 orders once with policy random, given evenly spread random numbers', async () => {
+  const upstreams = '192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4'
+  const orders = new Set<string>()
+  for (let i = 0; i < 24; i++) {
+    // Every combination of one choice among 4, one among 3 and one among 2.
+    const draws = [((i % 4) + 0.5) / 4, ((i % 3) + 0.5) / 3, (Math.floor(i / 12) + 0.5) / 2]
+    const exchange = vi.fn(async (_upstream, question) => ({
+      kind: 'reply',
+      reply: { ...emptyReply, rcode: 2 },
+      question,
+    }))
+    const server = testServer(`. {\nforward . ${upstreams} {\npolicy random\nfailover SERVFAIL\n}\n}`, {
+      ports: { exchange, random: () => draws.shift() ?? 0 },
+    })
+    await queryServer(server, 'a.test.')
+    orders.add(JSON.stringify(exchange.mock.calls.map(([upstream]) => upstream)))
+  }
+  expect(orders.size).toBe(24)
+})

@@ -5,6 +5,7 @@
 import type { ExchangeResult, Ports } from '../../chain/ports.ts'
 import { foldName } from '../../message/name.ts'
 import type { Query } from '../../message/query.ts'
+import { shuffle } from '../shared/shuffle.ts'
 import type { ForwardConfig } from './forward-config.ts'
 import type { UpstreamHealth } from './upstream-health.ts'
 
@@ -152,7 +153,8 @@ function orderOf(group: UpstreamGroup): readonly UpstreamHealth[] {
   if (config.policy === 'round_robin') return rotate(upstreams, group.roundRobinCount++ % upstreams.length)
   // `random`: choose the first upstream uniformly, and shuffle the others.
   const [first, ...rest] = rotate(upstreams, Math.floor(ports.random() * upstreams.length))
-  return first === undefined ? [] : [first, ...rest.sort(() => ports.random() - 0.5)]
+  shuffle(rest, () => ports.random())
+  return first === undefined ? [] : [first, ...rest]
 }
 
 function rotate(upstreams: readonly UpstreamHealth[], start: number): readonly UpstreamHealth[] {

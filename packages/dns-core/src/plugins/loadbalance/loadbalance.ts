@@ -7,6 +7,7 @@ import type { Directive, DirectiveToken } from '../../corefile/directive.ts'
 import { editReply } from '../../message/outcome.ts'
 import type { DnsRecord } from '../../message/record.ts'
 import { rcode, rrType } from '../../message/record-types.ts'
+import { shuffle } from '../shared/shuffle.ts'
 import { createWeights, type WeightedSource, weightedSource } from './loadbalance-weights.ts'
 
 interface LoadbalanceConfig {
@@ -130,13 +131,4 @@ function rank(record: DnsRecord, preferred: readonly Cidr[]): number {
   const ip = record.data.kind === 'address' ? parseIp(record.data.address) : undefined
   const index = ip === undefined ? -1 : preferred.findIndex((cidr) => contains(cidr, ip))
   return index < 0 ? preferred.length : index
-}
-
-function shuffle(records: DnsRecord[], random: () => number): void {
-  for (let i = records.length - 1; i > 0; i--) {
-    const j = Math.floor(random() * (i + 1))
-    const swapped = records[i] as DnsRecord
-    records[i] = records[j] as DnsRecord
-    records[j] = swapped
-  }
 }
