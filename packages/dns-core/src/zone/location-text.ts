@@ -58,8 +58,9 @@ function readAngle(
   const hemisphere = tokens[numberCount]?.toUpperCase()
   if (hemisphere !== positive && hemisphere !== negative) return undefined
   const [degrees = 0, minutes = 0, seconds = 0] = tokens.slice(0, numberCount).map(Number)
-  if (degrees > maxDegrees || minutes >= 60 || seconds >= 60) return undefined
+  if (minutes >= 60 || seconds >= 60) return undefined
   const milliarcseconds = Math.round(((degrees * 60 + minutes) * 60 + seconds) * 1000)
+  if (milliarcseconds > maxDegrees * 3_600_000) return undefined
   const encoded = hemisphere === positive ? zeroDegrees + milliarcseconds : zeroDegrees - milliarcseconds
   return { encoded, rest: tokens.slice(numberCount + 1) }
 }
