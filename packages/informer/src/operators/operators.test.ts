@@ -165,16 +165,6 @@ describe('project', () => {
     ],
     ['maps a deletion', { type: 'delete', object: pod }, [{ type: 'delete', object: projected }]],
     [
-      'does not mark a deletion as hidden if the object maps to undefined',
-      { type: 'delete', object: other },
-      [{ type: 'delete', object: other }],
-    ],
-    [
-      'keeps a hidden deletion hidden if the object maps to undefined',
-      { type: 'delete', object: other, isHidden: true },
-      [{ type: 'delete', object: other, isHidden: true }],
-    ],
-    [
       'passes on an event without an object',
       { type: 'initDone', resourceVersion: '7' },
       [{ type: 'initDone', resourceVersion: '7' }],

@@ -7,8 +7,8 @@ import type { ResourceEvent } from '../api/event.ts'
 /**
  * Replaces the object of each event with `select(object)`. If `select` returns `undefined`, an event of a list
  * (`initApply`) is dropped, and a watch event (`apply` or `delete`) becomes a `delete`, because the consumer may have
- * an earlier version of the object. Rely only on the metadata of that event's object. If the events go into a store,
- * `select` must keep the name, namespace, uid and resourceVersion.
+ * an earlier version of the object. If the events go into a store, `select` must keep the name, namespace, uid and
+ * resourceVersion.
  */
 export function project<T, S>(
   select: (object: T) => S | undefined,
@@ -22,10 +22,8 @@ function projected<T, S>(event: ResourceEvent<T>, select: (object: T) => S | und
   if (event.type === 'initApply') return object === undefined ? [] : [{ type: 'initApply', object }]
   if (event.type === 'apply' && object !== undefined) return [{ type: 'apply', object }]
   if (event.type === 'delete' && object !== undefined) return [{ ...event, object }]
-  // There is no `S` to emit, so the original object is cast. A store reads only its metadata.
-  const original = event.object as unknown as S
-  // `isHidden` marks an object that `select` filtered out, but that still exists in the cluster.
-  return [
-    event.type === 'delete' ? { ...event, object: original } : { type: 'delete', object: original, isHidden: true },
-  ]
+  // `isHidden` marks a deletion of an object that `select` filtered out, which may still exist in the cluster. There is
+  // no `S` to emit, so the original object is cast. A real deletion is marked too, because a store then reads only the
+  // metadata, and gives its subscribers the stored `S` instead of this object.
+  return [{ type: 'delete', object: event.object as unknown as S, isHidden: true }]
 }
