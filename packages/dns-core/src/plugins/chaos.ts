@@ -6,6 +6,7 @@ import { foldName } from '../message/name.ts'
 import { next, replied } from '../message/outcome.ts'
 import { rrClass, rrType } from '../message/record-types.ts'
 import { emptyReply } from '../message/reply.ts'
+import { Buffer } from '../wire/buffer.ts'
 
 interface ChaosConfig {
   readonly version: string
@@ -28,8 +29,8 @@ export const chaos: PluginDefinition<ChaosConfig> = definePlugin({
       const texts = textsOf(foldName(query.name), version, authors, ports.hostName())
       if (texts === undefined) return next
       const answer = texts.map((text) => {
-        // A string in a TXT record holds at most 255 bytes (RFC 1035 §3.3).
-        const data = { kind: 'text', strings: [text.slice(0, 255)] } as const
+        // A string in a TXT record holds at most 255 bytes (RFC 1035 §3.3), stored as one character per byte.
+        const data = { kind: 'text', strings: [Buffer.from(text, 'utf8').toString('latin1', 0, 255)] } as const
         return { name: query.name, type: rrType.TXT, class: rrClass.CH, ttlSeconds: 0, data }
       })
       return replied({ ...emptyReply, answer })

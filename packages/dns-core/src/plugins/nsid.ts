@@ -19,9 +19,7 @@ export const nsid: PluginDefinition<{ readonly data?: string }> = definePlugin({
     return texts.length === 0 ? {} : { data: texts.join(' ') }
   },
   create(config, ports) {
-    const text = config.data ?? ports.hostName()
-    // Each character becomes one byte, the low 8 bits of its code. This equals UTF-8 only for ASCII text.
-    const data = new Uint8Array([...text].map((c) => c.charCodeAt(0) & 255))
+    const data = new TextEncoder().encode(config.data ?? ports.hostName())
     return {
       handle(query, context) {
         const isRequested = query.edns?.options.some((option) => option.code === nsidOption) ?? false

@@ -73,3 +73,15 @@ it.each([
 it.each(['0.0.0.0', '::', '::0', '::ffff:0.0.0.0'])('binds all addresses of both families for %s', (address) => {
   expect(testServer(`. {\nbind ${address}\nwhoami\n}`).listeners[0].bind).toEqual([])
 })
+
+it('encodes the identifier of nsid as UTF-8', async () => {
+  const edns = { udpSize: 1232, version: 0, dnssecOk: false, options: [{ code: 3, data: new Uint8Array() }] }
+  const { reply } = await testServer('. {\nnsid é東\nwhoami\n}').listeners[0].answer(queryOf('a.test.', 1, { edns }))
+  expect(reply.ednsOptions).toEqual([{ code: 3, data: Uint8Array.of(0xc3, 0xa9, 0xe6, 0x9d, 0xb1) }])
+})
+
+it('encodes the version of chaos as UTF-8', async () => {
+  expect(await queryServer(testServer('. {\nchaos é東\n}'), 'version.bind. TXT CH')).toContain(
+    String.raw`"\195\169\230\157\177"`,
+  )
+})

@@ -52,6 +52,7 @@ describe('rewrite edns0', () => {
     ['adds an empty NSID option', 'nsid set', {}, '3:'],
     ['sets a local option from hex', 'local set 0xffee 0x616263', {}, '65518:616263'],
     ['sets a local option from text', 'local set 65001 abc', {}, '65001:616263'],
+    ['encodes the text of a local option as UTF-8', 'local set 65001 é東', {}, '65001:c3a9e69db1'],
     ['sets a local option from {client_ip}', 'local set 65001 {client_ip}', { client: client4 }, '65001:c000024d'],
     ['sets a local option from {client_port}', 'local set 65001 {client_port}', { client: client4 }, '65001:1234'],
     ['sets a local option from {qtype}', 'local set 65001 {qtype}', {}, '65001:0001'],

@@ -144,11 +144,11 @@ function subnetData(address: string, bits4: number, bits6: number): Uint8Array {
 }
 
 const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
-  '{qname}': (query) => latin1(query.name),
+  '{qname}': (query) => utf8(query.name),
   '{qtype}': (query) => number16(query.type),
   '{client_ip}': (query) => addressBytes(query.client.address),
   '{client_port}': (query) => number16(query.client.port),
-  '{protocol}': (query) => latin1(query.transport === 'udp' ? 'udp' : 'tcp'),
+  '{protocol}': (query) => utf8(query.transport === 'udp' ? 'udp' : 'tcp'),
   '{server_ip}': (query) => addressBytes(query.local.address),
   '{server_port}': (query) => number16(query.local.port),
 }
@@ -165,12 +165,12 @@ function localData(text: string): OptionData {
     const bytes = Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
     return () => bytes
   }
-  if (!/^\{.*\}$/.test(text)) return () => latin1(text)
+  if (!/^\{.*\}$/.test(text)) return () => utf8(text)
   const label = text.slice(1, -1)
   if (isLabel(label)) {
     return (_query, metadata) => {
       const value = metadata.get(label)?.() ?? ''
-      return value === '' ? undefined : latin1(value)
+      return value === '' ? undefined : utf8(value)
     }
   }
   const variable = Object.hasOwn(variables, text) ? variables[text] : undefined
@@ -197,6 +197,6 @@ function number16(value: number): Uint8Array {
   return bytes
 }
 
-function latin1(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0) & 255)
+function utf8(text: string): Uint8Array {
+  return new TextEncoder().encode(text)
 }
