@@ -29,8 +29,23 @@ test.each([{ podIP: second.ip }, { podIPs: [second] }])(
   async (status) => {
     const { state, ask } = createTestServer()
     applyDirectly(state, { ...pod, status: { podIPs: [first] } })
-    const { spec } = (await ask(`GET ${path}/p`)).body
-    applyDirectly(state, { ...pod, spec, status })
+    applyDirectly(state, { ...pod, status })
     expect((await ask(`GET ${path}/p`)).body['status']).toMatchObject({ podIP: second.ip, podIPs: [second] })
   },
 )
+
+test('an update without priority and tolerations keeps those that the creation added', async () => {
+  const { ask } = createTestServer()
+  const created = await ask(`POST ${path}`, pod)
+  const updated = await ask(`PUT ${path}/p`, { ...pod, metadata: { name: 'p', labels: { app: 'tea' } } })
+  expect(updated.status).toBe(200)
+  expect(updated.body['spec']).toEqual(created.body['spec'])
+})
+
+test('an update with another priority is rejected', async () => {
+  const { ask } = createTestServer()
+  await ask(`POST ${path}`, pod)
+  const { status, body } = await ask(`PUT ${path}/p`, { ...pod, spec: { ...pod.spec, priority: 5 } })
+  expect(status).toBe(422)
+  expect(body['message']).toContain('pod updates may not change fields')
+})

@@ -88,7 +88,7 @@ function setVolumeDefaults(volume: JsonObject): void {
   if (Object.keys(volume).length === 1) volume['emptyDir'] = {}
 }
 
-/** The tolerations that the DefaultTolerationSeconds admission plugin adds to a new Pod. */
+/** The tolerations that the DefaultTolerationSeconds admission plugin adds to a Pod. */
 const defaultTolerations: readonly JsonObject[] = ['not-ready', 'unreachable'].map((reason) => ({
   key: `node.kubernetes.io/${reason}`,
   operator: 'Exists',
@@ -101,6 +101,20 @@ function prepareCreate(pod: ApiObject): void {
   spec['preemptionPolicy'] ??= 'PreemptLowerPriority'
   spec['priority'] ??= 0
   pod['status'] = { phase: 'Pending', qosClass: qosClassOf(spec) }
+  addDefaultTolerations(spec)
+}
+
+/** Restores what admission added to the stored Pod, so that an update may omit it although it is immutable. */
+function prepareUpdate(pod: ApiObject, old: ApiObject): void {
+  const spec = objectAt(pod, 'spec')
+  for (const field of ['serviceAccountName', 'priority', 'preemptionPolicy']) {
+    const stored = objectAt(old, 'spec')[field]
+    if (stored !== undefined) spec[field] ??= stored
+  }
+  addDefaultTolerations(spec)
+}
+
+function addDefaultTolerations(spec: JsonObject): void {
   // A default toleration is added unless the Pod has one with the same key that covers `NoExecute`. A toleration
   // without an effect covers all effects.
   const givenTolerations = objectsAt(spec, 'tolerations')
@@ -298,14 +312,7 @@ export const pod: ApiKind = defineKind({
   columns,
   rules: {
     prepareCreate,
-    prepareUpdate: (object, old) => {
-      // Keep the old `serviceAccountName` if the update omits it. Otherwise the update would be rejected for changing
-      // an immutable field.
-      const next = objectAt(object, 'spec')
-      if (next['serviceAccountName'] === undefined && objectAt(old, 'spec')['serviceAccountName'] !== undefined) {
-        next['serviceAccountName'] = objectAt(old, 'spec')['serviceAccountName']
-      }
-    },
+    prepareUpdate,
     prepareStatus: (object, old) => {
       objectAt(object, 'status')['qosClass'] ??= objectAt(old, 'status')['qosClass']
       syncPodIps(objectAt(object, 'status'))
