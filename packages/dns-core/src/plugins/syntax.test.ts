@@ -11,7 +11,7 @@ const parsers = {
   acl: { files: ['acl.ts'], otherStrings: [] },
   rewrite: {
     files: ['rewrite/rewrite-config.ts', 'rewrite/rewrite-edns.ts'],
-    otherStrings: ['group', 'literal', 'owner', 'udp'],
+    otherStrings: ['group', 'literal', 'owner', 'string', 'udp'],
   },
 }
 
