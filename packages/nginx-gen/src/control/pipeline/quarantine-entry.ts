@@ -1,8 +1,16 @@
 // Builds the quarantine entry for an Ingress that nginx has rejected, for `Pipeline.quarantineEntryBuilder`. The entry
-// records which versions of the Ingress were rejected, and what is served instead: its last good version (the last one
-// that nginx accepted), 503, or nothing.
+// lists the rejected versions, so that the next update tries another. The versions are tried in this order:
+//
+// 1. `wanted`: the Ingress as it is in the cluster.
+// 2. `last-good`: the last version that nginx accepted.
+// 3. `denial`: a substitute that answers 503 on the same paths. Only an Ingress with access rules has one.
+// 4. `prefix-denial`: a denial in which each regex path is shortened to its literal prefix.
+//
+// If none is left, the Ingress is not served at all.
 
+import type { Ingress } from '@kubewire/kube-model'
 import { denialOf } from '../../read/translate/denial.ts'
+import type { ParsedIngress } from '../../read/translate/drafts.ts'
 import { gainsProtection } from '../access/host-changes.ts'
 import type { Quarantine, Quarantined } from '../quarantine/quarantine.ts'
 import { isSameIngress } from '../quarantine/same-ingress.ts'
@@ -28,38 +36,39 @@ export function quarantineEntry(
 ): readonly Quarantined[] {
   const chosen = translated.get(key)
   if (chosen === undefined) return []
-  // `reader` parses an Ingress with its annotations.
-  const { reader, context } = settings
-  // `wanted` is the Ingress as it is in the cluster. `version` says what was translated: `wanted` itself, the last
-  // good version, or a denial (a replacement Ingress whose paths answer 503).
-  const { wanted, version, parsed } = chosen
+  const { wanted: ingress, version, parsed } = chosen
   const earlierEntry = quarantine
     .list('ingress')
-    .find((entry) => entry.key === key && isSameIngress(entry.ingress, wanted))
+    .find((entry) => entry.key === key && isSameIngress(entry.ingress, ingress))
   const rejected = [...(earlierEntry?.rejected ?? []), { version, parsed }]
-  const lastGood = version === 'wanted' ? quarantine.lastGoodOf(wanted, context) : undefined
-  let servesLastGood = false
-  if (lastGood !== undefined) {
-    // If the last good version is the rejected Ingress itself, a change elsewhere has broken it, so it is rejected
-    // too. Otherwise it is served, unless the new version adds an access check that it lacks.
-    if (isSameIngress(lastGood, wanted)) rejected.push({ version: 'last-good', parsed })
-    else servesLastGood = !gainsProtection(reader(lastGood, /* isLastGood */ true), parsed, context)
-  }
+
+  // The last good version is next in the order only after `wanted`.
+  const lastGood = version === 'wanted' ? quarantine.lastGoodOf(ingress, settings.context) : undefined
+  // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
+  const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
+  if (isLastGoodRejected) rejected.push({ version: 'last-good', parsed })
+  const servesLastGood = lastGood !== undefined && !isLastGoodRejected && hasAllAccessChecks(lastGood, parsed, settings)
+
   // The other Ingresses on the same hosts. A change to one of them releases the entry.
   const neighbours = groups.neighboursOf(parsed).flatMap((other) => translated.get(other)?.wanted ?? [])
-  // Only an Ingress with access rules has a denial. `prefix-denial`, a denial without regex paths, is the last
-  // version to try. If nginx has rejected that too, nothing answers 503.
-  const isDenied = version !== 'prefix-denial' && denialOf(wanted, context) !== undefined
+  const hasDenialLeft = version !== 'prefix-denial' && denialOf(ingress, settings.context) !== undefined
   return [
     {
       kind: 'ingress',
       key,
       reason: earlierEntry?.reason ?? reason,
-      ingress: wanted,
+      ingress,
       rejected,
       neighbours,
       servesLastGood,
-      isDenied,
+      // This applies only if `servesLastGood` is false.
+      isDenied: hasDenialLeft,
     },
   ]
+}
+
+/** Reports whether the last good version has every access check of the rejected one. If not, it must not be served. */
+function hasAllAccessChecks(lastGood: Ingress, rejected: ParsedIngress, settings: PipelineSettings): boolean {
+  const parsedLastGood = settings.reader(lastGood, /* isLastGood */ true)
+  return !gainsProtection(parsedLastGood, rejected, settings.context)
 }
