@@ -29,31 +29,33 @@ export function destinationsOf(
   nodeIps: readonly Ip[],
   family: IpFamily,
 ): readonly PacketDestination[] {
-  const fromRules = (running?.targets() ?? []).flatMap(
-    ({ protocol, address, port }): PacketDestination | readonly [] => {
-      // A rule for a node port matches no particular address, so one of the node's is used.
-      const ip = address === undefined ? nodeIps[0] : parseIp(address)
-      return ip === undefined ? [] : { protocol, ip, port }
-    },
-  )
-  const fromServices = ports.flatMap((view) =>
-    // `frontEnds` returns a port's cluster, external and load balancer IPs, and its node port at the given node
-    // address. `undefined` ensures one call even if the node has no address. In IPv4, kube-proxy can also serve node
-    // ports on 127.0.0.1. The node's `name` is only used for a label, which is discarded.
-    [undefined, ...nodeIps, ...(family === 4 ? [loopback] : [])]
-      .flatMap((ip) => frontEnds(view, { ip, name: '' }))
-      .map(({ ip, port }) => ({
-        protocol: view.facts.protocol.toLowerCase(),
-        ip,
-        port,
-        service: printRef(view.facts.service),
-      })),
-  )
+  const fromRules: PacketDestination[] = []
+  for (const { protocol, address, port } of running?.targets() ?? []) {
+    // A rule for a node port matches no particular address, so one of the node's is used.
+    const ip = address === undefined ? nodeIps[0] : parseIp(address)
+    if (ip !== undefined) fromRules.push({ protocol, ip, port })
+  }
+  // In IPv4, kube-proxy can also serve node ports on 127.0.0.1.
+  const nodePortIps = family === 4 ? [...nodeIps, loopback] : nodeIps
+  const fromServices = ports.flatMap((view) => servicePortDestinations(view, nodePortIps))
   // Remove duplicates. The Services come last, so that the entry which names its Service wins.
   const unique = new Map<string, PacketDestination>()
   for (const destination of [...fromRules, ...fromServices])
     unique.set(`${destination.protocol} ${destination.ip.text} ${destination.port}`, destination)
   return [...unique.values()]
+}
+
+/**
+ * Returns a port's cluster, external and load balancer IPs, and its node port at each of `nodePortIps`. The result may
+ * have duplicates.
+ */
+function servicePortDestinations(view: PortView, nodePortIps: readonly Ip[]): readonly PacketDestination[] {
+  // `frontEnds` uses the node's `name` only for a label, which is discarded here.
+  const withoutNodePort = frontEnds(view, { ip: undefined, name: '' })
+  const withNodePort = nodePortIps.flatMap((ip) => frontEnds(view, { ip, name: '' }))
+  const protocol = view.facts.protocol.toLowerCase()
+  const service = printRef(view.facts.service)
+  return [...withoutNodePort, ...withNodePort].map(({ ip, port }) => ({ protocol, ip, port, service }))
 }
 
 /**
