@@ -153,10 +153,9 @@ function dedupKeyOf(requestFinding: RequestFinding): unknown {
   const { section, protection, dedupKey } = requestFinding.finding
   // A finding with `dedupKey` concerns one protection or setting of a rule, so the rule identifies it. Other findings
   // are told apart by the responses.
-  const answers = [requestFinding.oldAnswer, requestFinding.newAnswer].map(
-    ({ rule, deniedBy, status, redirect, backends }) =>
-      dedupKey ? rule?.source : [rule?.source, deniedBy, status, redirect, backends?.map(printBackend)],
-  )
+  const answerKeyOf = ({ rule, deniedBy, status, redirect, backends }: AccessAnswer): unknown =>
+    dedupKey ? rule?.source : [rule?.source, deniedBy, status, redirect, backends?.map(printBackend)]
+  const answers = [requestFinding.oldAnswer, requestFinding.newAnswer].map(answerKeyOf)
   return [section, protection, dedupKey, answers, isPreflight(requestFinding)]
 }
 
@@ -207,38 +206,47 @@ export function requestEntries(
   allFindings: readonly RequestFinding[],
 ): readonly AccessEntry[] {
   const isMigration = isConversion(inputs)
-  const lostProtections = (requestFinding: RequestFinding): readonly EffectChange[] => {
-    const witness = requestWitness(inputs, requestFinding)
-    // `lostOnRule` names the rule's path and the removed annotation or protection. `lostOnRequest` names the protection
-    // and one sample request, and is used only for simulated Gateway API routes.
-    if (!matchesSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
-    // A conversion from Ingress to Gateway API removes every annotation, so listing the removed ones would not show
-    // what is lost.
-    return [lostOnRequest(requestFinding, witness), ...(isMigration ? [] : lostOnRule(inputs, requestFinding, witness))]
-  }
   const entries = allFindings.flatMap((requestFinding): readonly AccessEntry[] => {
-    const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
-    const { section, protection } = finding
+    const { section } = requestFinding.finding
     if (section === 'changes' || isPreflight(requestFinding)) return []
-    const subject = `host ${hostname}`
-    if (section === 'lostProtections') return lostProtections(requestFinding).map((change) => ({ section, change }))
-    const path = pathOf(section === 'exposed' ? newAnswer.rule : oldAnswer.rule)
-    // If another Ingress or route now serves the request, show that instead of the responses.
-    const isOtherObject = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
-    const [before, after] = isOtherObject
-      ? [oldAnswer.rule?.servedBy, newAnswer.rule?.servedBy]
-      : [finding.before, finding.after]
-    const change = {
-      subject,
-      question: protection === undefined ? path : `${path}: ${protection}`,
-      ...(before !== undefined && { before }),
-      ...(after !== undefined && { after }),
-      url: printRequest(request).url,
-      witness: requestWitness(inputs, requestFinding),
-    }
-    return [{ section, change }]
+    if (section !== 'lostProtections') return [{ section, change: reachabilityChange(inputs, requestFinding) }]
+    return lostProtectionChanges(inputs, requestFinding, isMigration).map((change) => ({ section, change }))
   })
   return firstOfEach(entries, ({ section, change }) => [section, change.subject, change.question, change.because])
+}
+
+/** Describes a rule that is newly exposed, is cut or may be cut. */
+function reachabilityChange(inputs: readonly [Input, Input], requestFinding: RequestFinding): EffectChange {
+  const { hostname, request, oldAnswer, newAnswer, finding } = requestFinding
+  const { section, protection } = finding
+  const path = pathOf(section === 'exposed' ? newAnswer.rule : oldAnswer.rule)
+  // If another Ingress or route now serves the request, show that instead of the responses.
+  const isOtherObject = protection === undefined && oldAnswer.rule?.servedBy !== newAnswer.rule?.servedBy
+  const before = isOtherObject ? oldAnswer.rule?.servedBy : finding.before
+  const after = isOtherObject ? newAnswer.rule?.servedBy : finding.after
+  return {
+    subject: `host ${hostname}`,
+    question: protection === undefined ? path : `${path}: ${protection}`,
+    ...(before !== undefined && { before }),
+    ...(after !== undefined && { after }),
+    url: printRequest(request).url,
+    witness: requestWitness(inputs, requestFinding),
+  }
+}
+
+/**
+ * Describes a lost protection. `lostOnRule` names the rule's path and the removed annotation or protection.
+ * `lostOnRequest` names the protection and one sample request, and is used only for simulated Gateway API routes.
+ */
+function lostProtectionChanges(
+  inputs: readonly [Input, Input],
+  requestFinding: RequestFinding,
+  isMigration: boolean,
+): readonly EffectChange[] {
+  const witness = requestWitness(inputs, requestFinding)
+  if (!matchesSimulatedRoute(requestFinding)) return lostOnRule(inputs, requestFinding, witness)
+  // A migration to Gateway API removes every annotation, so listing the removed ones would not show what is lost.
+  return [lostOnRequest(requestFinding, witness), ...(isMigration ? [] : lostOnRule(inputs, requestFinding, witness))]
 }
 
 /**

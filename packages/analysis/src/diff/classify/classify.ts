@@ -153,8 +153,8 @@ function classifyDenied(
   newAnswer: AccessAnswer,
   { isExact }: ClassifyContext,
 ): readonly DiffFinding[] {
-  const isSameKind = oldAnswer.status === newAnswer.status && oldAnswer.redirect === newAnswer.redirect
-  const details = isSameKind && involvesRoute(oldAnswer, newAnswer) ? changedDetails(oldAnswer, newAnswer) : []
+  const isSameResponse = oldAnswer.status === newAnswer.status && oldAnswer.redirect === newAnswer.redirect
+  const details = isSameResponse && involvesRoute(oldAnswer, newAnswer) ? changedDetails(oldAnswer, newAnswer) : []
   if (oldAnswer.text === newAnswer.text) return details
   const isDeniedByProtection = oldAnswer.deniedBy !== undefined || newAnswer.deniedBy !== undefined
   // Clients follow redirects, so a changed target or status matters.
@@ -236,25 +236,30 @@ function involvesRoute(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): boolea
 
 /** Returns the guards of `oldAnswer` that `newAnswer` lacks or has at a more permissive level. */
 function weakenedGuards(oldAnswer: AccessAnswer, newAnswer: AccessAnswer): readonly Omit<DiffFinding, 'section'>[] {
-  const isWeakened = (guard: Guard): boolean => {
-    const counterpart = matchingGuard(guard, newAnswer)
+  const weakened: Omit<DiffFinding, 'section'>[] = []
+  for (const guard of oldAnswer.guards ?? []) {
     // Between two Ingresses, a change of such a guard is deliberate tuning. A migration can drop it unnoticed.
-    if (guard.onlyWithRoutes && !involvesRoute(oldAnswer, newAnswer)) return false
+    if (guard.onlyWithRoutes && !involvesRoute(oldAnswer, newAnswer)) continue
     // If the guard that this one is part of is gone too, only that loss is reported.
-    if (guard.partOf !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.partOf)) return false
-    // The loss of a guard that was never configured explicitly is not reported. A higher level is more permissive.
-    return counterpart === undefined
-      ? !guard.isImplicit
-      : (counterpart.level ?? 0) > (guard.acceptedLevel ?? guard.level ?? 0)
+    if (guard.partOf !== undefined && !newAnswer.guards?.some(({ name }) => name === guard.partOf)) continue
+    const newGuard = matchingGuard(guard, newAnswer)
+    if (!isWeakened(guard, newGuard)) continue
+    weakened.push({
+      protection: guard.name,
+      before: guard.text ?? 'applies',
+      after: newGuard?.text ?? 'does not apply',
+      isGuardRemoved: newGuard === undefined,
+      dedupKey: [guard.id, guard.level, newGuard?.level],
+      toLossCommand: guard.toLossCommand,
+    })
   }
-  return (oldAnswer.guards ?? []).filter(isWeakened).map((guard) => ({
-    protection: guard.name,
-    before: guard.text ?? 'applies',
-    after: matchingGuard(guard, newAnswer)?.text ?? 'does not apply',
-    isGuardRemoved: matchingGuard(guard, newAnswer) === undefined,
-    dedupKey: [guard.id, guard.level, matchingGuard(guard, newAnswer)?.level],
-    toLossCommand: guard.toLossCommand,
-  }))
+  return weakened
+}
+
+/** A higher level is more permissive. The removal of a guard that was never configured explicitly does not count. */
+function isWeakened(oldGuard: Guard, newGuard: Guard | undefined): boolean {
+  if (newGuard === undefined) return !oldGuard.isImplicit
+  return (newGuard.level ?? 0) > (oldGuard.acceptedLevel ?? oldGuard.level ?? 0)
 }
 
 /**
@@ -304,13 +309,11 @@ function isOtherBackend(
     ({ workload, port }) => !oldTargets.some((one) => one.workload === workload && one.port === port),
   )
   // A renamed Service is the same backend if it leads to the same Pods.
-  const sameBackends = backends.filter(
-    (one) => isSamePort(one, backend) || (backend.endpoints.length > 0 && newTargets.length === 0),
-  )
-  const isOtherPath = ({ path }: ReachedBackend): boolean =>
-    path !== undefined && backend.path !== undefined && backend.path !== path
-  // This is also true if `sameBackends` is empty.
-  if (sameBackends.every(isOtherPath)) return true
+  const leadsToSamePods = backend.endpoints.length > 0 && newTargets.length === 0
+  const sameBackends = backends.filter((one) => isSamePort(one, backend) || leadsToSamePods)
+  const mayGetSamePath = ({ path }: ReachedBackend): boolean =>
+    path === undefined || backend.path === undefined || path === backend.path
+  if (!sameBackends.some(mayGetSamePath)) return true
   // A workload that was renamed or moved to a new port exposes nothing new. So a newly reached workload counts only if
   // it existed on the old side. A newly reached port of the same workload counts only if the workload already had that
   // port.

@@ -91,11 +91,13 @@ export function completeSides(
       if (one.kind !== 'Ingress' && gatewayKindOf(one) === undefined) added.push(one)
 
   // All Ingresses without a class count as served in a migration, or if one of them has ingress-nginx annotations.
-  const isMeantForNginx = (ingress: Ingress): boolean =>
-    classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
-  const flags =
-    isMigration || ingresses.some(isMeantForNginx) ? { watchWithoutClass: true, ...definedOptions(options) } : options
+  const servesIngressesWithoutClass = isMigration || ingresses.some(isMeantForNginx)
+  const flags = servesIngressesWithoutClass ? { watchWithoutClass: true, ...definedOptions(options) } : options
   return [sideOf(inputs[0], added, flags), sideOf(inputs[1], added, flags)]
+}
+
+function isMeantForNginx(ingress: Ingress): boolean {
+  return classOf(ingress) === undefined && vendorAnnotations(ingress).some((key) => key.startsWith(nginxPrefix))
 }
 
 function sideOf(input: Input, added: readonly KubeObject[], options: IngressOptions): DiffSide {
@@ -143,46 +145,50 @@ const permissiveSettings: ConfigMap = {
   data: { 'allow-snippet-annotations': 'true', 'annotations-risk-level': 'Critical' },
 }
 
+/** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
+function assumedServices(inputs: readonly Input[]): readonly Service[] {
+  const isInAnInput = ({ name, namespace }: ServiceReference): boolean =>
+    inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))
+  const unresolved = inputs.flatMap(serviceReferences).filter((reference) => !isInAnInput(reference))
+  const byService = groupBy(unresolved, ({ namespace, name }) => objectKey(namespace, name))
+  return [...byService].map(([key, references]) => placeholderService(key, references))
+}
+
+/** A backend of an Ingress or route. `port` is undefined if the backend gives no port number. */
+interface ServiceReference {
+  readonly namespace?: string | undefined
+  readonly name: string
+  readonly port?: number | undefined
+  readonly protocol: string
+}
+
+function serviceReferences({ snapshot }: Input): readonly ServiceReference[] {
+  const references: ServiceReference[] = []
+  for (const { metadata, spec } of snapshot.ingresses)
+    for (const { name = '', port } of backendServices(spec))
+      references.push({ namespace: metadata?.namespace, name, port: port?.number, protocol: 'TCP' })
+  for (const route of routesOf(snapshot))
+    for (const service of routeServices(route))
+      references.push({ ...service, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })
+  return references
+}
+
 function backendServices(spec: Ingress['spec']) {
   const paths = (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])
   return [spec?.defaultBackend, ...paths.map(({ backend }) => backend)].flatMap((backend) => backend?.service ?? [])
 }
 
-/** Returns a placeholder for each Service that an Ingress or route refers to and that neither input contains. */
-function assumedServices(inputs: readonly Input[]): readonly Service[] {
-  const references = inputs.flatMap(({ snapshot }) => [
-    ...[...snapshot.ingresses].flatMap(({ metadata, spec }) =>
-      backendServices(spec).map(({ name = '', port }) => ({
-        namespace: metadata?.namespace,
-        name,
-        port: port?.number,
-        protocol: 'TCP',
-      })),
-    ),
-    ...routesOf(snapshot).flatMap((route) =>
-      routeServices(route).map((one) => ({ ...one, protocol: route.kind === 'UDPRoute' ? 'UDP' : 'TCP' })),
-    ),
-  ])
-  const missingServices = groupBy(
-    references.filter(({ name, namespace }) => !inputs.some(({ snapshot }) => snapshot.services.get(name, namespace))),
-    ({ namespace, name }) => objectKey(namespace, name),
-  )
-  return [...missingServices].map(([key, serviceReferences]) => {
-    const [namespace = '', name = ''] = key.split('/')
-    const ports = new Map(
-      serviceReferences.flatMap(({ port, protocol }) =>
-        port === undefined ? [] : [[`${port}/${protocol}`, { port, protocol }] as const],
-      ),
-    )
-    return {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: {
-        namespace,
-        name,
-        labels: serviceReferences.some(({ port }) => port === undefined) ? { [unknownPortsLabel]: 'true' } : {},
-      },
-      spec: { clusterIP: 'None', ports: [...ports.values()] },
-    }
-  })
+/** Returns a headless Service with every port number that the references give. `key` is `namespace/name`. */
+function placeholderService(key: string, references: readonly ServiceReference[]): Service {
+  const [namespace = '', name = ''] = key.split('/')
+  const ports = new Map<string, { readonly port: number; readonly protocol: string }>()
+  for (const { port, protocol } of references)
+    if (port !== undefined) ports.set(`${port}/${protocol}`, { port, protocol })
+  const hasUnknownPorts = references.some(({ port }) => port === undefined)
+  return {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { namespace, name, labels: hasUnknownPorts ? { [unknownPortsLabel]: 'true' } : {} },
+    spec: { clusterIP: 'None', ports: [...ports.values()] },
+  }
 }

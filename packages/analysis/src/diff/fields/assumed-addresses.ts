@@ -45,16 +45,12 @@ function assumedAddresses({ objects, snapshot }: Input): Pools {
     .filter((object): object is Service => object.kind === 'Service')
     .filter(({ spec }) => !spec?.clusterIP && !spec?.clusterIPs?.length)
     .flatMap(({ metadata }) => snapshot.services.get(metadata?.name ?? '', metadata?.namespace ?? 'default') ?? [])
-  return [
-    ...(['ipv4', 'ipv6'] as const).map(
-      (family) => new Map(pods.map((pod) => [`${pod.namespace}/${pod.name}`, pod[family]])),
-    ),
-    // A dot identifies an IPv4 address, and a colon an IPv6 address.
-    ...['.', ':'].map(
-      (separator) =>
-        new Map(services.map((one) => [keyOf(one), one.spec?.clusterIPs?.find((ip) => ip.includes(separator))])),
-    ),
-  ]
+  const podPool = (family: 'ipv4' | 'ipv6'): Pool =>
+    new Map(pods.map((pod) => [`${pod.namespace}/${pod.name}`, pod[family]]))
+  // A dot identifies an IPv4 address, and a colon an IPv6 address.
+  const servicePool = (separator: '.' | ':'): Pool =>
+    new Map(services.map((one) => [keyOf(one), one.spec?.clusterIPs?.find((ip) => ip.includes(separator))]))
+  return [podPool('ipv4'), podPool('ipv6'), servicePool('.'), servicePool(':')]
 }
 
 /**

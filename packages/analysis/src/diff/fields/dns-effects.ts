@@ -33,8 +33,8 @@ export function dnsChanges(
 }
 
 /**
- * Returns one change for each differing key of the CoreDNS ConfigMaps, with the lines from the first difference to the
- * last. In these changes, `subject` is the ConfigMap and `question` is the key.
+ * Returns one change for each differing key of the CoreDNS ConfigMaps. In these changes, `subject` is the ConfigMap and
+ * `question` is the key.
  */
 function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): readonly EffectChange[] {
   // AKS and k3s keep additions to the Corefile in `coredns-custom`.
@@ -43,27 +43,32 @@ function configurationChanges(before: ClusterSnapshot, after: ClusterSnapshot): 
       ({ configMaps }) => configMaps.get(name, 'kube-system')?.data,
     )
     return Object.keys({ ...oldData, ...newData }).flatMap((key) => {
-      const oldLines = significantLines(oldData[key])
-      const newLines = significantLines(newData[key])
-      // Drops the lines that both versions have at the end.
-      while (oldLines.length > 0 && oldLines.at(-1) === newLines.at(-1)) {
-        oldLines.pop()
-        newLines.pop()
-      }
-      const longerLines = oldLines.length > newLines.length ? oldLines : newLines
-      const firstDifference = longerLines.findIndex((_, index) => oldLines[index] !== newLines[index])
-      if (firstDifference < 0) return []
-      const [oldText, newText] = [oldLines, newLines].map((lines) => lines.slice(firstDifference).join('; '))
-      return [
-        {
-          subject: `ConfigMap kube-system/${name}`,
-          question: key,
-          ...(oldText ? { before: oldText } : {}),
-          ...(newText ? { after: newText } : {}),
-        },
-      ]
+      const difference = differingLines(oldData[key], newData[key])
+      return difference === undefined
+        ? []
+        : [{ subject: `ConfigMap kube-system/${name}`, question: key, ...difference }]
     })
   })
+}
+
+/** Returns each version's lines from the first difference to the last, or `undefined` if the lines are the same. */
+function differingLines(
+  oldText: string | undefined,
+  newText: string | undefined,
+): Pick<EffectChange, 'before' | 'after'> | undefined {
+  const oldLines = significantLines(oldText)
+  const newLines = significantLines(newText)
+  // Drops the lines that both versions have at the end.
+  while (oldLines.length > 0 && oldLines.at(-1) === newLines.at(-1)) {
+    oldLines.pop()
+    newLines.pop()
+  }
+  const longerLines = oldLines.length > newLines.length ? oldLines : newLines
+  const firstDifference = longerLines.findIndex((_, index) => oldLines[index] !== newLines[index])
+  if (firstDifference < 0) return undefined
+  const before = oldLines.slice(firstDifference).join('; ')
+  const after = newLines.slice(firstDifference).join('; ')
+  return { ...(before ? { before } : {}), ...(after ? { after } : {}) }
 }
 
 /** Splits a Corefile into lines, dropping comments, blank lines and extra whitespace. */

@@ -27,11 +27,11 @@ export function foreignEffects(
   const faultyIngresses = [...translation.refused, ...errors.map(({ object }) => object)].flatMap(
     ({ name, namespace }) => snapshot.ingresses.get(name, namespace) ?? [],
   )
-  const foreign = new Set(ignoredIngresses)
+  const ofOtherControllers = new Set(ignoredIngresses)
   const ownEffects = [
     ...[...new Set(faultyIngresses)].flatMap((ingress) => fieldEffects(ingress, 'not served as written')),
     ...[...snapshot.ingresses]
-      .filter((ingress) => !foreign.has(ingress))
+      .filter((ingress) => !ofOtherControllers.has(ingress))
       .flatMap((ingress) => missingSecretEffects(snapshot, ingress)),
   ]
   if (!includesOtherControllers) return ownEffects
@@ -64,16 +64,18 @@ function fieldEffects(ingress: Ingress, label: string): readonly ObservedEffect[
   const { rules = [], ...spec } = withSortedKeys(ingress.spec ?? {})
   // kubectl's own annotations, such as `last-applied-configuration`, do not affect traffic.
   const annotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith('kubectl.'))
-  // `[{}]` gives a rule without paths one entry, so that its host is still compared.
-  const paths = rules.flatMap(({ host = '*', http }) =>
-    (http?.paths ?? [{}]).map(({ path = '', pathType = '', backend }) => [
-      `${host}${path} (${pathType})`,
-      backend ?? 'no backend',
-    ]),
-  )
   return leafEffects(`${printRef(refOf(ingress))} (${label})`, {
     // The paths are reversed so that the first of two equal paths is kept, because `Object.fromEntries` keeps the last.
-    ...Object.fromEntries([...annotations, ...paths.reverse()]),
+    ...Object.fromEntries([...annotations, ...rules.flatMap(backendsByPath).reverse()]),
     spec,
   })
+}
+
+type IngressRule = NonNullable<NonNullable<Ingress['spec']>['rules']>[number]
+
+/** Returns the backend of each path of a rule, under a name such as `shop.example/api (Prefix)`. */
+function backendsByPath({ host = '*', http }: IngressRule): readonly (readonly [name: string, backend: unknown])[] {
+  // A rule without paths gets one empty path, so that its host is still compared.
+  const paths = http?.paths ?? [{}]
+  return paths.map(({ path = '', pathType = '', backend }) => [`${host}${path} (${pathType})`, backend ?? 'no backend'])
 }

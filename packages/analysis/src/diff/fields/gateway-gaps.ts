@@ -32,28 +32,26 @@ export function errorEffects(
   isConversion: boolean,
 ): readonly ObservedEffect[] {
   const { gateways = [], routes = [] } = model.gateway?.resolution ?? {}
-  // The controller's errors, references to a parent that no controller handles, and violations of the CRD schema. Each
-  // has a `fallback`, which says what happens instead.
-  const errors = [
-    ...translation.problems.filter(
-      ({ code, severity, object }) =>
-        severity === 'error' && (code === 'NGX_GATEWAY' || (isConversion && object.kind === 'Ingress')),
-    ),
-    ...routes.flatMap((route) =>
-      unhandledParents(snapshot, route).map((parent) => ({
-        ...parent,
-        object: route.ref,
-        fallback: 'it does not attach',
-      })),
-    ),
-    ...[...gateways, ...routes].flatMap(({ ref, object }) =>
-      gatewaySchemaFaults(ref.kind as GatewayKind, object).map((error) => ({
-        ...error,
-        object: ref,
-        fallback: 'the API server rejects the object',
-      })),
-    ),
-  ]
+  // Each of the three kinds of error has a `fallback`, which says what happens instead.
+  const controllerErrors = translation.problems.filter(
+    ({ code, severity, object }) =>
+      severity === 'error' && (code === 'NGX_GATEWAY' || (isConversion && object.kind === 'Ingress')),
+  )
+  const parentErrors = routes.flatMap((route) =>
+    unhandledParents(snapshot, route).map((parent) => ({
+      ...parent,
+      object: route.ref,
+      fallback: 'it does not attach',
+    })),
+  )
+  const schemaErrors = [...gateways, ...routes].flatMap(({ ref, object }) =>
+    gatewaySchemaFaults(ref.kind as GatewayKind, object).map((error) => ({
+      ...error,
+      object: ref,
+      fallback: 'the API server rejects the object',
+    })),
+  )
+  const errors = [...controllerErrors, ...parentErrors, ...schemaErrors]
   // The routes that ingress-ts itself serves. `foreignGateways` are the Gateways of other controllers.
   const managedRoutes = new Set(
     gateways
@@ -103,13 +101,7 @@ export function limitationsOf(
   inputs: readonly Input[],
   isConversion: boolean,
 ): readonly string[] {
-  const hasRegex = sides.some(
-    ({ model }) =>
-      model.servers.some(({ usesRegex }) => usesRegex) ||
-      model.gateway?.resolution.routes.some(({ rules }) =>
-        rules.some(({ matches }) => matches.some(({ pathType }) => pathType === 'RegularExpression')),
-      ),
-  )
+  const hasRegex = sides.some(hasRegexPath)
   return [
     "ingress-nginx's defaults, which routes do not have: the 1 MB body limit, the HSTS header and the fallback certificate",
     ...(hasRegex ? ['all requests that a regex matches: regexes are only sampled'] : []),
@@ -136,6 +128,12 @@ export function limitationsOf(
         ]
       : []),
   ]
+}
+
+function hasRegexPath({ model }: DiffSide): boolean {
+  if (model.servers.some(({ usesRegex }) => usesRegex)) return true
+  const routeRules = (model.gateway?.resolution.routes ?? []).flatMap(({ rules }) => rules)
+  return routeRules.some(({ matches }) => matches.some(({ pathType }) => pathType === 'RegularExpression'))
 }
 
 function isStreamRoute({ kind }: KubeObject): boolean {

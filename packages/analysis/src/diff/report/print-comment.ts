@@ -103,14 +103,18 @@ function printDetails(
  */
 function sentencesOf(entries: readonly LabelledChange[]): readonly string[] {
   const byEdit = groupBy(mergeByRequest(entries), editKeyOf)
-  return [...byEdit.values()].flatMap(([first, ...others]) => {
-    if (first === undefined) return []
-    const environments = environmentsOf([first, ...others])
-    const otherHosts = new Set([first, ...others].map(({ subject }) => subject)).size - 1
-    const noun = otherHosts === 1 ? 'host' : 'hosts'
-    const likewise = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
-    return `- **${first.label}**${environments && ` in ${shortened(environments)}`}: ${shortened(describeChange(first))}${likewise}.\n`
-  })
+  return [...byEdit.values()].map(sentenceOf)
+}
+
+/** Describes the first entry of an edit, with the environments of all entries and the number of other hosts. */
+function sentenceOf(entries: readonly LabelledChange[]): string {
+  const first = entries[0] as LabelledChange
+  const environments = environmentsOf(entries)
+  const where = environments === '' ? '' : ` in ${shortened(environments)}`
+  const otherHosts = new Set(entries.map(({ subject }) => subject)).size - 1
+  const noun = otherHosts === 1 ? 'host' : 'hosts'
+  const likewise = otherHosts === 0 ? '' : `; likewise on ${otherHosts} more ${noun}`
+  return `- **${first.label}**${where}: ${shortened(describeChange(first))}${likewise}.\n`
 }
 
 /** Merges the entries that the same example request (`witness`) demonstrates, and joins their labels. */

@@ -162,7 +162,8 @@ function samplesOf(
     (other) => other.namespace.name === namespace.name && isProperSubset(labels, other.labels),
   )
   const isEmptyOrUnlabelled = oldPods.length + newPods.length === 0 || Object.keys(labels).length === 0
-  if (!isEmptyOrUnlabelled && !isWider && !isExcluded) return examples
+  const needsSyntheticPod = isEmptyOrUnlabelled || isWider || isExcluded
+  if (!needsSyntheticPod) return examples
   return [...examples, { ...syntheticParty(namespace.name, labels, portNames, namespace.namespaceLabels), isExcluded }]
 }
 
@@ -185,24 +186,30 @@ interface SampleNamespace {
  * a synthetic one.
  */
 function namespacesOf(
-  { context }: Workloads,
+  side: Workloads,
   selector: LabelSelector | undefined,
   policyNamespace: string,
 ): readonly SampleNamespace[] {
   if (selector === undefined) return [{ name: policyNamespace, isException: false }]
   return labelSets(selector).map(({ labels, isException }) => {
-    const { [nameLabel]: selectedName, ...others } = labels
-    const matchingNamespace = [...context.snapshot.namespaces].find(
-      ({ metadata }) =>
-        Object.keys(labels).length > 0 &&
-        selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
-    )?.metadata?.name
-    const isKnown =
-      matchingNamespace !== undefined && context.policies.environment.namespaceLabels(matchingNamespace) !== undefined
-    return isKnown
-      ? { name: matchingNamespace, isException }
-      : { name: selectedName ?? unnamedNamespace, namespaceLabels: others, isException }
+    const name = knownNamespaceWith(side, labels)
+    if (name !== undefined) return { name, isException }
+    const { [nameLabel]: selectedName, ...otherLabels } = labels
+    return { name: selectedName ?? unnamedNamespace, namespaceLabels: otherLabels, isException }
   })
+}
+
+/**
+ * Returns the name of the first Namespace of the input that has these labels. Returns `undefined` if `labels` is empty,
+ * if no Namespace has them, or if the labels of that Namespace are not known.
+ */
+function knownNamespaceWith({ context }: Workloads, labels: Labels): string | undefined {
+  if (Object.keys(labels).length === 0) return undefined
+  const namespace = [...context.snapshot.namespaces].find(({ metadata }) =>
+    selects({ matchLabels: labels }, { ...metadata?.labels, [nameLabel]: metadata?.name ?? '' }),
+  )
+  const name = namespace?.metadata?.name
+  return name !== undefined && context.policies.environment.namespaceLabels(name) !== undefined ? name : undefined
 }
 
 /**

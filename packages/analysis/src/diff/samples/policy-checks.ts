@@ -36,25 +36,23 @@ const directions = ['ingress', 'egress'] as const
 export function policyChecks(sides: WorkloadSides): readonly PolicyChecks[] {
   const [before, after] = sides
   if (before.context.policies.all.length + after.context.policies.all.length === 0) return []
+  const checks: PolicyChecks[] = []
+  const addChecks = (subject: Party, direction: Direction): void => {
+    checks.push({ subject, direction, connections: connectionsOf(sides, subject, direction) })
+  }
   // `clients` maps the name of each workload to a Pod that represents it.
-  const ofWorkloads = [...after.clients].flatMap(([name, pod]) => {
+  for (const [name, newPod] of after.clients) {
     const oldPod = before.clients.get(name)
-    if (oldPod === undefined) return []
-    // `policyProfile` has the Pod's labels and ports, and the policies that select it.
-    return directions
-      .filter(
-        (direction) =>
-          !deepEqual(policyProfile(before, peerOf(oldPod), direction), policyProfile(after, peerOf(pod), direction)),
-      )
-      .map((direction) => ({ subject: workloadParty(sides, pod), direction }))
-  })
-  const ofAbsentPods = absentSubjects(sides).flatMap((subject) =>
-    directions.map((direction) => ({ subject, direction })),
-  )
-  return [...ofWorkloads, ...ofAbsentPods].map((one) => ({
-    ...one,
-    connections: connectionsOf(sides, one.subject, one.direction),
-  }))
+    if (oldPod === undefined) continue
+    for (const direction of directions) {
+      // `policyProfile` has the Pod's labels and ports, and the policies that select it.
+      const oldProfile = policyProfile(before, peerOf(oldPod), direction)
+      const newProfile = policyProfile(after, peerOf(newPod), direction)
+      if (!deepEqual(oldProfile, newProfile)) addChecks(workloadParty(sides, newPod), direction)
+    }
+  }
+  for (const subject of absentSubjects(sides)) for (const direction of directions) addChecks(subject, direction)
+  return checks
 }
 
 /**
@@ -145,20 +143,20 @@ function listedPorts(rules: readonly PolicyRule[]): readonly Port[] {
     .flatMap(({ protocol, port, endPort }) =>
       typeof port === 'number' ? { protocol: protocol || 'TCP', first: port, last: endPort ?? port } : [],
     )
-  // The first port of each range and the ports just outside it. Below, one is kept for each set of containing ranges.
-  const edges = [
+  // The first port of each range and the ports just outside it.
+  const candidates = [
     ...ranges.map(({ protocol, first }) => ({ protocol, port: first })),
     // Port 80 is a candidate for the ports that no rule lists.
     ...['TCP', 'UDP', 'SCTP'].map((protocol) => ({ protocol, port: 80 })),
     ...ranges.flatMap(({ protocol, first, last }) => [last + 1, first - 1].map((port) => ({ protocol, port }))),
   ]
-  return firstOfEach(
-    edges.filter(({ port }) => port > 0 && port < 65_536),
-    ({ protocol, port }) => [
-      protocol,
-      ranges.map((one) => one.protocol === protocol && one.first <= port && port <= one.last),
-    ],
-  )
+  const validPorts = candidates.filter(({ port }) => port > 0 && port < 65_536)
+  // The rules treat two ports of one protocol alike if the same ranges contain them.
+  const groupKeyOf = ({ protocol, port }: Port): unknown => [
+    protocol,
+    ranges.map((range) => range.protocol === protocol && range.first <= port && port <= range.last),
+  ]
+  return firstOfEach(validPorts, groupKeyOf)
 }
 
 /**
@@ -177,10 +175,10 @@ function portsTo({ peers }: Party, listed: readonly Port[]): readonly Omit<Polic
       return to === undefined ? [] : { from, to }
     })
   const renumberedPorts = renumbered.flatMap(({ from, to }) => [from, to])
-  const others = firstOfEach([...newPorts, ...oldPorts, ...listed], ({ protocol, port }) => [protocol, port])
+  const allPorts = firstOfEach([...newPorts, ...oldPorts, ...listed], ({ protocol, port }) => [protocol, port])
   return [
     ...renumbered.map(({ from, to }) => ({ protocol: to.protocol, ports: [from.port, to.port] as const })),
-    ...others
+    ...allPorts
       .filter((one) => !isIn(renumberedPorts, one))
       .map(({ protocol, port }) => ({ protocol, ports: [port, port] as const })),
   ]

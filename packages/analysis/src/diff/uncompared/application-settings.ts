@@ -37,17 +37,15 @@ export function applicationChanges(
     return [oldMap, newMap].some(configuresProxy) ? [] : { name, oldMap, newMap }
   })
   // A `NamedDigests` is an object's name, with a digest of each of its values by path.
-  const { differing } = changedValues(
-    [
-      ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
-      ...settingsOfWorkloadsInBoth(before, after),
-    ],
-    [
-      ...changed.map(({ name, newMap }): NamedDigests => [name, accessSettings(newMap)]),
-      ...settingsOfWorkloadsInBoth(after, before),
-    ],
-    before.harmlessValues,
-  )
+  const oldSettings = [
+    ...changed.map(({ name, oldMap }): NamedDigests => [name, accessSettings(oldMap)]),
+    ...settingsOfWorkloadsInBoth(before, after),
+  ]
+  const newSettings = [
+    ...changed.map(({ name, newMap }): NamedDigests => [name, accessSettings(newMap)]),
+    ...settingsOfWorkloadsInBoth(after, before),
+  ]
+  const { differing } = changedValues(oldSettings, newSettings, before.harmlessValues)
   return {
     differing: titledListLines('settings of applications that may decide who gets in', differing),
     harmless: titledListLines(
@@ -121,9 +119,13 @@ function settingsIn(key: string, text: string): readonly (readonly [path: string
   const digests = new Map<string, string>()
   let section = key
   for (const line of text.split('\n').map((one) => one.trim())) {
-    const [, heading, name] = /^\[\[?([\w.-]+)\]\]?$|^([\w.-]+)[\s:=]/.exec(line) ?? []
-    if (heading !== undefined) section = `${key}.${heading}`
-    if (line === '' || /^[#;]/.test(line) || heading !== undefined) continue
+    if (line === '' || /^[#;]/.test(line)) continue
+    const heading = /^\[\[?([\w.-]+)\]\]?$/.exec(line)?.[1]
+    if (heading !== undefined) {
+      section = `${key}.${heading}`
+      continue
+    }
+    const name = /^([\w.-]+)[\s:=]/.exec(line)?.[1]
     // In the key `app.ini`, `enabled = true` under `[auth]` has the path `app.ini.auth.enabled`. A line without a name
     // gets the path of its section. Lines with the same path are combined into one digest.
     const path = name === undefined ? section : `${section}.${name}`

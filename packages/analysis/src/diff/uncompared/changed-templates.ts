@@ -38,24 +38,33 @@ function unmodelledKind(text: string): string | undefined {
 
 /**
  * Classifies the changed templates that have no output in `after` or, if they were removed, in `before`. The result's
- * `differing` lists the IDs of those that contain networking objects or a proxy's configuration, and changed in more
- * than comments, blank lines and images. `harmless` lists the rest. `paths`, for changed fields, is always empty.
+ * `differing` lists the IDs of those whose change may affect networking, and `harmless` lists the rest. `paths`, for
+ * changed fields, is always empty.
  */
 export function changedTemplates(before: Input['templates'] = [], after: Input['templates'] = []): ChangedValues {
   const [oldById, newById] = [groupBy(before, ({ id }) => id), groupBy(after, ({ id }) => id)]
   const textOf = textWithUnrenderedIncludes(after)
   const result = { differing: [] as string[], harmless: [] as string[], paths: [] }
+  // `renderings` are those of `after`, unless the template was removed.
   for (const [id, renderings] of new Map([...oldById, ...newById])) {
     const [oldText, newText] = [textOf(oldById.get(id)?.[0]), textOf(newById.get(id)?.[0])]
     if (oldText === newText || renderings.some(({ hasOutput }) => hasOutput)) continue
-    const bothTexts = `${oldText}\n---\n${newText}`
-    // A YAML file that is named after a proxy and is not a manifest, such as its configuration or chart values.
-    const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
-    const isChanged = significantText(id, oldText) !== significantText(id, newText)
-    const mayMatter = (isProxyFile || networkingKindsIn(bothTexts).length > 0) && isChanged
-    result[mayMatter ? 'differing' : 'harmless'].push(id)
+    if (mayAffectNetworking(id, oldText, newText)) result.differing.push(id)
+    else result.harmless.push(id)
   }
   return result
+}
+
+/**
+ * Reports whether a template contains networking objects or a proxy's configuration, and changed in more than comments,
+ * blank lines and images.
+ */
+function mayAffectNetworking(id: string, oldText: string | undefined, newText: string | undefined): boolean {
+  if (significantText(id, oldText) === significantText(id, newText)) return false
+  const bothTexts = `${oldText}\n---\n${newText}`
+  // A YAML file that is named after a proxy and is not a manifest, such as its configuration or chart values.
+  const isProxyFile = proxyNamePattern.test(id) && /\.ya?ml$/.test(id) && !/\bkind"?:/.test(bothTexts)
+  return isProxyFile || networkingKindsIn(bothTexts).length > 0
 }
 
 type Template = NonNullable<Input['templates']>[number]

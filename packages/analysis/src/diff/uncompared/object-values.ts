@@ -28,28 +28,26 @@ export function changedObjectValues(
   after: readonly ObjectValues[],
   harmless: readonly string[] | undefined,
 ): ChangedValues {
-  const [removed, added] = [missingFrom(after, before), missingFrom(before, after)]
+  const removed = onlyIn(before, after)
+  const added = onlyIn(after, before)
   const [removedIds, addedIds] = [new Set(removed.map(identityOf)), new Set(added.map(identityOf))]
   const renamed = new Set(
     [...removed, ...added].filter((one) => removedIds.has(identityOf(one)) && addedIds.has(identityOf(one))),
   )
-  // Lists the digests of one side. `absent` has the objects that exist only on the other side, which get no values.
-  const namedDigestsOf = (
-    present: readonly ObjectValues[],
-    absent: readonly ObjectValues[],
-  ): readonly NamedDigests[] => [
-    ...present
-      .filter((one) => !renamed.has(one))
-      .map(({ object, values }): NamedDigests => [nameOfObject(object), digests(values)]),
-    ...absent.filter((one) => !renamed.has(one)).map(({ object }): NamedDigests => [nameOfObject(object), {}]),
-  ]
-  return changedValues(namedDigestsOf(before, added), namedDigestsOf(after, removed), harmless)
+  const isNotRenamed = (one: ObjectValues): boolean => !renamed.has(one)
+  const withValues = ({ object, values }: ObjectValues): NamedDigests => [nameOfObject(object), digests(values)]
+  const withoutValues = ({ object }: ObjectValues): NamedDigests => [nameOfObject(object), {}]
+  return changedValues(
+    [...before.filter(isNotRenamed).map(withValues), ...added.filter(isNotRenamed).map(withoutValues)],
+    [...after.filter(isNotRenamed).map(withValues), ...removed.filter(isNotRenamed).map(withoutValues)],
+    harmless,
+  )
 }
 
-/** Returns the `candidates` whose name no object of `side` has. */
-function missingFrom(side: readonly ObjectValues[], candidates: readonly ObjectValues[]): readonly ObjectValues[] {
-  const names = new Set(side.map(({ object }) => nameOfObject(object)))
-  return candidates.filter(({ object }) => !names.has(nameOfObject(object)))
+/** Returns the objects of `side` whose name no object of `otherSide` has. */
+function onlyIn(side: readonly ObjectValues[], otherSide: readonly ObjectValues[]): readonly ObjectValues[] {
+  const otherNames = new Set(otherSide.map(({ object }) => nameOfObject(object)))
+  return side.filter(({ object }) => !otherNames.has(nameOfObject(object)))
 }
 
 /**
@@ -71,25 +69,25 @@ function digests(values: ObjectValues['values']): DigestsByPath {
 const knownHarmless =
   /timeouts?(?:-\w+)?$|health-?check|health-probe|threshold-count$|success-codes$|body-size$|buffer|affinity|sticky|[/-]tags$|target-type$|cross-zone|connection-draining|access-log|\/load-balance$|\/description$/
 
-/**
- * Compares the annotations of Services, Ingresses, Gateways and routes that a controller may act on.
- *
- * ingress-nginx's annotations on an Ingress are skipped, because they are simulated. Those that match `knownHarmless`
- * are skipped too, unless they contain `auth` or belong to external-dns.
- */
+/** Compares the annotations of Services, Ingresses, Gateways and routes that a controller may act on. */
 export function foreignAnnotationChanges(before: Input, after: Input): ChangedValues {
   const valuesOf = ({ objects }: Input): readonly ObjectValues[] =>
     objects
       // `isReadKind` checks the API group, which excludes unrelated kinds of the same name, such as a Knative Service.
       .filter((object) => /^(?:Service|Ingress|Gateway|\w+Route)$/.test(object.kind ?? '') && isReadKind(object))
-      .map((object) => {
-        const { annotations = {} } = object.metadata ?? {}
-        const vendorKeys = vendorAnnotations(object).filter(
-          (key) => object.kind !== 'Ingress' || !key.startsWith(nginxPrefix),
-        )
-        const externalDnsKeys = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
-        const keys = [...vendorKeys.filter((key) => !knownHarmless.test(key) || /auth/.test(key)), ...externalDnsKeys]
-        return { object, values: Object.fromEntries(keys.map((key) => [key, annotations[key]])) }
-      })
+      .map((object) => ({ object, values: foreignAnnotations(object) }))
   return changedObjectValues(valuesOf(before), valuesOf(after), before.harmlessValues)
+}
+
+/**
+ * Returns the annotations to compare. ingress-nginx's annotations on an Ingress are skipped, because they are
+ * simulated. Those that match `knownHarmless` are skipped too, unless they contain `auth` or belong to external-dns.
+ */
+function foreignAnnotations(object: KubeObject): ObjectValues['values'] {
+  const { annotations = {} } = object.metadata ?? {}
+  const isSimulated = (key: string): boolean => object.kind === 'Ingress' && key.startsWith(nginxPrefix)
+  const isHarmless = (key: string): boolean => knownHarmless.test(key) && !/auth/.test(key)
+  const vendorKeys = vendorAnnotations(object).filter((key) => !isSimulated(key) && !isHarmless(key))
+  const externalDnsKeys = Object.keys(annotations).filter((key) => key.startsWith('external-dns.'))
+  return Object.fromEntries([...vendorKeys, ...externalDnsKeys].map((key) => [key, annotations[key]]))
 }
