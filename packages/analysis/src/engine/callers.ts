@@ -127,23 +127,26 @@ function callersOf(context: ExplainContext, clients: readonly KnownPod[], callee
   const example = (nearby ?? accessByPod[0])?.pod.ref
   if (accessByPod.every(({ access }) => access === unknownPodAccess))
     return [{ name: unknownPodAccess === 'denied' ? 'no Pod' : 'any Pod', access: unknownPodAccess, example }]
-  // Otherwise list only the clients that are not denied: a whole namespace if it has several workloads with
-  // the same result, or else each workload.
-  const groups = [...groupBy(accessByPod, ({ pod }) => pod.namespace)].flatMap(
-    ([namespace, members]): readonly Callers[] => {
-      const [first] = members
-      const isUniform = members.length > 1 && members.every(({ access }) => access === first?.access)
-      if (first !== undefined && isUniform)
-        return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
-      return members.map(({ pod, access }) => ({
-        name: `${namespace}/${pod.ref.name}`,
-        access,
-        scope: 'workload',
-        example: pod.ref,
-      }))
-    },
-  )
-  return [...groups, { name: 'Pods not in the input', access: unknownPodAccess, example: undefined }].filter(
-    ({ access }) => access !== 'denied',
-  )
+  const byNamespace = groupBy(accessByPod, ({ pod }) => pod.namespace)
+  const groups: readonly Callers[] = [
+    ...[...byNamespace].flatMap(([namespace, members]) => callersInNamespace(namespace, members)),
+    { name: 'Pods not in the input', access: unknownPodAccess, example: undefined },
+  ]
+  return groups.filter(({ access }) => access !== 'denied')
+}
+
+/** Returns one group for a namespace that has several workloads, all with the same result. Otherwise one for each. */
+function callersInNamespace(
+  namespace: string,
+  members: readonly { readonly pod: KnownPod; readonly access: PolicyAccess }[],
+): readonly Callers[] {
+  const [first] = members
+  if (first !== undefined && members.length > 1 && members.every(({ access }) => access === first.access))
+    return [{ name: `namespace ${namespace}`, access: first.access, scope: 'namespace', example: first.pod.ref }]
+  return members.map(({ pod, access }) => ({
+    name: `${namespace}/${pod.ref.name}`,
+    access,
+    scope: 'workload',
+    example: pod.ref,
+  }))
 }

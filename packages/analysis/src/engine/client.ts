@@ -101,11 +101,10 @@ export function unmetRequirement(
   const unmet = requirements.filter(
     (requirement) => !credentials.some((credential) => satisfies(credential, requirement)),
   )
-  const isPasswordOrSession = ({ kind }: AuthRequirement): boolean => kind !== 'client certificate'
-  // With `satisfy any`, one satisfied password or session requirement excuses the others.
-  const isAuthenticated =
-    satisfiesAny && unmet.filter(isPasswordOrSession).length < requirements.filter(isPasswordOrSession).length
-  return isAuthenticated ? unmet.find((requirement) => !isPasswordOrSession(requirement)) : unmet[0]
+  const isCertificate = ({ kind }: AuthRequirement): boolean => kind === 'client certificate'
+  const isMetPasswordOrSession = (one: AuthRequirement): boolean => !isCertificate(one) && !unmet.includes(one)
+  // With `satisfy any`, one password or session that is accepted excuses the others, but not a client certificate.
+  return satisfiesAny && requirements.some(isMetPasswordOrSession) ? unmet.find(isCertificate) : unmet[0]
 }
 
 /** Describes what happens to a request that does not satisfy a requirement. */

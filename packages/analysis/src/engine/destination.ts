@@ -143,8 +143,7 @@ export function addressHop(context: ExplainContext, step: StepInputs['address'])
     })
   const to = isLoopback ? from : peerAt(context, ip)
   const flow = { from, to, port, protocol }
-  // `named` is the Service whose DNS name resolved to this address. No Service has the address, so that one is
-  // headless.
+  // No Service has the address. So if the DNS name of a Service (`named`) resolved to it, that Service is headless.
   const headless = named && context.snapshot.services.get(named.name, named.namespace)
   return named && headless ? throughHeadless(flow, headless, named, ip) : toEndpoint(flow)
 }
@@ -231,43 +230,44 @@ export function publicNameHop(context: ExplainContext, { from, target, name }: S
     [...externalAddresses(one), ...publishedNames(one.metadata?.annotations)].includes(name),
   )
   const publishingService = owners.find((one) => portOf(one, port, protocol)) ?? owners[0]
-  const all = entryPointsFor(context, request)
+  const allEntryPoints = entryPointsFor(context, request)
   const sharesAddress = publishingService !== undefined
   // The entry points whose own address is this name, such as that of a cloud load balancer.
-  const withAddress = atAddress(all, name, port, sharesAddress)
+  const withAddress = atAddress(allEntryPoints, name, port, sharesAddress)
   // A rule without a host would match every name. It counts only if the client is not a Pod, whose request for an
   // arbitrary name does not go to the controller, and if no Service or entry point has this name as its address.
   const allowsRulesWithoutHost = from.kind === 'address' && publishingService === undefined && withAddress.length === 0
   const rankLimit = allowsRulesWithoutHost ? unmatchedRank : anyHostRank
-  const entryPoints = all.filter((one) => one.rank < rankLimit || withAddress.includes(one))
+  const entryPoints = allEntryPoints.filter((one) => one.rank < rankLimit || withAddress.includes(one))
+  const [firstEntryPoint] = entryPoints
+  if (firstEntryPoint === undefined) {
+    if (publishingService === undefined) return toUnservedName(context, from, request, name)
+    return toService(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
+  }
+
   // A TCP or UDP listener accepts any name. If an Ingress or route elsewhere lists this name, DNS probably points at
   // that one instead.
   const matchesOnlyByPort =
     !isHttp(request) && withAddress.length === 0 && entryPoints.every(({ rank }) => rank >= anyHostRank)
-  if (matchesOnlyByPort && entryPoints[0] && isIngressOrRouteHost(context, name))
+  if (matchesOnlyByPort && isIngressOrRouteHost(context, name))
     return [
       unknown('route', {
-        what: `${entryPoints[0].name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
-        object: entryPoints[0].gateway?.ref,
+        what: `${firstEntryPoint.name} listens on port ${port}, but ${name} belongs to another Gateway or Ingress`,
+        object: firstEntryPoint.gateway?.ref,
         fix: "ask for the Gateway's address",
       }),
     ]
-  if (entryPoints.length > 0) {
-    noteAssumption(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
-    const plan = throughEntryPoints(entryPoints, from, request)
-    // If another product's routing object also names the host, public DNS may point at that product instead. Report
-    // that as `unknown`, and keep only the hops that pass.
-    const vendor =
-      withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
-    if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
-    if (entryPoints.some(({ rank }) => rank === exactHostRank)) return plan
-    // An operator or an unrendered chart that names the host may create an exact match, which would win.
-    const possibleExactMatch = possibleExactHostHop(context, request.host)
-    return possibleExactMatch ? [possibleExactMatch] : plan
-  }
-  if (publishingService !== undefined)
-    return toService(context, target, { from, service: publishingService, port, protocol, via: 'loadBalancer' })
-  return toUnservedName(context, from, request, name)
+  noteAssumption(context, 'dns', [], `public DNS is assumed to point ${name} at the controller`)
+  const plan = throughEntryPoints(entryPoints, from, request)
+  // If another product's routing object also names the host, public DNS may point at that product instead. Report that
+  // as `unknown`, and keep only the hops that pass.
+  const vendor =
+    withAddress.length === 0 ? vendorHop(context, request.host, otherRoutes(context.input.objects)) : undefined
+  if (vendor) return [after(plan, (hops) => [vendor, ...hops.filter(({ verdict }) => verdict === 'reaches')])]
+  if (entryPoints.some(({ rank }) => rank === exactHostRank)) return plan
+  // An operator or an unrendered chart that names the host may create an exact match, which would win.
+  const possibleExactMatch = possibleExactHostHop(context, request.host)
+  return possibleExactMatch ? [possibleExactMatch] : plan
 }
 
 /** Handles a public name that nothing in the input serves. */

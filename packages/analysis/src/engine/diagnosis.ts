@@ -107,13 +107,7 @@ export function diagnosisOf(
   })
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops)
-  // Files that are not manifests, or that no kustomization lists, would not be deployed, so they do not count.
-  const unrendered = (input.skipped ?? []).filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted')
   const { cause, fix } = deciding ?? {}
-  const meshObjects = input.objects
-    .filter(isVendorNetworking)
-    .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
-    .map((object) => printRef(refOf(withDefaultNamespace(object))))
   return {
     verdict,
     summary: `${description}: ${(deciding ?? hops.at(-1))?.what}`,
@@ -122,14 +116,22 @@ export function diagnosisOf(
     hops,
     backends: verdict === 'fails' ? [] : [...new Map(arrivals.map((one) => [JSON.stringify(one), one])).values()],
     ...(unobserved.size > 0 && { unobserved: [...unobserved].map(([note, subject]) => ({ note, ...subject })) }),
-    notes: [
-      ...notes,
-      ...(meshObjects.length > 0
-        ? [`not evaluated: ${meshObjects.length} service mesh objects, such as ${meshObjects[0]}`]
-        : []),
-      ...(unrendered.length > 0
-        ? [`parts of the input that were not rendered or read, and are not considered: ${unrendered.length}`]
-        : []),
-    ],
+    notes: [...notes, ...notesOnIgnoredInput(input)],
   }
+}
+
+/** Returns a note on the service mesh objects, and one on the parts that were not rendered, if the input has any. */
+function notesOnIgnoredInput({ objects, skipped = [] }: Input): readonly string[] {
+  const notes: string[] = []
+  const meshObjects = objects
+    .filter(isVendorNetworking)
+    .filter(({ apiVersion }) => /networking\.istio|security\.istio|linkerd/.test(apiVersion ?? ''))
+    .map((object) => printRef(refOf(withDefaultNamespace(object))))
+  if (meshObjects.length > 0)
+    notes.push(`not evaluated: ${meshObjects.length} service mesh objects, such as ${meshObjects[0]}`)
+  // Files that are not manifests, or that no kustomization lists, would not be deployed, so they do not count.
+  const unrendered = skipped.filter(({ reason }) => reason !== 'not-manifest' && reason !== 'unlisted')
+  if (unrendered.length > 0)
+    notes.push(`parts of the input that were not rendered or read, and are not considered: ${unrendered.length}`)
+  return notes
 }

@@ -33,7 +33,8 @@ export function inOtherDomain({ snapshot, options }: ExplainContext, name: strin
   if (corefileTokens.some((token) => token.replace(/\.$/, '') === domain)) return undefined
   // Only `cluster.local` is certainly a mistake. Another domain may belong to another cluster, or to a real Corefile
   // that is not in the input.
-  return (domain === 'cluster.local' ? fails : unknown)('dns', {
+  const hopOf = domain === 'cluster.local' ? fails : unknown
+  return hopOf('dns', {
     what: `the cluster's domain is ${zone.slice(0, -1)}, not ${domain}`,
     object: corednsConfigMap,
     field: 'data.Corefile',
@@ -75,20 +76,10 @@ export function whyNoRecord(
 ): Hop {
   const service = context.snapshot.services.get(intended.name, intended.namespace)
   const fullName = `${intended.name}.${intended.namespace}.svc.${zone}`
-  if (service === undefined) {
-    const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
-    const all = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
-    const [closest] = similarServices(all, intended.name, intended.namespace)
-    const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
-    return missingObjectHop(
-      context,
-      'dns',
-      intended,
-      { fix: suggestedName ? `use the name ${suggestedName}` : 'create the Service, or correct the name' },
-      closest ? `; there is Service ${keyOf(closest)}` : '',
-    )
-  }
-  if (!names.some((one) => one === fullName || one.endsWith(`.${fullName}`)))
+  if (service === undefined) return missingServiceHop(context, intended)
+  const queriesService = names.includes(fullName)
+  const queriesPodOfService = names.some((one) => one.endsWith(`.${fullName}`))
+  if (!queriesService && !queriesPodOfService)
     return fails('dns', {
       what: `the search list does not complete ${name} to ${fullName}`,
       object: pod?.ref,
@@ -98,12 +89,11 @@ export function whyNoRecord(
   if (service.spec?.clusterIP === 'None') {
     const selected = context.pods.select(intended.namespace, { matchLabels: service.spec.selector ?? selectsNothing })
     const ready = selected.filter(({ isReady }) => isReady)
-    // If the name is the Service's own, or no Pod is ready, the cause is the lack of endpoints. Otherwise the name is
-    // that of one Pod.
-    if (names.includes(fullName) || ready.length === 0) return whyNoBackend(context, service)
+    // For the Service's own name, or if no Pod is ready, the cause is the lack of endpoints.
+    if (queriesService || ready.length === 0) return whyNoBackend(context, service)
     return unknownHostnameHop(name, intended, ready)
   }
-  if (!names.includes(fullName))
+  if (!queriesService)
     return fails('dns', {
       what: `${name} does not resolve: only headless Services have names for their Pods`,
       object: intended,
@@ -116,6 +106,16 @@ export function whyNoRecord(
     field: 'data.Corefile',
     fix: 'check the kubernetes plugin and what comes before it',
   })
+}
+
+/** Returns the hop for a Service that is not in the input. It suggests a Service with a similar name, if any. */
+function missingServiceHop(context: ExplainContext, intended: ObjectRef): Hop {
+  const isApi = keyOf({ metadata: intended }) === keyOf(apiService)
+  const candidates = [...context.snapshot.services, ...(isApi ? [] : [apiService])]
+  const [closest] = similarServices(candidates, intended.name, intended.namespace)
+  const suggestedName = closest && `${closest.metadata?.name}.${closest.metadata?.namespace}`
+  const fix = suggestedName ? `use the name ${suggestedName}` : 'create the Service, or correct the name'
+  return missingObjectHop(context, 'dns', intended, { fix }, closest ? `; there is Service ${keyOf(closest)}` : '')
 }
 
 /** Explains why `HOSTNAME.SERVICE…` does not resolve, although the headless Service has ready Pods. */
