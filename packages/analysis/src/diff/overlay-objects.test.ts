@@ -51,6 +51,7 @@ it.each([
   [{ port: 53, protocol: 'TCP' }, { nodePort: 31_053 }],
   [{ port: 53, protocol: 'UDP' }, { nodePort: 30_053 }],
   [{ port: 80, nodePort: 30_001 }, {}],
+  [{ port: 80, nodePort: 0 }, { nodePort: 30_080 }],
   [{ port: 81 }, {}],
   [{ port: 82 }, {}],
 ])('the port %j keeps %j', (port, kept) => {

@@ -81,7 +81,7 @@ function withNodePort(port: ServicePort, livePorts: readonly ServicePort[]): Ser
   const livePort = livePorts.find(
     ({ port: number, protocol = 'TCP' }) => number === port.port && protocol === (port.protocol ?? 'TCP'),
   )
-  return port.nodePort !== undefined || livePort?.nodePort === undefined
-    ? port
-    : { ...port, nodePort: livePort.nodePort }
+  // As in the API, 0 means that the port is not set.
+  const isUnset = (port.nodePort ?? 0) === 0
+  return isUnset && livePort?.nodePort !== undefined ? { ...port, nodePort: livePort.nodePort } : port
 }
