@@ -30,7 +30,7 @@ export class ContentWriter<T extends KubeObject> {
   readonly #current: ContentCell<T>
   readonly #emptyContent: () => StoreContent<T>
   // The content that the current list is building, between `init` and `initDone`.
-  #next: StoreContent<T> | undefined
+  #pendingContent: StoreContent<T> | undefined
   // Whether the server may have lost history before the current list, so that equal resourceVersions prove nothing.
   #isHistoryUncertain = false
   #hasSynced = false
@@ -51,7 +51,7 @@ export class ContentWriter<T extends KubeObject> {
   apply(event: ResourceEvent<T>): readonly InformerEvent<T>[] {
     switch (event.type) {
       case 'init':
-        this.#next = this.#emptyContent()
+        this.#pendingContent = this.#emptyContent()
         this.#changed.clear()
         this.#isHistoryUncertain = event.isHistoryUncertain === true
         return []
@@ -62,9 +62,9 @@ export class ContentWriter<T extends KubeObject> {
       case 'apply':
         return this.#applyLive(event.object)
       case 'delete':
-        if (this.#next === undefined) return this.#deleteLive(event.object, event.isHidden === true)
+        if (this.#pendingContent === undefined) return this.#deleteLive(event.object, event.isHidden === true)
         // A streamed list can contain deletions. Setting a key to `undefined` removes the object.
-        this.#next.set(keyOf(event.object), undefined)
+        this.#pendingContent.set(keyOf(event.object), undefined)
         return []
       case 'bookmark':
         this.#advanceVersion(event.resourceVersion)
@@ -74,7 +74,7 @@ export class ContentWriter<T extends KubeObject> {
 
   /** The content that a list in progress is building, if any. */
   get pendingContent(): StoreContent<T> | undefined {
-    return this.#next
+    return this.#pendingContent
   }
 
   #applyInitial(object: T): readonly InformerEvent<T>[] {
@@ -83,18 +83,18 @@ export class ContentWriter<T extends KubeObject> {
     // Reuse the stored object if it is unchanged. The parsed copy can be collected at once, so a relist does not double
     // memory use.
     const isUnchanged = before !== undefined && isSameState(before, object, this.#isHistoryUncertain)
-    this.#next?.set(key, isUnchanged ? before : object)
+    this.#pendingContent?.set(key, isUnchanged ? before : object)
     if (!isUnchanged) this.#changed.add(key)
     return []
   }
 
   #finishList(resourceVersion: string): readonly InformerEvent<T>[] {
-    const next = this.#next
-    if (next === undefined) return []
-    const events = relistEvents(this.#current.content.objects, next.objects, this.#changed, !this.#hasSynced)
-    next.resourceVersion = resourceVersion
-    this.#current.content = next
-    this.#next = undefined
+    const listed = this.#pendingContent
+    if (listed === undefined) return []
+    const events = relistEvents(this.#current.content.objects, listed.objects, this.#changed, !this.#hasSynced)
+    listed.resourceVersion = resourceVersion
+    this.#current.content = listed
+    this.#pendingContent = undefined
     this.#hasSynced = true
     this.#changed.clear()
     // After a loss of history, such as an etcd restore, deleted objects may exist again with older versions.
@@ -152,10 +152,8 @@ export class ContentWriter<T extends KubeObject> {
     this.#deletedUids.delete(metadata.uid)
     this.#deletedUids.set(metadata.uid, metadata.resourceVersion)
     if (this.#deletedUids.size <= maxRememberedDeletions) return
-    for (const oldest of this.#deletedUids.keys()) {
-      this.#deletedUids.delete(oldest)
-      return
-    }
+    const [oldestUid] = this.#deletedUids.keys()
+    if (oldestUid !== undefined) this.#deletedUids.delete(oldestUid)
   }
 }
 
@@ -190,12 +188,11 @@ function relistEvents<T extends KubeObject>(
   return [...deletions, ...changes]
 }
 
-function isSameState(a: KubeObject, b: KubeObject, isHistoryUncertain: boolean): boolean {
-  const before = a.metadata
-  const after = b.metadata
-  if (before?.uid !== after?.uid || before?.resourceVersion !== after?.resourceVersion) return false
+function isSameState(before: KubeObject, after: KubeObject, isHistoryUncertain: boolean): boolean {
+  const version = after.metadata?.resourceVersion
+  if (before.metadata?.uid !== after.metadata?.uid || before.metadata?.resourceVersion !== version) return false
   // Compare the content if there are no resourceVersions, or if the server may have reused one after losing history.
-  if (after?.resourceVersion === undefined || isHistoryUncertain) return deepEqual(a, b)
+  if (version === undefined || isHistoryUncertain) return deepEqual(before, after)
   return true
 }
 

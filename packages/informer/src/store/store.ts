@@ -86,7 +86,7 @@ export function createStore<T extends KubeObject, Index extends string = never>(
     return content
   }
   // The writer calls `emptyContent` when a list starts, and holds the result as `pendingContent` until the list ends.
-  const writer = new ContentWriter(current, emptyContent)
+  const contentWriter = new ContentWriter(current, emptyContent)
   const store: Store<T, Index> = {
     get size() {
       return current.content.objects.size
@@ -104,14 +104,14 @@ export function createStore<T extends KubeObject, Index extends string = never>(
   return {
     store,
     writer: {
-      apply: (event) => writer.apply(event),
+      apply: (event) => contentWriter.apply(event),
       addIndexers: (indexers) => {
         addIndexers(indexers)
         // If a list is in progress, the content that it is building needs the new indexes too.
-        if (writer.pendingContent !== undefined) addAllIndexes(writer.pendingContent)
+        if (contentWriter.pendingContent !== undefined) addAllIndexes(contentWriter.pendingContent)
       },
       get staleFrames() {
-        return writer.staleFrames
+        return contentWriter.staleFrames
       },
     },
   }

@@ -110,13 +110,7 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const { state, commands } = watchStep(before, input, context)
     this.#state = state
     if (input.kind === 'opened') this.#hasResponse = true
-
-    const hasWatchEnded = before.phase === 'watching' && state.phase !== 'watching'
-    if (hasWatchEnded) this.#resetBackoffIfHealthy(before, context.nowMs)
-    // Reset the backoff when a retried page succeeds. Otherwise each throttled page of a long list would wait twice as
-    // long as the previous one.
-    const pageRetries = before.listing?.repeats ?? 0
-    if (input.kind === 'page' && pageRetries > 0) this.#delays.reset()
+    this.#resetBackoffIfRecovered(before, input, context.nowMs)
     const delayMs = this.#nextDelayMs(input, commands)
     for (const command of commands) this.#execute(command, delayMs)
     if (state !== before) this.#sink.state?.(state)
@@ -148,6 +142,22 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     }
   }
 
+  /** Resets the backoff if the step from `before` to the current state shows that the server has recovered. */
+  #resetBackoffIfRecovered(before: WatchState, input: WatchSignal<T>, nowMs: number): void {
+    // A watch that stayed open for longer than both `healthyWatchMs` and the previous delay shows that. A server that
+    // drops every watch quickly still gets growing delays. client-go resets only after two minutes without a failure,
+    // so a server that restarts more often drives its delay up to a minute.
+    const hasWatchEnded = before.phase === 'watching' && this.#state.phase !== 'watching'
+    if (hasWatchEnded && before.connection !== undefined) {
+      const lastedMs = nowMs - before.connection.openedAtMs
+      if (lastedMs > Math.max(healthyWatchMs, this.#lastDelayMs)) this.#delays.reset()
+    }
+    // So does a retried page that succeeds. Otherwise each throttled page of a long list would wait twice as long as
+    // the previous one.
+    const pageRetries = before.listing?.repeats ?? 0
+    if (input.kind === 'page' && pageRetries > 0) this.#delays.reset()
+  }
+
   /** If the commands include `wait`, advances the backoff and returns its delay, which a reported error also states. */
   #nextDelayMs(input: WatchSignal<T>, commands: readonly WatchCommand<T>[]): number | undefined {
     const wait = commands.find((command) => command.kind === 'wait')
@@ -157,14 +167,6 @@ class WatchRun<T extends KubeObject> implements RunningWatch {
     const requestError = input.kind === 'failed' && !this.#hasResponse ? input.error : undefined
     this.#lastDelayMs = this.#delays.next(requestError, wait.atLeastMs)
     return this.#lastDelayMs
-  }
-
-  // Resets the backoff if the watch stayed open for longer than both `healthyWatchMs` and the previous delay, because
-  // the server has then recovered. A server that drops every watch quickly still gets growing delays. client-go resets
-  // only after two minutes without a failure, so a server that restarts more often drives its delay up to a minute.
-  #resetBackoffIfHealthy({ connection }: WatchState, nowMs: number): void {
-    if (connection !== undefined && nowMs - connection.openedAtMs > Math.max(healthyWatchMs, this.#lastDelayMs))
-      this.#delays.reset()
   }
 
   async #wait(delayMs: number): Promise<void> {

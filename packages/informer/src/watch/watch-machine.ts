@@ -259,18 +259,8 @@ function onFrame<T>(
   const isPeriodicBookmark = phase === 'watching' && frame.type === 'BOOKMARK'
   const active = recordActivity(state, connection, isPeriodicBookmark, context)
   if (phase === 'streaming') return onInitialFrame(active, frame, landmark, context)
-  const transition = onWatchFrame(active, frame)
-  const { awaitedDeletion } = state
-  if (awaitedDeletion === undefined) return transition
-
-  // The probe did not find the landmark. Its DELETED event proves that no history was lost.
-  if (frame.type === 'DELETED' && isSameObject(awaitedDeletion.landmark, frame.object as KubeObject)) {
-    const confirmed: WatchState = { ...transition.state, isLandmarkGone: false, awaitedDeletion: undefined }
-    return { ...transition, state: withWatchDeadline(confirmed, context) }
-  }
-  // That event must arrive before the watch reaches the resourceVersion of the probe's response (`byVersion`).
-  const mayStillArrive = isOlder(transition.state.lastVersion, awaitedDeletion.byVersion)
-  return mayStillArrive ? transition : relistAfterLostHistory(active, context)
+  if (active.awaitedDeletion === undefined) return onWatchFrame(active, frame)
+  return onFrameAwaitingDeletion(active, frame, active.awaitedDeletion, context)
 }
 
 /** A frame that does not end the watch. `INVALID` is one that could not be read, and is reported and skipped. */
@@ -293,6 +283,25 @@ function onInitialFrame<T>(
   // The initial ADDED events are not in version order, so they do not advance `lastVersion`.
   const event = frame.type === 'DELETED' ? deleteEvent(frame) : ({ type: 'initApply', object: frame.object } as const)
   return { state, commands: [{ kind: 'emit', event }] }
+}
+
+/**
+ * Handles a frame after a probe did not find the landmark. The landmark's DELETED event proves that no history was
+ * lost. It must arrive before the watch reaches `byVersion`, the resourceVersion of the probe's response.
+ */
+function onFrameAwaitingDeletion<T>(
+  state: WatchState,
+  frame: UsableFrame<T>,
+  { landmark, byVersion }: NonNullable<WatchState['awaitedDeletion']>,
+  context: WatchContext,
+): WatchTransition<T> {
+  const transition = onWatchFrame(state, frame)
+  if (frame.type === 'DELETED' && isSameObject(landmark, frame.object as KubeObject)) {
+    const confirmed: WatchState = { ...transition.state, isLandmarkGone: false, awaitedDeletion: undefined }
+    return { ...transition, state: withWatchDeadline(confirmed, context) }
+  }
+  const mayStillArrive = isOlder(transition.state.lastVersion, byVersion)
+  return mayStillArrive ? transition : relistAfterLostHistory(state, context)
 }
 
 function onWatchFrame<T>(state: WatchState, frame: UsableFrame<T>): WatchTransition<T> {

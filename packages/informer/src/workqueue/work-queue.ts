@@ -141,11 +141,12 @@ class KeyedQueue<K> implements WorkQueue<K> {
   done(item: K): void {
     const key = this.#keyOf(item)
     this.#processing.delete(key)
-    const wasAddedAgain = this.#addedWhileProcessing.has(key)
-    const next = this.#addedWhileProcessing.get(key) as K
-    this.#addedWhileProcessing.delete(key)
-    if (wasAddedAgain) this.#enqueue(next)
-    else this.#dispatch()
+    if (this.#addedWhileProcessing.has(key)) {
+      const addedItem = this.#addedWhileProcessing.get(key) as K
+      this.#addedWhileProcessing.delete(key)
+      this.#queue.push(addedItem)
+    }
+    this.#dispatch()
   }
 
   async shutDown({ isDraining = false }: { readonly isDraining?: boolean } = {}): Promise<void> {
