@@ -25,35 +25,47 @@ export async function checkRules(
   prefix: string,
   probes: Probes,
 ): Promise<void> {
-  for (const [i, { table, chain, family, rules, saved }] of (scenario.chains ?? []).entries())
-    await probes.check(`${prefix}chains[${i}] ${table} ${chain}`, async () => {
-      const ipFamily = parseFamily(family)
-      const expected = saved ?? rules.map((rule) => ruleToSaveForm(table, rule, ipFamily))
-      const installed = await driver.saved(ipFamily)
-      return chainDifference(table, chain, expected, installed.get(table)?.get(chain))
-    })
-  for (const [i, { table, family, rule, saved }] of (scenario.rules ?? []).entries())
-    await probes.check(`${prefix}rules[${i}] ${table}`, async () => {
-      const ipFamily = parseFamily(family)
-      // Accept the rule as written, in its recorded iptables-save form, or converted to that form.
-      const expected = [rule, saved, ruleToSaveForm(table, rule, ipFamily)]
-      const found = linesOf(await driver.saved(ipFamily), table)
-      return found.some((line) => expected.includes(line)) ? undefined : `missing: ${saved ?? rule}`
-    })
+  for (const [i, expected] of (scenario.chains ?? []).entries())
+    await probes.check(`${prefix}chains[${i}] ${expected.table} ${expected.chain}`, () => checkChain(driver, expected))
+  for (const [i, expected] of (scenario.rules ?? []).entries())
+    await probes.check(`${prefix}rules[${i}] ${expected.table}`, () => checkRule(driver, expected))
   for (const [i, absence] of (scenario.absent ?? []).entries())
-    await probes.check(`${prefix}absent[${i}]`, async () => {
-      const saved = await driver.saved(parseFamily(absence.family))
-      if (absence.chain !== undefined && saved.get(absence.table)?.has(absence.chain))
-        return `${absence.table} ${absence.chain} exists`
-      const text = absence.contains ?? absence.rule
-      const hit = text === undefined ? undefined : linesOf(saved, absence.table).find((line) => line.includes(text))
-      return hit === undefined ? undefined : `found ${hit}`
-    })
+    await probes.check(`${prefix}absent[${i}]`, () => checkAbsence(driver, absence))
   for (const [family, text] of Object.entries(scenario.ruleset ?? {}))
     await probes.check(`ruleset ${family}`, async () => {
       const ipFamily = parseFamily(family)
       return rulesetDifference(readSaved(toSaveForm(text, ipFamily)), await driver.saved(ipFamily))
     })
+}
+
+/** One entry of a scenario's list `chains`, `rules` or `absent`. */
+type EntryOf<List extends 'chains' | 'rules' | 'absent'> = NonNullable<ProxyCase[List]>[number]
+
+async function checkChain(driver: CaseDriver, expected: EntryOf<'chains'>): Promise<string | undefined> {
+  const { table, chain, rules, saved: recordedSaveForm } = expected
+  const family = parseFamily(expected.family)
+  const expectedLines = recordedSaveForm ?? rules.map((rule) => ruleToSaveForm(table, rule, family))
+  const installed = await driver.saved(family)
+  return chainDifference(table, chain, expectedLines, installed.get(table)?.get(chain))
+}
+
+async function checkRule(driver: CaseDriver, expected: EntryOf<'rules'>): Promise<string | undefined> {
+  const { table, rule, saved: recordedSaveForm } = expected
+  const family = parseFamily(expected.family)
+  const acceptedForms = [rule, recordedSaveForm, ruleToSaveForm(table, rule, family)]
+  const installed = await driver.saved(family)
+  const isInstalled = linesOf(installed, table).some((line) => acceptedForms.includes(line))
+  return isInstalled ? undefined : `missing: ${recordedSaveForm ?? rule}`
+}
+
+async function checkAbsence(driver: CaseDriver, absence: EntryOf<'absent'>): Promise<string | undefined> {
+  const { table, chain } = absence
+  const installed = await driver.saved(parseFamily(absence.family))
+  if (chain !== undefined && installed.get(table)?.has(chain)) return `${table} ${chain} exists`
+  const forbiddenText = absence.contains ?? absence.rule
+  if (forbiddenText === undefined) return undefined
+  const offendingLine = linesOf(installed, table).find((line) => line.includes(forbiddenText))
+  return offendingLine === undefined ? undefined : `found ${offendingLine}`
 }
 
 // Compares the KUBE-* chains in the scenario's `ruleset` (the iptables-restore input of the first sync) with the

@@ -41,16 +41,17 @@ import type { CaseConfig, CaseFlow, CaseStep, Manifest, NftTables } from './prox
  */
 export type CaseConfigurator = (config: CaseConfig) => (node: Node | undefined, family: 4 | 6) => ProxyOptions
 
-/** The state of the running scenario. The maps other than `objects` are keyed by IP family. */
+/** The state of the running scenario. */
 interface State {
   readonly config: CaseConfig
   readonly optionsOf: ReturnType<CaseConfigurator>
+  /** The objects by `KIND NAMESPACE/NAME`, such as `Service shop/web`, or `Node /node-1` without a namespace. */
   readonly objects: Map<string, Manifest>
   readonly builders: ReadonlyMap<4 | 6, RulesetBuilder>
   readonly built: Map<4 | 6, BuiltRuleset>
   readonly options: Map<4 | 6, ProxyOptions>
-  /** The conntrack entries that `seed` added. */
-  flows: readonly CaseTracked[]
+  /** The entries that `seed` added. */
+  conntrackEntries: readonly CaseTracked[]
 }
 
 /**
@@ -63,7 +64,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     if (state === undefined) throw new Error('no case has begun')
     return state
   }
-  const built = (family: 4 | 6): BuiltRuleset => {
+  const builtFor = (family: 4 | 6): BuiltRuleset => {
     const found = current().built.get(family)
     if (found === undefined) throw new Error(`the case does not look at family ${family}`)
     return found
@@ -82,7 +83,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
         builders: new Map(families.map((family) => [family, createRulesetBuilder()])),
         built: new Map(),
         options: new Map(),
-        flows: [],
+        conntrackEntries: [],
       }
       sync(state, { rewritesAll: true })
     },
@@ -91,7 +92,7 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
     },
     // Returns the rules as iptables-save would show them.
     async saved(family): Promise<SavedTables> {
-      return readSaved(printSave(built(family).ruleset))
+      return readSaved(printSave(builtFor(family).ruleset))
     },
     async tables(family) {
       return listNftTable(nftTable(current(), family, layout)) as unknown as NftTables[string]
@@ -101,21 +102,21 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
       const family = flow.to.ip.includes(':') ? 6 : 4
       if (current().config.mode === 'nftables')
         return simulateNftFlow(current(), nftTable(current(), family, layout), flow)
-      return simulateIptablesFlow(current(), built(family), flow)
+      return simulateIptablesFlow(current(), builtFor(family), flow)
     },
     async rulesTotal(family) {
-      const { tables } = built(family).ruleset
+      const { tables } = builtFor(family).ruleset
       return { filter: countRules(tables.filter), nat: countRules(tables.nat) }
     },
     async noLocalEndpoints(family) {
-      return built(family).noLocalEndpoints
+      return builtFor(family).noLocalEndpoints
     },
     async isLargeCluster() {
-      return built(4).isLargeCluster
+      return builtFor(4).isLargeCluster
     },
     // Answers an HTTP request to a Service's health check node port. Scenarios send these only over IPv4.
     async request({ port }) {
-      const check = [...healthChecks(built(4).ports).values()].find((candidate) => candidate.port === port)
+      const check = [...healthChecks(builtFor(4).ports).values()].find((candidate) => candidate.port === port)
       if (check === undefined) throw new Error(`health check node port ${port} is not open`)
       const isProxyHealthy = true
       const { status, headers, body } = healthCheckAnswer(check, check.localEndpoints, isProxyHealthy)
@@ -123,18 +124,18 @@ export function createLibraryDriver(configure: CaseConfigurator, layout: NftLayo
       return { status, headers: Object.fromEntries(lowerCaseHeaders), text: body }
     },
     async openPorts() {
-      return [...healthChecks(built(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
+      return [...healthChecks(builtFor(4).ports).values()].map((check) => check.port).sort((a, b) => a - b)
     },
     // Sets the contents of the simulated conntrack table.
-    async seed(flows) {
-      current().flows = flows
+    async seed(entries) {
+      current().conntrackEntries = entries
     },
     // Returns the IDs of the conntrack entries that the proxy would not delete.
     async remaining() {
-      const { flows } = current()
+      const { conntrackEntries } = current()
       const ports = [...current().built.values()].flatMap((ruleset) => ruleset.ports)
-      const staleIds = new Set(staleFlows(flows, ports).map((stale) => stale.flow.id))
-      return flows.filter((flow) => !staleIds.has(flow.id)).map((flow) => flow.id)
+      const staleIds = new Set(staleFlows(conntrackEntries, ports).map((stale) => stale.flow.id))
+      return conntrackEntries.filter(({ id }) => !staleIds.has(id)).map(({ id }) => id)
     },
     async end() {
       state = undefined

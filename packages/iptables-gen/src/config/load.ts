@@ -46,32 +46,36 @@ function withModeOverride(values: GivenValues, { modeOverride }: ProxyFlags): Gi
   return modeOverride ? new Map([...values, ['mode', modeOverride]]) : values
 }
 
-// Applies `--hostname-override`, the logging flags, and the deprecated `--healthz-port` and `--metrics-port`. A port
-// flag completes a bind address that has no port, and port 0 disables the server. With `--config`, the port flags are
-// skipped.
-//
-// COMPAT: the port flags are also skipped with `--write-config-to`, so a bind address without a port fails validation.
+// Applies `--hostname-override`, the logging flags and the port flags, after defaulting.
 function withHostnameLoggingAndPortFlags(configuration: ProxyConfiguration, flags: ProxyFlags): ProxyConfiguration {
-  const { config, hostnameOverride, logging, writeConfigTo, healthzPort, metricsPort } = flags
-  const values = new Map([...configuration.values, ...logging])
-  if (hostnameOverride !== undefined && hostnameOverride !== '')
-    values.set('hostnameOverride', hostnameOverride.trim().toLowerCase())
-  const portByField = { healthzBindAddress: healthzPort, metricsBindAddress: metricsPort } as const
-  if (config === '' && writeConfigTo === '')
-    for (const [path, port] of Object.entries(portByField))
-      values.set(path, port === 0 ? '' : withPort(String(values.get(path) ?? ''), port))
+  const values = new Map([...configuration.values, ...flags.logging])
+  if (flags.hostnameOverride) values.set('hostnameOverride', normalizeHostname(flags.hostnameOverride))
+  // The port flags are skipped with `--config`.
+  // COMPAT: they are also skipped with `--write-config-to`, so a bind address without a port fails validation.
+  if (flags.config === '' && flags.writeConfigTo === '') {
+    values.set('healthzBindAddress', withPortFlag(String(values.get('healthzBindAddress') ?? ''), flags.healthzPort))
+    values.set('metricsBindAddress', withPortFlag(String(values.get('metricsBindAddress') ?? ''), flags.metricsPort))
+  }
   // The typed properties duplicate entries of `values`, so they must be updated too.
   return {
     ...configuration,
-    hostnameOverride: String(values.get('hostnameOverride') ?? '')
-      .trim()
-      .toLowerCase(),
+    hostnameOverride: normalizeHostname(String(values.get('hostnameOverride') ?? '')),
     verbosity: Number(values.get('logging.verbosity') ?? 0),
     logsJson: values.get('logging.format') === 'json',
     healthzBindAddress: String(values.get('healthzBindAddress')),
     metricsBindAddress: String(values.get('metricsBindAddress')),
     values,
   }
+}
+
+function normalizeHostname(hostname: string): string {
+  return hostname.trim().toLowerCase()
+}
+
+// Applies the deprecated `--healthz-port` or `--metrics-port`, which completes a bind address that has no port. Port 0
+// gives an empty address, which disables the server.
+function withPortFlag(bindAddress: string, port: number): string {
+  return port === 0 ? '' : withPort(bindAddress, port)
 }
 
 /** Validates the configuration, and appends its problems to those of parsing. */

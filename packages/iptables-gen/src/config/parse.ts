@@ -59,16 +59,19 @@ function readDocument(text: string, addProblem: AddProblem): Readonly<Record<str
   return root
 }
 
-function duplicateKeys(contents: unknown): readonly string[] {
-  if (isSeq(contents)) return contents.items.flatMap(duplicateKeys)
-  if (!isMap(contents)) return []
+/** Returns the repeated keys of all mappings in a YAML syntax tree, at any depth. */
+function duplicateKeys(node: unknown): readonly string[] {
+  if (isSeq(node)) return node.items.flatMap(duplicateKeys)
+  if (!isMap(node)) return []
   const seen = new Set<string>()
-  return contents.items.flatMap(({ key, value }) => {
+  const duplicates: string[] = []
+  for (const { key, value } of node.items) {
     const name = String(key)
-    const isDuplicate = seen.has(name)
+    if (seen.has(name)) duplicates.push(name)
     seen.add(name)
-    return [...(isDuplicate ? [name] : []), ...duplicateKeys(value)]
-  })
+    for (const nested of duplicateKeys(value)) duplicates.push(nested)
+  }
+  return duplicates
 }
 
 function checkKind(root: Readonly<Record<string, unknown>>, text: string, addProblem: AddProblem): boolean {

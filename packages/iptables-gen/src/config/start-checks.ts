@@ -33,7 +33,7 @@ export function checkStart(input: StartCheckInput): StartFindings {
   const { clusterCidrs, detectLocalMode, healthzBindAddress, metricsBindAddress } = configuration
   const isDualStack = families.length > 1
   const clusterDescription = `cluster is IPv${primaryFamily}-${isDualStack ? 'primary' : 'only'}`
-  const otherFamily = `IPv${primaryFamily === 4 ? 6 : 4}`
+  const otherFamily = primaryFamily === 4 ? 6 : 4
   const warnings = [...nodePortWarnings(input)]
   const fatal: string[] = []
   const hasOnlyOtherFamily = (cidrs: readonly string[]): boolean =>
@@ -42,11 +42,11 @@ export function checkStart(input: StartCheckInput): StartFindings {
   // `clusterCIDRs`, the cluster must also be single-stack.
   if (hasOnlyOtherFamily(clusterCidrs)) {
     const messages = detectLocalMode === 'ClusterCIDR' && !isDualStack ? fatal : warnings
-    messages.push(`${clusterDescription} but clusterCIDRs contains only ${otherFamily} addresses`)
+    messages.push(`${clusterDescription} but clusterCIDRs contains only IPv${otherFamily} addresses`)
   }
   if (hasOnlyOtherFamily(podCidrs)) {
     const messages = detectLocalMode === 'NodeCIDR' ? fatal : warnings
-    messages.push(`${clusterDescription} but node.spec.podCIDRs contains only ${otherFamily} addresses`)
+    messages.push(`${clusterDescription} but node.spec.podCIDRs contains only IPv${otherFamily} addresses`)
   }
   for (const [name, address] of Object.entries({ healthzBindAddress, metricsBindAddress })) {
     const ip = address === '' ? undefined : parseIpSloppy(splitHostPort(address).address)
@@ -54,7 +54,7 @@ export function checkStart(input: StartCheckInput): StartFindings {
     const isWildcard = ip?.value === 0n
     if (ip === undefined || isWildcard) continue
     if (!isDualStack && ip.family !== primaryFamily)
-      warnings.push(`${clusterDescription} but ${name} is ${otherFamily}`)
+      warnings.push(`${clusterDescription} but ${name} is IPv${otherFamily}`)
   }
   return { warnings, fatal }
 }
@@ -69,14 +69,14 @@ function nodePortWarnings({ configuration, podCidrs, primaryFamily }: StartCheck
     ]
   // An entry that is not a CIDR is a keyword such as `primary`, which covers both families.
   if (nodePortAddresses.some((entry) => parseCidrSloppy(entry) === undefined)) return []
-  const families = familiesOf(nodePortAddresses)
+  const nodePortFamilies = familiesOf(nodePortAddresses)
   const otherFamily = primaryFamily === 4 ? 6 : 4
   const looksDualStack = [clusterCidrs, podCidrs].some((cidrs) => new Set(familiesOf(cidrs)).size > 1)
-  if (looksDualStack && families.every((family) => family === primaryFamily))
+  if (looksDualStack && nodePortFamilies.every((family) => family === primaryFamily))
     return [
       `cluster appears to be dual-stack but nodePortAddresses contains only IPv${primaryFamily} addresses; NodePort connections will be accepted on all local IPv${otherFamily} IPs`,
     ]
-  if (families.every((family) => family === otherFamily))
+  if (nodePortFamilies.every((family) => family === otherFamily))
     return [
       `cluster appears to be IPv${primaryFamily}-primary but nodePortAddresses contains only IPv${otherFamily} addresses; NodePort connections will be accepted on all local IPv${primaryFamily} IPs`,
     ]
