@@ -197,14 +197,7 @@ function buildSharedPart(
   layout = layoutOf(options),
   membersOf = sharedMembers,
 ): Required<NftTable> {
-  const groups = new Map<string, ElementGroup>()
-  // If several ports use the same address and port, their groups have the same ID, and the last one wins.
-  for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
-  const elementsByContainer = new Map<string, AnyElement[]>()
-  for (const group of groups.values()) groupByContainer(group.entries(), elementsByContainer)
-  // The members of the sets `cluster-ips` and `hairpin-connections` belong to no group, because several ports may add
-  // the same one. The duplicates are removed below.
-  for (const port of ports) groupByContainer(membersOf(port), elementsByContainer)
+  const elementsByContainer = collectSharedElements(ports, options, layout, membersOf)
   const containers = layout.containers(options).map((container) => {
     // A container to which no port adds anything keeps the elements that the layout gave it.
     const elements = elementsByContainer.get(container.name) ?? container.elements
@@ -224,17 +217,31 @@ function buildSharedPart(
   }
 }
 
-/** Groups elements by the name of their set or map. Pass `groups` to append to an earlier result. */
-function groupByContainer(
-  entries: readonly ContainerEntry[],
-  groups = new Map<string, AnyElement[]>(),
-): Map<string, AnyElement[]> {
+/** Returns the elements that the ports add to each shared set or map. A set's list may contain duplicates. */
+function collectSharedElements(
+  ports: readonly PortView[],
+  options: NftOptions,
+  layout: TableLayout,
+  membersOf: typeof sharedMembers,
+): ReadonlyMap<string, AnyElement[]> {
+  const groups = new Map<string, ElementGroup>()
+  // If several ports use the same address and port, their groups have the same ID, and the last one wins.
+  for (const port of ports) for (const group of layout.elementGroups(port, options)) groups.set(group.id, group)
+  const elementsByContainer = new Map<string, AnyElement[]>()
+  for (const group of groups.values()) appendByContainer(elementsByContainer, group.entries())
+  // The members of the sets `cluster-ips` and `hairpin-connections` belong to no group, because several ports may add
+  // the same one.
+  for (const port of ports) appendByContainer(elementsByContainer, membersOf(port))
+  return elementsByContainer
+}
+
+/** Appends each element to the list under the name of its set or map. */
+function appendByContainer(elementsByContainer: Map<string, AnyElement[]>, entries: readonly ContainerEntry[]): void {
   for (const [name, element] of entries) {
-    const elements = groups.get(name)
-    if (elements === undefined) groups.set(name, [element])
+    const elements = elementsByContainer.get(name)
+    if (elements === undefined) elementsByContainer.set(name, [element])
     else elements.push(element)
   }
-  return groups
 }
 
 /** Adds each port's own chains and affinity sets to the shared part of the table. */
@@ -328,7 +335,10 @@ function diffOwnParts(before: NewParts, after: NewParts, draft: OwnPartChanges):
 
 /** Turns the old and new versions of the affected elements into deletions and additions for each shared container. */
 function elementChanges(change: ContentChange, options: NftOptions): readonly ElementChange[] {
-  const [before, after] = [groupByContainer(change.before), groupByContainer(change.after)]
+  const before = new Map<string, AnyElement[]>()
+  const after = new Map<string, AnyElement[]>()
+  appendByContainer(before, change.before)
+  appendByContainer(after, change.after)
   return layoutOf(options)
     .containers(options)
     .filter(({ name }) => before.has(name) || after.has(name))

@@ -6,7 +6,7 @@
 // print it, so that it can be compared with the listing as text.
 
 import type { BuiltNftTable } from './build-table.ts'
-import type { NftChanges, NftContainer } from './changes.ts'
+import type { ElementChange, NftChanges, NftContainer } from './changes.ts'
 import { containersOf } from './changes.ts'
 import { containersFor, diffElements, diffNftTables } from './diff-tables.ts'
 import { type ListedSet, type ListedTable, listDefinition, listNftChain } from './list-table.ts'
@@ -20,7 +20,7 @@ import type { NftChain, NftTable } from './table.ts'
 export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChanges | undefined {
   if (hasIncompatibleDefinition(listed, wanted)) return undefined
   const { family } = wanted
-  const chains = [...wanted.chains.values()].filter(
+  const changedChains = [...wanted.chains.values()].filter(
     (chain) => !isEqualList(listed.chains[chain.name], listNftChain(chain, family)),
   )
   const containers = containersOf(wanted)
@@ -32,24 +32,22 @@ export function diffNftListing(listed: ListedTable, wanted: NftTable): NftChange
   return {
     isNewTable: false,
     // The sets and maps that the changed chains refer to are declared too.
-    containers: containersFor(chains, containers, toDeclare),
+    containers: containersFor(changedChains, containers, toDeclare),
     // `fresh` holds new chains that are not generated yet (see `diffFromNothing`). Here, new chains go into `chains`.
     fresh: [],
-    chains: chains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
-    // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
-    elements: [...containers.values()]
-      .filter((container) => !('timeoutSeconds' in container))
-      .flatMap((container) =>
-        diffElements(
-          container,
-          findListed(listed, container)?.elements,
-          container.elements.map(printNftElement).sort(),
-        ),
-      ),
+    chains: changedChains.map((chain) => ({ chain, isNew: listed.chains[chain.name] === undefined })),
+    elements: [...containers.values()].flatMap((container) => diffListedElements(listed, container)),
     removedChains: Object.keys(listed.chains).filter((name) => !wanted.chains.has(name)),
     removedSets: Object.keys(listed.sets).filter((name) => !containers.has(name)),
     removedMaps: Object.keys(listed.maps).filter((name) => !containers.has(name)),
   }
+}
+
+function diffListedElements(listed: ListedTable, container: NftContainer): readonly ElementChange[] {
+  // Sets with a timeout are session affinity sets, which traffic fills, so their elements are not compared.
+  if ('timeoutSeconds' in container) return []
+  const wantedElements = container.elements.map(printNftElement).sort()
+  return diffElements(container, findListed(listed, container)?.elements, wantedElements)
 }
 
 function findListed(listed: ListedTable, { kind, name }: NftContainer): ListedSet | undefined {
@@ -72,26 +70,26 @@ export function auditNftListing(listed: ListedTable | undefined, wanted: NftTabl
   if (listed === undefined) return [certainDifference('the table is missing')]
   const changes = diffNftListing(listed, wanted)
   if (changes === undefined) return [textualDifference('a chain, set or map has a different type')]
-  const differencesOf = (container: NftContainer): readonly NftFault[] => {
-    const installed = findListed(listed, container)
-    if (installed === undefined) return [certainDifference(`${container.kind} ${container.name} is missing`)]
-    const hasSameTimeout =
-      container.kind === 'map' || installed.timeout === listDefinition(container, wanted.family).timeout
-    return hasSameTimeout ? [] : [textualDifference(`set ${container.name} has a different timeout`)]
+  const differences: NftFault[] = []
+  for (const { chain, isNew } of changes.chains) {
+    if (isNew) differences.push(certainDifference(`chain ${chain.name} is missing`))
+    else differences.push(textualDifference(`chain ${chain.name} has different rules`))
   }
-  return [
-    ...changes.chains.map(({ chain: { name }, isNew }) =>
-      isNew ? certainDifference(`chain ${name} is missing`) : textualDifference(`chain ${name} has different rules`),
-    ),
-    ...changes.elements.flatMap(({ container: { kind, name }, gone, added }) => [
-      ...gone.map((key) => textualDifference(`${kind} ${name} holds ${key}`)),
-      ...added.map((element) => textualDifference(`${kind} ${name} lacks ${element}`)),
-    ]),
-    ...changes.containers.flatMap(differencesOf),
-    ...[...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])].map((name) =>
-      certainDifference(`${name} is unexpected`),
-    ),
-  ]
+  for (const { container, gone, added } of changes.elements) {
+    const { kind, name } = container
+    for (const key of gone) differences.push(textualDifference(`${kind} ${name} holds ${key}`))
+    for (const element of added) differences.push(textualDifference(`${kind} ${name} lacks ${element}`))
+  }
+  // This list also has intact sets and maps, if a changed chain refers to them.
+  for (const container of changes.containers) {
+    const installed = findListed(listed, container)
+    if (installed === undefined) differences.push(certainDifference(`${container.kind} ${container.name} is missing`))
+    else if (container.kind === 'set' && installed.timeout !== listDefinition(container, wanted.family).timeout)
+      differences.push(textualDifference(`set ${container.name} has a different timeout`))
+  }
+  for (const name of [...changes.removedChains, ...changes.removedSets, ...(changes.removedMaps ?? [])])
+    differences.push(certainDifference(`${name} is unexpected`))
+  return differences
 }
 
 /**

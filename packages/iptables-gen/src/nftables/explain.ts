@@ -64,13 +64,17 @@ function outcomeOf({ verdict, probability, packet, assumptions }: NftPath, { ent
 // Merges the paths into a tree: first the steps that they share, then one subtree for each alternative.
 function treeOf(paths: readonly (readonly Explanation[])[]): readonly Explanation[] {
   // Paths share the same object for a common step, so grouping by identity finds the forks.
-  const groups = new Map<Explanation, Explanation[][]>()
+  const restsByFirstStep = new Map<Explanation, Explanation[][]>()
   for (const [first, ...rest] of paths) {
     if (first === undefined) continue
-    if (!groups.has(first)) groups.set(first, [])
-    groups.get(first)?.push(rest)
+    if (!restsByFirstStep.has(first)) restsByFirstStep.set(first, [])
+    restsByFirstStep.get(first)?.push(rest)
   }
-  return [...groups].flatMap(([step, rests]) =>
-    groups.size === 1 ? [step, ...treeOf(rests)] : { ...step, steps: treeOf(rests) },
-  )
+  const alternatives: Explanation[] = []
+  for (const [step, rests] of restsByFirstStep) {
+    const isSharedStep = restsByFirstStep.size === 1
+    if (isSharedStep) return [step, ...treeOf(rests)]
+    alternatives.push({ ...step, steps: treeOf(rests) })
+  }
+  return alternatives
 }

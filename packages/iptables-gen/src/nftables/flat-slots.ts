@@ -45,8 +45,8 @@ function consistentSlot(key: number, count: number): number {
   // result from 16 to 19 is the slot. A lower one is discarded, and the next iteration proceeds exactly as for a
   // `count` of 16. So a key that is not in the upper half has the same slot for both counts.
   for (let bits = 32 - Math.clz32(count - 1); bits > 0; bits--) {
-    let slot = count
-    for (let round = 0; slot >= count; round++) slot = drawSlot(seed, bits, round)
+    let slot = drawSlot(seed, bits, 0)
+    for (let round = 1; slot >= count; round++) slot = drawSlot(seed, bits, round)
     const isInUpperHalf = slot >= 1 << (bits - 1)
     if (isInUpperHalf) return slot
   }

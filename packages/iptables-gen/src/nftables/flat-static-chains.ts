@@ -76,29 +76,21 @@ export function sourceRangeSet(protocol: string): string {
 /** Returns the sets and maps that the flat layout adds to kube-proxy's. */
 export function flatContainers(): readonly NftContainer[] {
   const set = (name: string, fields: readonly PacketField[]): NftSet => ({ kind: 'set', name, fields, elements: [] })
-  const maps = (pool: Pool, addressing: Addressing): readonly NftContainer[] =>
-    protocols.map((protocol) => ({
-      kind: 'map',
-      name: endpointMap(pool, addressing, protocol),
-      protocol,
-      fields: slotFields[addressing],
-      elements: [],
-    }))
-  return [
-    set(restrictedSet, serviceIpKey),
-    ...protocols.map((protocol) => ({
-      ...set(sourceRangeSet(protocol), ['daddr', 'dport', 'saddr']),
-      hasRanges: true,
-    })),
-    ...addressings.flatMap((addressing) => [
-      ...traits.map((trait) => set(traitSet(trait, addressing), keyFields[addressing])),
-      ...pools.flatMap((pool) => [
-        set(sizeSet(pool, addressing), keyFields[addressing]),
-        ...sizeBits.map((bit) => set(sizeSet(pool, addressing, bit), keyFields[addressing])),
-        ...maps(pool, addressing),
-      ]),
-    ]),
-  ]
+  const containers: NftContainer[] = [set(restrictedSet, serviceIpKey)]
+  for (const protocol of protocols)
+    containers.push({ ...set(sourceRangeSet(protocol), ['daddr', 'dport', 'saddr']), hasRanges: true })
+  for (const addressing of addressings) {
+    for (const trait of traits) containers.push(set(traitSet(trait, addressing), keyFields[addressing]))
+    for (const pool of pools) {
+      containers.push(set(sizeSet(pool, addressing), keyFields[addressing]))
+      for (const bit of sizeBits) containers.push(set(sizeSet(pool, addressing, bit), keyFields[addressing]))
+      for (const protocol of protocols) {
+        const name = endpointMap(pool, addressing, protocol)
+        containers.push({ kind: 'map', name, protocol, fields: slotFields[addressing], elements: [] })
+      }
+    }
+  }
+  return containers
 }
 
 const sourceRangeChain: NftChain = {
@@ -111,22 +103,20 @@ const sourceRangeChain: NftChain = {
 
 /** Returns all chains of the flat layout, except the per-port chains of Services with session affinity. */
 export function flatChains(options: NftOptions): readonly NftChain[] {
-  return [
-    ...staticChains(options).map((chain) => ({
-      ...chain,
-      rules: chain.rules.flatMap((rule) => [rule, ...setLookups(rule)]),
-    })),
-    sourceRangeChain,
-    ...addressings.flatMap((addressing) => {
-      const clusterChain = pickChainName('endpoints', addressing)
-      const localChain = pickChainName('local', addressing)
-      return [
-        { name: `flat/cluster-policy-${addressing}`, rules: clusterPolicyRules(clusterChain, options) },
-        { name: `flat/local-policy-${addressing}`, rules: localPolicyRules(clusterChain, localChain, options) },
-        ...pools.flatMap((pool) => pickChains(pool, addressing)),
-      ]
-    }),
-  ]
+  const chains: NftChain[] = []
+  for (const chain of staticChains(options))
+    chains.push({ ...chain, rules: chain.rules.flatMap((rule) => [rule, ...setLookups(rule)]) })
+  chains.push(sourceRangeChain)
+  for (const addressing of addressings) {
+    const clusterChain = pickChainName('endpoints', addressing)
+    const localChain = pickChainName('local', addressing)
+    chains.push(
+      { name: `flat/cluster-policy-${addressing}`, rules: clusterPolicyRules(clusterChain, options) },
+      { name: `flat/local-policy-${addressing}`, rules: localPolicyRules(clusterChain, localChain, options) },
+    )
+    for (const pool of pools) chains.push(...pickChains(pool, addressing))
+  }
+  return chains
 }
 
 /**

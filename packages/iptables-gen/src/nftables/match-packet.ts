@@ -37,19 +37,22 @@ export function matchesCondition(table: TraceableTable, condition: TraceableCond
       return packet.protocol === condition.protocol && packet.destinationPort === condition.port
     case 'in-ranges':
       return condition.ranges.some((range) => covers(range, address(condition.field)))
-    case 'source-not-in': {
-      // The set lists the allowed sources of each destination, as `address . port . source range`. The condition holds
-      // if the packet has the given protocol, and no element allows its source.
-      const keyPrefix = `${keyOf(['daddr', 'dport'], packet)} . `
-      const allows = (element: string): boolean =>
-        element.startsWith(keyPrefix) && covers(parseRange(element.slice(keyPrefix.length)), packet.source)
-      return packet.protocol === condition.protocol && !table.sets.get(condition.set)?.elements.some(allows)
-    }
+    case 'source-not-in':
+      if (packet.protocol !== condition.protocol) return false
+      return !isSourceAllowed(table.sets.get(condition.set)?.elements ?? [], packet)
     case 'marked':
       return (packet.mark & condition.mark) !== 0
     case 'protocol':
       return packet.protocol === condition.protocol
   }
+}
+
+/** Reports whether an element, which is `address . port . source range`, allows the packet to reach its destination. */
+function isSourceAllowed(elements: readonly string[], packet: PacketState): boolean {
+  const keyPrefix = `${keyOf(['daddr', 'dport'], packet)} . `
+  return elements.some(
+    (element) => element.startsWith(keyPrefix) && covers(parseRange(element.slice(keyPrefix.length)), packet.source),
+  )
 }
 
 /** Converts a set's elements to a `Set` for fast lookups. The result is cached for each array. */
@@ -71,7 +74,8 @@ export function parseRange(text: string): NftAddressRange | undefined {
   if (text.includes('/')) return parseCidr(text)
   const ends = text.split('-').map((end) => parseIp(end))
   const [first, last] = [ends[0], ends.at(-1)]
-  return first && last && { first: first.value, last: last.value }
+  if (first === undefined || last === undefined) return undefined
+  return { first: first.value, last: last.value }
 }
 
 function covers(range: NftAddressRange | undefined, { value }: Ip): boolean {

@@ -10,6 +10,7 @@ import type { NftContainer } from './changes.ts'
 import { parseRange } from './match-packet.ts'
 import { splitElements } from './parse-listing.ts'
 import { allDefined, parseFields, parseTranslation, parseVerdict, protocolName } from './parse-rule.ts'
+import type { NftElement, NftSlot } from './table.ts'
 
 /**
  * Parses the body of a set or map, or returns `undefined` if any line or element is unsupported.
@@ -26,32 +27,33 @@ export function parseContainer(name: string, lines: readonly string[]): NftConta
   const hasRanges = valueType === undefined && textAfter(/^flags /).includes('interval')
   const types = keyType.split(' . ')
   const elementList = textAfter(/^elements = \{/).replace(/\}$/, '')
-  const items = allDefined(splitElements(elementList).map((text) => parseElement(text, types, hasRanges)))
-  if (items === undefined) return undefined
+  const listedElements = allDefined(splitElements(elementList).map((text) => parseElement(text, types, hasRanges)))
+  if (listedElements === undefined) return undefined
   const fields = parseFields(keyType)
   if (valueType === undefined) {
     const timeout = textAfter(/^timeout /)
-    const elements = items.map(({ key }) => key)
+    const elements = listedElements.map(({ key }) => key)
     return { kind: 'set', name, fields, hasRanges, elements, ...(timeout && { timeoutSeconds: secondsOf(timeout) }) }
   }
   if (valueType === 'verdict') {
-    const elements = allDefined(
-      items.map(({ value, ...element }) => {
-        const verdict = parseVerdict(value)
-        return verdict && { ...element, verdict }
-      }),
-    )
+    const elements = allDefined(listedElements.map(toVerdictElement))
     return elements && { kind: 'map', name, fields, elements }
   }
   // Any other map is taken to be an endpoint map of `--nftables-layout=flat`, whose values are DNAT targets.
   // Such a map serves one protocol, which appears in its key declaration, as in `tcp dport`.
-  const elements = allDefined(
-    items.map(({ key, value }) => {
-      const target = parseTranslation(value)
-      return target && { key, ...target }
-    }),
-  )
-  return elements && { kind: 'map', name, protocol: /(\w+) dport/.exec(keyType)?.[1] ?? '', fields, elements }
+  const protocol = /(\w+) dport/.exec(keyType)?.[1] ?? ''
+  const elements = allDefined(listedElements.map(toEndpointElement))
+  return elements && { kind: 'map', name, protocol, fields, elements }
+}
+
+function toVerdictElement({ value, ...keyAndComment }: ListedElement): NftElement | undefined {
+  const verdict = parseVerdict(value)
+  return verdict && { ...keyAndComment, verdict }
+}
+
+function toEndpointElement({ key, value }: ListedElement): NftSlot | undefined {
+  const target = parseTranslation(value)
+  return target && { key, ...target }
 }
 
 /** Converts a timeout such as `3h`, `1m30s` or `10800s` to seconds. */
@@ -66,18 +68,19 @@ const supportedLine =
 /** Matches the comment, timeout and counters that nft may print after an element's key. They do not affect matching. */
 const annotations = / (?:comment "[^"]*"|(?:timeout|expires) \w+|counter packets \d+ bytes \d+)/g
 
-interface Element {
+/** An element whose `value` has not been parsed yet. In a set, the value is empty. */
+interface ListedElement {
   readonly key: string
   readonly value: string
   readonly comment?: string
 }
 
-function parseElement(text: string, types: readonly string[], hasRanges: boolean): Element | undefined {
+function parseElement(text: string, types: readonly string[], hasRanges: boolean): ListedElement | undefined {
   const [key = '', value = ''] = text.replaceAll(annotations, '').split(' : ')
   // In an interval set, a range is supported only in the last field of the key.
   const rangeIndex = hasRanges ? types.length - 1 : undefined
   const parts = allDefined(key.split(' . ').map((part, i) => keyPart(part, types[i] ?? '', i === rangeIndex)))
-  if (parts?.length !== types.length) return undefined
+  if (parts === undefined || parts.length !== types.length) return undefined
   const comment = / comment "([^"]*)"/.exec(text)?.[1]
   return { key: parts.join(' . '), value, ...(comment === undefined ? {} : { comment }) }
 }

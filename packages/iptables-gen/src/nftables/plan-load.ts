@@ -80,9 +80,9 @@ export function planNft(changes: NftChanges, options: NftPlanOptions): readonly 
     elements: changes.elements.filter((change) => !isFilledEarly(change)),
   }
   transactions.push(() => printSwitch(finalChanges, printer, { keepsChains }))
-  return transactions.map((text, i) => ({
+  return transactions.map((print, i) => ({
     kind: i < transactions.length - 1 ? 'create' : 'switch',
-    text: () => (i === 0 ? tableCommands : '') + text(),
+    text: () => (i === 0 ? tableCommands : '') + print(),
   }))
 }
 
@@ -160,25 +160,27 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
     const body = chain.hook === undefined ? '' : ` { ${hookOf(chain)}}`
     return `add chain ${table} ${chain.name}${body}\n`
   }
-  const addRules = ({ name, rules }: NftChain, hook = ''): string => {
+  const addRulesWithHook = ({ name, rules }: NftChain, hook: string): string => {
     if (rules.length === 0) return ''
     const lines = rules.map((rule) => printNftRule(rule, family, 'load'))
     return takesRulesInChains
       ? `add chain ${table} ${name} { ${hook}${lines.join('; ')}; }\n`
       : lines.map((line) => `add rule ${table} ${name} ${line}\n`).join('')
   }
-  const declareContainer = (container: NftContainer, content = ''): string => {
+  const addRules = (chain: NftChain): string => addRulesWithHook(chain, '')
+  const declareContainerWith = (container: NftContainer, elementsClause: string): string => {
     const timeoutSeconds = container.kind === 'set' ? container.timeoutSeconds : undefined
     const flags = timeoutSeconds === undefined ? '' : ` flags dynamic,timeout; timeout ${timeoutSeconds}s;`
     // The key of an endpoint map includes a random number, for which nft has no type name. `typeof` declares the key
     // by its expressions instead.
     const type = `${isEndpointMap(container) ? 'typeof' : 'type'} ${printContainerType(container, family)}`
     const interval = container.kind === 'set' && container.hasRanges ? ' flags interval;' : ''
-    return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${content} }\n`
+    return `add ${container.kind} ${table} ${container.name} { ${type};${flags}${interval}${elementsClause} }\n`
   }
+  const declareContainer = (container: NftContainer): string => declareContainerWith(container, '')
   const newChain = (chain: NftChain): string => {
     // If nft supports it, a single command creates the chain with its rules.
-    if (takesRulesInChains && chain.rules.length > 0) return addRules(chain, hookOf(chain))
+    if (takesRulesInChains && chain.rules.length > 0) return addRulesWithHook(chain, hookOf(chain))
     return declareChain(chain) + addRules(chain)
   }
   return {
@@ -187,19 +189,19 @@ function createPrinter({ family, takesRulesInChains }: NftPlanOptions) {
       const deletion = replaces ? `add table ${table}\ndelete table ${table}\n` : ''
       return `${deletion}add table ${table} { comment "rules for kube-proxy"; }\n`
     },
-    declareContainer: (container: NftContainer): string => declareContainer(container),
+    declareContainer,
     declareChain,
-    addRules: (chain: NftChain): string => addRules(chain),
+    addRules,
     // Creates the sets and chains of a new Service or port, with their rules.
     createParts: ({ sets, chains }: NewParts): string =>
-      sets.map((set) => declareContainer(set)).join('') + chains.map(newChain).join(''),
+      sets.map(declareContainer).join('') + chains.map(newChain).join(''),
     flush: (name: string): string => `flush chain ${table} ${name}\n`,
     // With `takesRulesInChains`, elements are added inside the set's definition, because `add element` makes nft read
     // all sets first.
     addElements: (container: NftContainer, added: readonly string[]): string => {
       if (!takesRulesInChains)
         return added.map((text) => `add element ${table} ${container.name} { ${text} }\n`).join('')
-      return added.length === 0 ? '' : declareContainer(container, ` elements = { ${added.join(', ')} };`)
+      return added.length === 0 ? '' : declareContainerWith(container, ` elements = { ${added.join(', ')} };`)
     },
     deletion: (kind: 'element' | 'chain' | 'set' | 'map', name: string, key?: string): string =>
       `delete ${kind} ${table} ${name}${key === undefined ? '' : ` { ${key} }`}\n`,

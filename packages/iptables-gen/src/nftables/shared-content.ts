@@ -26,7 +26,7 @@ export class SharedContent {
   // The ports that have an element group, by the group's ID. The winner is last.
   readonly #owners = new Map<string, readonly PortView[]>()
   // The number of ports that need a set member. The key is the set's name, a space and the member.
-  readonly #counts = new Map<string, number>()
+  readonly #memberCounts = new Map<string, number>()
 
   constructor(ports: readonly PortView[], groupsOf: (port: PortView) => readonly ElementGroup[]) {
     this.#groupsOf = groupsOf
@@ -39,26 +39,26 @@ export class SharedContent {
    */
   replace(removed: readonly PortView[], added: readonly PortView[]): ContentChange {
     const ports = [...removed, ...added]
-    const ids = [...new Set(ports.flatMap((port) => this.#groupsOf(port).map(({ id }) => id)))]
+    const groupIds = [...new Set(ports.flatMap((port) => this.#groupsOf(port).map(({ id }) => id)))]
     const members = ports.flatMap(sharedMembers)
-    const entries = (): readonly ContainerEntry[] => [
-      ...ids.flatMap((id) => this.#winner(id)?.entries() ?? []),
-      ...members.filter(([set, member]) => this.#counts.has(`${set} ${member}`)),
+    const installedEntries = (): readonly ContainerEntry[] => [
+      ...groupIds.flatMap((id) => this.#winner(id)?.entries() ?? []),
+      ...members.filter(([set, member]) => this.#memberCounts.has(`${set} ${member}`)),
     ]
-    const before = entries()
+    const before = installedEntries()
     for (const port of removed) this.#remove(port)
     for (const port of added) this.#add(port)
-    return { before, after: entries() }
+    return { before, after: installedEntries() }
   }
 
   #add(port: PortView): void {
     for (const { id } of this.#groupsOf(port)) this.#addOwner(id, port)
-    for (const [set, member] of sharedMembers(port)) this.#count(`${set} ${member}`, 1)
+    for (const [set, member] of sharedMembers(port)) this.#countMember(`${set} ${member}`, 1)
   }
 
   #remove(port: PortView): void {
     for (const { id } of this.#groupsOf(port)) this.#removeOwner(id, port)
-    for (const [set, member] of sharedMembers(port)) this.#count(`${set} ${member}`, -1)
+    for (const [set, member] of sharedMembers(port)) this.#countMember(`${set} ${member}`, -1)
   }
 
   #winner(id: string): ElementGroup | undefined {
@@ -77,10 +77,10 @@ export class SharedContent {
     else this.#owners.set(id, owners)
   }
 
-  #count(id: string, delta: 1 | -1): void {
-    const count = (this.#counts.get(id) ?? 0) + delta
-    if (count === 0) this.#counts.delete(id)
-    else this.#counts.set(id, count)
+  #countMember(key: string, delta: 1 | -1): void {
+    const count = (this.#memberCounts.get(key) ?? 0) + delta
+    if (count === 0) this.#memberCounts.delete(key)
+    else this.#memberCounts.set(key, count)
   }
 }
 

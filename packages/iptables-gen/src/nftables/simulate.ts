@@ -47,19 +47,18 @@ export function nftPaths(table: TraceableTable, packet: Packet, machine: Machine
     assumptions: [],
   }
   const blockedPaths: EndedPath[] = []
-  const run = (hooks: readonly NftHook['hook'][], branches: readonly NftBranch[]): readonly NftBranch[] =>
-    hooks.reduce((active, hook) => runHook(table, hook, active, blockedPaths), branches)
-  const isLocal = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
+  const run = (hook: NftHook['hook'], branches: readonly NftBranch[]): readonly NftBranch[] =>
+    runHook(table, hook, branches, blockedPaths)
+  const isForThisNode = (branch: NftBranch): boolean => isLocalAddress(machine, branch.packet.destination)
   const isLocallyGenerated = packet.entry === 'local'
   // Run the hooks up to the point where the possibly translated destination decides between delivery and forwarding.
-  const afterNat = run(isLocallyGenerated ? ['output', 'postrouting'] : ['prerouting'], [start])
-  const leaving = afterNat.filter((branch) => !isLocal(branch))
+  const afterNat = isLocallyGenerated ? run('postrouting', run('output', [start])) : run('prerouting', [start])
+  const leaving = afterNat.filter((branch) => !isForThisNode(branch))
   // A locally generated packet has already passed `postrouting`. If it is for this node, `prerouting` is not simulated.
-  const accepted = [
-    ...run(isLocallyGenerated ? [] : ['forward', 'postrouting'], leaving),
-    ...run(['input'], afterNat.filter(isLocal)),
-  ]
-  return [...blockedPaths, ...accepted.map((branch): EndedPath => ({ ...branch, verdict: 'accept' }))].map(withChains)
+  const sent = isLocallyGenerated ? leaving : run('postrouting', run('forward', leaving))
+  const delivered = run('input', afterNat.filter(isForThisNode))
+  const acceptedPaths = [...sent, ...delivered].map((branch): EndedPath => ({ ...branch, verdict: 'accept' }))
+  return [...blockedPaths, ...acceptedPaths].map(withChains)
 }
 
 /** A path that has reached its verdict. */

@@ -109,13 +109,15 @@ function natChains(options: NftOptions, mark: number): readonly NftChain[] {
  * otherwise what `detector` does not recognize as Pod traffic. With neither option, there is no rule.
  */
 function clusterIpMasquerade({ masqueradeAll, detector }: NftOptions, mark: number): readonly NftRule[] {
-  if (!masqueradeAll && detector === undefined) return []
+  const markRule = (comment: string, ...when: readonly NftCondition[]): NftRule => ({
+    when,
+    action: { kind: 'mark', mark },
+    comment,
+  })
   const toClusterIp: NftCondition = { kind: 'in-set', fields: ['daddr'], set: 'cluster-ips' }
-  const notLocal = masqueradeAll || detector === undefined ? [] : [notLocalTraffic(detector)]
-  const comment = masqueradeAll
-    ? 'masquerade all clusterIP traffic'
-    : 'masquerade clusterIP traffic from outside cluster'
-  return [{ when: [toClusterIp, ...notLocal], action: { kind: 'mark', mark }, comment }]
+  if (masqueradeAll) return [markRule('masquerade all clusterIP traffic', toClusterIp)]
+  if (detector === undefined) return []
+  return [markRule('masquerade clusterIP traffic from outside cluster', toClusterIp, notLocalTraffic(detector))]
 }
 
 /** Builds a rule that looks up packet fields in a verdict map. service-chains.ts generates the elements. */
