@@ -41,20 +41,26 @@ export function explainPacket(trace: Trace): Explanation {
 /** Describes each distinct outcome, with the assumptions shared by all paths that lead to it. */
 function describeOutcomes(outcomes: readonly Outcome[]): readonly string[] {
   const assumptionsByResult = groupAssumptions(outcomes)
-  const descriptions = [...assumptionsByResult].map(([result, { common, fewest }]) => {
-    if (common.length > 0) return `${result}, assuming ${common.join(' and ')}`
-    // These paths share no assumption. If other results are possible, show one set of assumptions that leads here.
+  const descriptions: string[] = []
+  const stated = new Set<string>()
+  for (const [result, { common, fewest }] of assumptionsByResult) {
+    // If the paths share no assumption and other results are possible, show one set of assumptions that leads here.
     const needsExample = fewest.length > 0 && assumptionsByResult.size > 1
-    return needsExample ? `${result}, assuming for example ${fewest.join(' and ')}` : result
-  })
+    if (common.length > 0) descriptions.push(`${result}, assuming ${common.join(' and ')}`)
+    else if (needsExample) descriptions.push(`${result}, assuming for example ${fewest.join(' and ')}`)
+    else descriptions.push(result)
+    for (const assumption of common) stated.add(assumption)
+  }
   // A target that the simulator does not model could do anything, so mention it even if only some paths reach it.
-  // Such a path assumes that "the unmodelled target NAME neither changes nor drops the packet".
-  const stated = new Set([...assumptionsByResult.values()].flatMap(({ common }) => common))
-  const unstatedTargets = outcomes
-    .flatMap(({ assumptions }) => assumptions)
-    .filter((assumption) => assumption.startsWith(unmodelledTarget) && !stated.has(assumption))
-  if (unstatedTargets.length === 0) return descriptions
-  return [...descriptions, `something else, unless ${[...new Set(unstatedTargets)].join(' and ')}`]
+  const unstated = unmodelledTargetAssumptions(outcomes).filter((assumption) => !stated.has(assumption))
+  if (unstated.length > 0) descriptions.push(`something else, unless ${unstated.join(' and ')}`)
+  return descriptions
+}
+
+/** Returns the distinct assumptions of the form "the unmodelled target NAME neither changes nor drops the packet". */
+function unmodelledTargetAssumptions(outcomes: readonly Outcome[]): readonly string[] {
+  const distinct = new Set(outcomes.flatMap(({ assumptions }) => assumptions))
+  return [...distinct].filter((assumption) => assumption.startsWith(unmodelledTarget))
 }
 
 /** The assumptions of the paths that have the same result. */
@@ -111,23 +117,25 @@ function linesFrom(outcomes: readonly Outcome[], start: number): Line[] {
   const steps = outcomes[0]?.steps ?? []
   if (steps.length > maxSteps) throw new LimitError(`a path through more than ${maxSteps} rules is too long to explain`)
   // Paths share the step objects from before their fork, so steps are compared by identity.
-  let depth = start
-  while (depth < steps.length && outcomes.every((item) => item.steps[depth] === steps[depth])) depth++
-  const common = steps.slice(start, depth).map((step) => ({ step, explanation: explainStep(step) }))
-  return [...common, ...forksAt(outcomes, depth)]
+  let end = start
+  while (end < steps.length && outcomes.every((outcome) => outcome.steps[end] === steps[end])) end++
+  const shared = steps.slice(start, end).map((step) => ({ step, explanation: explainStep(step) }))
+  return [...shared, ...forksAt(outcomes, end)]
 }
 
-/**
- * Returns one line for each different step that the paths take at index `depth`, with the rest of the path below it.
- */
-function forksAt(outcomes: readonly Outcome[], depth: number): Line[] {
-  const groups = groupBy(outcomes, ({ steps }) => steps[depth])
-  return [...groups].flatMap(([step, members]): Line[] => {
-    // These paths have no more steps, so print their results.
-    if (step === undefined) return members.map((outcome) => ({ explanation: explainResult(outcome) }))
-    const rest = linesFrom(members, depth + 1)
-    return [{ step, explanation: { ...explainStep(step), steps: nestUnderJumps(rest) } }]
-  })
+/** Returns one line for each different step that the paths take at `index`, with the rest of the path below it. */
+function forksAt(outcomes: readonly Outcome[], index: number): Line[] {
+  const lines: Line[] = []
+  for (const [step, members] of groupBy(outcomes, ({ steps }) => steps[index])) {
+    if (step === undefined) {
+      // These paths have no more steps, so print their results.
+      for (const outcome of members) lines.push({ explanation: explainResult(outcome) })
+    } else {
+      const rest = linesFrom(members, index + 1)
+      lines.push({ step, explanation: { ...explainStep(step), steps: nestUnderJumps(rest) } })
+    }
+  }
+  return lines
 }
 
 /**

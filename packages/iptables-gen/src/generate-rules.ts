@@ -206,22 +206,19 @@ function podNetwork(text: string, family: IpFamily): LocalDetector {
 /** Warns about Services that have no endpoints because the caller omitted their EndpointSlices or `nodeName`. */
 function missingEndpoints(ports: readonly PortView[], snapshot: ClusterSnapshot, options: ProxyOptions): Problem[] {
   const withSlices = new Set([...snapshot.endpointSlices].map((slice) => sliceServiceKey(slice, options.family)))
-  return [...byService(ports)].flatMap(([key, { service, isInternalLocal, isExternalLocal }]): Problem[] => {
-    const warning = { code: 'IPT_SERVICE_NO_ENDPOINTS', severity: 'warning', object: service, path: '' } as const
+  const problems: Problem[] = []
+  const warn = (object: Problem['object'], message: string, fallback: string): void => {
+    problems.push({ code: 'IPT_SERVICE_NO_ENDPOINTS', severity: 'warning', object, path: '', message, fallback })
+  }
+  for (const [key, { service, isInternalLocal, isExternalLocal }] of byService(ports)) {
     if (!withSlices.has(key)) {
       const message = `pass its IPv${options.family} EndpointSlices too, labelled kubernetes.io/service-name=${service.name}`
-      return [{ ...warning, message, fallback: 'connections are rejected' }]
+      warn(service, message, 'connections are rejected')
+    } else if ((isInternalLocal || isExternalLocal) && options.nodeName === '') {
+      warn(service, 'its Local traffic policy needs the option nodeName', 'that traffic is dropped')
     }
-    const hasLocalPolicy = isInternalLocal || isExternalLocal
-    if (!hasLocalPolicy || options.nodeName !== '') return []
-    return [
-      {
-        ...warning,
-        message: 'its Local traffic policy needs the option nodeName',
-        fallback: 'that traffic is dropped',
-      },
-    ]
-  })
+  }
+  return problems
 }
 
 /**
@@ -232,12 +229,15 @@ function rangesOfOtherFamily(ports: readonly PortView[], { services }: ClusterSn
   // `facts` are a port's settings from its Service. `vips` are the load balancer IPs, which are the only addresses that
   // source ranges restrict.
   const loadBalancerPorts = ports.filter(({ facts: portInfo }) => portInfo.vips.length > 0)
-  return [...byService(loadBalancerPorts).values()].flatMap(({ service, sourceRanges }): Problem | [] => {
-    const ranges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
-    const hasOnlyOtherFamily = ranges.length > 0 && ranges.every((text) => (text.includes(':') ? 6 : 4) !== family)
-    if (sourceRanges.length > 0 || !hasOnlyOtherFamily) return []
-    return openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`)
-  })
+  const problems: Problem[] = []
+  for (const { service, sourceRanges: effectiveRanges } of byService(loadBalancerPorts).values()) {
+    const specRanges = services.get(service.name, service.namespace)?.spec?.loadBalancerSourceRanges ?? []
+    const hasOnlyOtherFamily =
+      specRanges.length > 0 && specRanges.every((text) => (text.includes(':') ? 6 : 4) !== family)
+    if (hasOnlyOtherFamily && effectiveRanges.length === 0)
+      problems.push(openToAll(service, `none of the ranges is IPv${family}`, `IPv${family} client`))
+  }
+  return problems
 }
 
 /** Warns about each Service with session affinity, which is lost when the table is replaced. */

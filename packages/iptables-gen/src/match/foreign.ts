@@ -46,18 +46,13 @@ const optionTests: ReadonlyMap<string, Test> = new Map<string, Test>([
  */
 const moduleTests: ReadonlyMap<string, Test> = new Map<string, Test>([
   ['limit', (_, packet) => presuming(packet, 'new-client', true)],
-  ['hashlimit', (args, packet) => isUnderLimit(args, packet, '--hashlimit-above')],
-  [
-    'connlimit',
-    // A limit of 0 also affects a new client, so the assumption `new-client` does not decide the result.
-    (args, packet) =>
-      /--connlimit-(above|upto) 0\b/.test(args.join(' ')) ? undefined : isUnderLimit(args, packet, '--connlimit-above'),
-  ],
+  ['hashlimit', (args, packet) => evaluateLimit(args, packet, '--hashlimit-above')],
+  ['connlimit', evaluateConnlimit],
   ['recent', evaluateRecent],
   ['rpfilter', (args, packet) => presuming(packet, 'reverse-path', !args.includes('--invert'))],
   ['socket', (args, packet) => (args.includes('--transparent') ? presuming(packet, 'no-socket', false) : undefined)],
   ['policy', (args, packet) => presuming(packet, 'no-ipsec', valueAfter(args, '--pol') === 'none')],
-  ['addrtype', isLocalToInterface],
+  ['addrtype', evaluateLocalToInterface],
   // These match IPv6 extension headers, which an ordinary packet does not have.
   ['rt', () => false],
   ['frag', () => false],
@@ -68,7 +63,11 @@ export function evaluateForeignMatch(module: string, args: readonly string[], pa
   if (packet.connection !== 'NEW') return 'unknown'
   const moduleTest = moduleTests.get(module)
   if (moduleTest !== undefined) return moduleTest(args, packet) ?? 'unknown'
+  return evaluateEachOption(module, args, packet)
+}
 
+/** Evaluates a match whose options are independent conditions (`optionTests`). */
+function evaluateEachOption(module: string, args: readonly string[], packet: PacketState): MatchEvaluation {
   // A packet has no conntrack entry if it is exempt from tracking, or is still in the raw table. `-m connmark` then
   // never matches. `-m conntrack` tests only `--ctstate`, and never matches if that option is absent.
   const lacksEntry = ['connmark', 'conntrack'].includes(module) && (packet.isUntracked || packet.isBeforeTracking)
@@ -90,9 +89,15 @@ export function evaluateForeignMatch(module: string, args: readonly string[], pa
  * Evaluates a rate or connection limit for a client that is below it. Such a client matches, unless either the option
  * named by `aboveOption` or a `!` inverts the test.
  */
-function isUnderLimit(args: readonly string[], packet: PacketState, aboveOption: string): boolean | undefined {
+function evaluateLimit(args: readonly string[], packet: PacketState, aboveOption: string): boolean | undefined {
   const isInverted = args.includes(aboveOption) !== args.includes('!')
   return presuming(packet, 'new-client', !isInverted)
+}
+
+function evaluateConnlimit(args: readonly string[], packet: PacketState): boolean | undefined {
+  // A limit of 0 also affects a new client, so the assumption `new-client` does not decide the result.
+  if (/--connlimit-(above|upto) 0\b/.test(args.join(' '))) return undefined
+  return evaluateLimit(args, packet, '--connlimit-above')
 }
 
 /** Evaluates `-m recent`. `--set` always matches. The other actions match if the source is in the named list. */
@@ -109,11 +114,13 @@ function evaluateRecent(args: readonly string[], packet: PacketState): boolean |
  * Evaluates `--src-type LOCAL --limit-iface-out` and similar, which Calico writes. An address that is not local to the
  * node is not local to any interface either. For an address of the node, the result is unknown.
  */
-function isLocalToInterface(args: readonly string[], packet: PacketState): boolean | undefined {
+function evaluateLocalToInterface(args: readonly string[], packet: PacketState): boolean | undefined {
   const [, negation, side] = /^(! )?--(src|dst)-type LOCAL --limit-iface-(?:in|out)$/.exec(args.join(' ')) ?? []
   if (side === undefined) return undefined
   const isLocalToNode = hasAddressType(packet, side === 'src' ? 'source' : 'destination', 'LOCAL')
-  return isLocalToNode ? undefined : negation !== undefined
+  if (isLocalToNode) return undefined
+  // The condition is false, so only a negated option matches.
+  return negation !== undefined
 }
 
 function isInAnyState(packet: PacketState, commaSeparatedStates: string): boolean {
@@ -146,7 +153,8 @@ function hasAddress(range: string | undefined, ip: Ip): boolean | undefined {
   if (prefix !== undefined) return contains(prefix, ip)
   const ends = (range ?? '').split('-').map((text) => parseIp(text))
   const [first, last] = [ends[0], ends.at(-1)]
-  return first && last && ip.value >= first.value && ip.value <= last.value
+  if (first === undefined || last === undefined) return undefined
+  return ip.value >= first.value && ip.value <= last.value
 }
 
 /** Reports whether `mark` matches `VALUE[/MASK]`. `>>> 0` keeps the masked mark unsigned. */

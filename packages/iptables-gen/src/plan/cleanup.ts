@@ -56,44 +56,39 @@ export function isRemovedChain(table: string, name: string, scope: CleanupScope)
  * @param scope - `obsolete` keeps the chains of iptables mode
  */
 export function planCleanup(saved: string, scope: 'all' | 'obsolete'): string {
-  // Each table starts with a line `*NAME`.
-  return saved
-    .split(/^\*/m)
-    .slice(1)
-    .map((text) => {
-      const [table = '', ...lines] = text.split('\n')
-      const commands = cleanTable(lines, (name) => isRemovedChain(table, name, scope))
-      return commands.length === 0 ? '' : `*${table}\n${commands.join('\n')}\nCOMMIT\n`
-    })
-    .join('')
+  // Each table starts with a line `*NAME`. The text before the first one is discarded.
+  const [, ...tableTexts] = saved.split(/^\*/m)
+  let input = ''
+  for (const text of tableTexts) {
+    const [table = '', ...lines] = text.split('\n')
+    const commands = cleanTable(lines, (name) => isRemovedChain(table, name, scope))
+    if (commands.length > 0) input += `*${table}\n${commands.join('\n')}\nCOMMIT\n`
+  }
+  return input
 }
 
 const builtIn = /^(?:PREROUTING|INPUT|FORWARD|OUTPUT|POSTROUTING)$/
 
 /** Returns the commands that remove the chains that `shouldRemove` selects, given one table's iptables-save lines. */
 function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => boolean): readonly string[] {
-  const chains = new Set(
-    lines
-      .flatMap((line) => /^:(\S+)/.exec(line)?.[1] ?? [])
-      .filter(shouldRemove)
-      .sort(),
-  )
+  const declaredChains = lines.flatMap((line) => /^:(\S+)/.exec(line)?.[1] ?? [])
+  const toRemove = new Set(declaredChains.filter(shouldRemove).sort())
   const stillReferenced = new Set<string>()
-  const deletions: string[] = []
+  const ruleDeletions: string[] = []
   for (const line of lines) {
     // Find the jumps (`-j`) and gotos (`-g`) from a chain that stays to a chain that is being removed.
     const [, from = '', to = ''] = /^-A (\S+) .*-[jg] (\S+) ?$/.exec(line) ?? []
-    if (chains.has(from) || !chains.has(to)) continue
+    if (toRemove.has(from) || !toRemove.has(to)) continue
     // kube-proxy never jumps from a built-in chain to KUBE-MARK-MASQ, so such a rule belongs to another program.
-    if (builtIn.test(from) && to !== chainNames.markMasq) deletions.push(line.replace('-A', '-D'))
+    if (builtIn.test(from) && to !== chainNames.markMasq) ruleDeletions.push(line.replace('-A', '-D'))
     else stillReferenced.add(to)
   }
-  if (stillReferenced.has(chainNames.markMasq)) chains.delete(chainNames.markMasq)
-  const names = [...chains]
+  if (stillReferenced.has(chainNames.markMasq)) toRemove.delete(chainNames.markMasq)
+  const names = [...toRemove]
   return [
     // With `--noflush`, declaring an existing chain flushes it, which must precede its deletion with `-X`.
     ...names.map((name) => `:${name} - [0:0]`),
-    ...deletions,
+    ...ruleDeletions,
     ...names.filter((name) => !stillReferenced.has(name)).map((name) => `-X ${name}`),
   ]
 }
@@ -105,12 +100,14 @@ function cleanTable(lines: readonly string[], shouldRemove: (chain: string) => b
 export function planIpvsCleanup(saved: string, excludeCidrs: readonly string[]): string {
   const excluded = excludeCidrs.flatMap((text) => parseCidrSloppy(text) ?? [])
   // A virtual server is listed as `-A -t 10.96.0.1:443 …`, with `-u` for UDP and brackets around an IPv6 address.
-  return [...saved.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)]
-    .map(([, server, address = '']) => {
-      const ip = parseIp(address)
-      return ip === undefined || excluded.some((cidr) => contains(cidr, ip)) ? '' : `-D ${server}\n`
-    })
-    .join('')
+  const serverLines = saved.matchAll(/^-A ((?:-t|-u|--sctp-service) \[?([\da-f.:]+)\]?:\d+) /gm)
+  let input = ''
+  for (const [, server, address = ''] of serverLines) {
+    const ip = parseIp(address)
+    if (ip === undefined || excluded.some((cidr) => contains(cidr, ip))) continue
+    input += `-D ${server}\n`
+  }
+  return input
 }
 
 /**

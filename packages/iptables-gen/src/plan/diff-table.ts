@@ -97,7 +97,7 @@ function diffGeneratedTables<P extends TablePart>(
   const changes = wanted.changesSince(installed)
   for (const { before, after } of changes) {
     if (before === undefined && after !== undefined) createOwnChains(after, wanted, context.draft)
-    else diffServiceChains(before ? installed.ownChains(before) : [], after ? wanted.ownChains(after) : [], context)
+    else diffOwnChains(before ? installed.ownChains(before) : [], after ? wanted.ownChains(after) : [], context)
   }
 
   // The rules that the changed Services had, and now have, in each dispatch chain.
@@ -126,7 +126,7 @@ function createOwnChains<P extends TablePart>(part: P, wanted: PartTable<P>, dra
 }
 
 /** Compares the old and new versions of one Service's own chains. */
-function diffServiceChains(before: readonly Chain[], after: readonly Chain[], { draft }: Context): void {
+function diffOwnChains(before: readonly Chain[], after: readonly Chain[], { draft }: Context): void {
   const unmatched = new Map(before.map((chain) => [chain.name, chain]))
   const newChains: Chain[] = []
   for (const chain of after) {
@@ -147,6 +147,14 @@ function appendByChain(rulesByChain: Map<string, Rule[]>, chains: readonly Chain
   }
 }
 
+// Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
+function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
+  if (edits.added.length + edits.removed.length === 0) return
+  // The number of Services serves as an estimate of the chain's size.
+  if (isCheaperToEdit(wanted.parts.length, edits)) pushEdits(name, edits, draft)
+  else draft.rewrites.push({ names: [name], make: () => wanted.generateStaticPieces(new Set([name])) })
+}
+
 // Compares a generated table with one that was read from the kernel, or with an empty table.
 function diffPlainWithGenerated(installed: Table, wanted: PartTable, context: Context): void {
   const { draft, table } = context
@@ -155,68 +163,8 @@ function diffPlainWithGenerated(installed: Table, wanted: PartTable, context: Co
   // the Services' chains are new and need no comparison.
   const stale = new Set(table === 'nat' ? [...installed.keys()].filter(isHashedChain) : [])
   if (stale.size === 0) createInGroups(wanted, draft)
-  else diffOwnChains(installed, wanted, stale, context)
+  else diffAllOwnChains(installed, wanted, stale, context)
   removeStale(stale, installed, wanted.staticChains, draft)
-}
-
-// Removes the chains that are no longer needed. The kernel does not delete a chain that another program's rule jumps
-// to, so such a chain is only flushed.
-function removeStale(
-  stale: Iterable<string>,
-  installed: Table,
-  wantedChains: ReadonlyMap<string, unknown>,
-  draft: Draft,
-): void {
-  // A chain belongs to kube-proxy if it is a per-Service chain or a wanted one, unless it is built in.
-  const isProxyOwned = ({ name }: Chain): boolean => isHashedChain(name) || wantedChains.has(name)
-  // Only built-in chains have a policy.
-  const foreign = [...installed.values()].filter((chain) => chain.policy !== undefined || !isProxyOwned(chain))
-  const stillReferenced = new Set(
-    foreign.flatMap(({ rules }) => rules.flatMap(({ target }) => (target?.kind === 'jump' ? target.chain : []))),
-  )
-  for (const name of stale) {
-    if (!stillReferenced.has(name)) draft.removes.push(name)
-    else if (installed.get(name)?.rules.length) draft.rewrites.push(rewritten({ name, rules: [] }))
-  }
-}
-
-/**
- * Compares each Service's own chains with the installed ones, and removes the names that are still needed from `stale`.
- */
-function diffOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, { draft, family }: Context): void {
-  for (const part of wanted.parts) {
-    const newChains: Chain[] = []
-    for (const chain of wanted.ownChains(part)) {
-      const old = installed.get(chain.name)
-      stale.delete(chain.name)
-      if (old === undefined) newChains.push(chain)
-      else if (printSaveChain(old, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
-    }
-    if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
-  }
-}
-
-// The approximate number of rules in a group of new chains. One group per Service would cost more to track than to
-// generate.
-const groupRules = 100
-
-/** Creates the own chains of all Services, in groups of consecutive Services. */
-function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft): void {
-  const { parts, generator } = wanted
-  const add = (from: number, to: number, ruleCount: number): void => {
-    if (ruleCount === 0) return
-    draft.creates.push({ ruleCount, make: () => parts.slice(from, to).flatMap((part) => wanted.ownChains(part)) })
-  }
-  let from = 0
-  let count = 0
-  for (let i = 0; i < parts.length; i++) {
-    count += generator.estimateOwnRules(parts[i] as P)
-    if (count < groupRules) continue
-    add(from, i + 1, count)
-    from = i + 1
-    count = 0
-  }
-  add(from, parts.length, count)
 }
 
 // Compares the static chains. A dispatch chain is expensive to generate, because it has rules from all Services. A
@@ -236,6 +184,66 @@ function diffStaticChains(installed: Table, wanted: PartTable, context: Context)
       diffChain(installed.get(name), chain, context)
   if (missingDispatch.size > 0)
     draft.rewrites.push({ names: [...missingDispatch], make: () => wanted.generateStaticPieces(missingDispatch) })
+}
+
+/**
+ * Compares each Service's own chains with the installed ones, and removes the names that are still needed from `stale`.
+ */
+function diffAllOwnChains(installed: Table, wanted: PartTable, stale: Set<string>, { draft, family }: Context): void {
+  for (const part of wanted.parts) {
+    const newChains: Chain[] = []
+    for (const chain of wanted.ownChains(part)) {
+      const old = installed.get(chain.name)
+      stale.delete(chain.name)
+      if (old === undefined) newChains.push(chain)
+      else if (printSaveChain(old, family) !== printSaveChain(chain, family)) draft.rewrites.push(rewritten(chain))
+    }
+    if (newChains.length > 0) draft.creates.push({ ruleCount: ruleCountOf(newChains), make: () => newChains })
+  }
+}
+
+// The approximate number of rules in a group of new chains. One group per Service would cost more to track than to
+// generate.
+const groupRules = 100
+
+/** Creates the own chains of all Services, in groups of consecutive Services. */
+function createInGroups<P extends TablePart>(wanted: PartTable<P>, draft: Draft): void {
+  const { parts, generator } = wanted
+  const addGroup = (from: number, to: number, ruleCount: number): void => {
+    if (ruleCount === 0) return
+    draft.creates.push({ ruleCount, make: () => parts.slice(from, to).flatMap((part) => wanted.ownChains(part)) })
+  }
+  let from = 0
+  let ruleCount = 0
+  for (let i = 0; i < parts.length; i++) {
+    ruleCount += generator.estimateOwnRules(parts[i] as P)
+    if (ruleCount < groupRules) continue
+    addGroup(from, i + 1, ruleCount)
+    from = i + 1
+    ruleCount = 0
+  }
+  addGroup(from, parts.length, ruleCount)
+}
+
+// Removes the chains that are no longer needed. The kernel does not delete a chain that another program's rule jumps
+// to, so such a chain is only flushed.
+function removeStale(
+  stale: Iterable<string>,
+  installed: Table,
+  wantedChains: ReadonlyMap<string, unknown>,
+  draft: Draft,
+): void {
+  const stillReferenced = new Set<string>()
+  for (const { name, policy, rules } of installed.values()) {
+    const isBuiltIn = policy !== undefined
+    const isProxyOwned = !isBuiltIn && (isHashedChain(name) || wantedChains.has(name))
+    if (isProxyOwned) continue
+    for (const { target } of rules) if (target?.kind === 'jump') stillReferenced.add(target.chain)
+  }
+  for (const name of stale) {
+    if (!stillReferenced.has(name)) draft.removes.push(name)
+    else if (installed.get(name)?.rules.length) draft.rewrites.push(rewritten({ name, rules: [] }))
+  }
 }
 
 function rewritten(chain: Chain): RewrittenChains {
@@ -280,14 +288,6 @@ function diffDispatchChain(before: Chain, chain: Chain, { draft, family }: Conte
   const changesNodePortJump = changedRules.some((rule) => rule.origin === undefined && isNodePortJump(rule))
   if (!changesNodePortJump && isCheaperToEdit(chain.rules.length, edits)) pushEdits(chain.name, edits, draft)
   else draft.rewrites.push(rewritten(chain))
-}
-
-// Applies the changed Service rules to a dispatch chain whose static rules are unchanged, by editing or rewriting it.
-function editDispatchChain(name: string, edits: RuleEdits, wanted: PartTable, { draft }: Context): void {
-  if (edits.added.length + edits.removed.length === 0) return
-  // The number of Services serves as an estimate of the chain's size.
-  if (isCheaperToEdit(wanted.parts.length, edits)) pushEdits(name, edits, draft)
-  else draft.rewrites.push({ names: [name], make: () => wanted.generateStaticPieces(new Set([name])) })
 }
 
 // Reports whether the chain is KUBE-FIREWALL with no rules from the proxy. It must exist, but must not be flushed,
