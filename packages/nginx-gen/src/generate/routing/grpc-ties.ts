@@ -40,39 +40,47 @@ export const grpcContentType = { name: 'content-type', pattern: '(?i)^applicatio
  * @param features - the settings that ExtensionRef filters supply, which are those of the Ingress annotations
  */
 export function hasAccessRules({ ref, object, rules }: ResolvedRoute, features: GatewayModel['features']): boolean {
-  const hasProtectingFilter = ({ index }: ResolvedRule): boolean => {
-    const ruleSpec = object.spec?.rules?.[index] ?? {}
-    return [ruleSpec, ...(ruleSpec.backendRefs ?? [])].some(({ filters }) => filters?.some(mayProtect))
-  }
-  return rules.some((rule) =>
-    rule.targets.some(({ filters, failure }) => {
+  for (const rule of rules) {
+    for (const { filters, failure } of rule.targets) {
       if (filters.externalAuth !== undefined) return true
-      if (failure !== undefined && hasProtectingFilter(rule)) return true
-      return isSetExplicitly(features[extensionKey(ref.namespace, filters.extensions)] ?? {}, ...accessAnnotations)
-    }),
-  )
+      if (failure !== undefined && hasProtectingFilter(object, rule)) return true
+      const extensionSettings = features[extensionKey(ref.namespace, filters.extensions)] ?? {}
+      if (isSetExplicitly(extensionSettings, ...accessAnnotations)) return true
+    }
+  }
+  return false
+}
+
+/** Reports whether the route's spec has a filter that may restrict access, on this rule or one of its backendRefs. */
+function hasProtectingFilter({ spec }: ResolvedRoute['object'], { index }: ResolvedRule): boolean {
+  const ruleSpec = spec?.rules?.[index] ?? {}
+  if (ruleSpec.filters?.some(mayProtect)) return true
+  return (ruleSpec.backendRefs ?? []).some((backendRef) => backendRef.filters?.some(mayProtect))
 }
 
 /**
- * Lets the GRPCRoutes that win their ties receive the gRPC calls. `sorted` lists the matches of one hostname in order
- * of precedence. The caller supplies `grpcOnlyCopy`, a copy of a GRPCRoute match that accepts only gRPC calls. The copy
- * of each winner is inserted before the tied HTTPRoute matches, which still get all other requests.
+ * Lets the GRPCRoute matches that win their ties receive the gRPC calls. `sorted` lists the matches of one hostname in
+ * order of precedence. Each GRPCRoute match has a `grpcOnlyCopy`, which accepts only gRPC calls. That copy is inserted
+ * before the tied HTTPRoute matches, which still get all other requests: `[http, grpc]` becomes `[copy, http, grpc]`.
  */
 export function withGrpcCallsFirst<T extends Contender & { readonly grpcOnlyCopy?: T | undefined }>(
   sorted: readonly T[],
 ): readonly T[] {
   if (sorted.every(({ grpcOnlyCopy }) => grpcOnlyCopy === undefined)) return sorted
   const byPath = httpMatchesByPath(sorted)
-  // Group the winning gRPC matches by the first HTTPRoute match that they tie with. All other matches are grouped under
-  // `undefined`, which is never looked up.
-  const winnersByTiedMatch = groupBy(sorted, (contender) => {
-    const tiedMatches = contender.grpcOnlyCopy === undefined ? [] : tiedHttpMatches(contender.match, byPath)
-    return tiedMatches.every((httpMatch) => yieldsTo(httpMatch, contender.route)) ? tiedMatches[0] : undefined
-  })
-  return sorted.flatMap((contender) => [
-    ...(winnersByTiedMatch.get(contender) ?? []).flatMap(({ grpcOnlyCopy }) => grpcOnlyCopy ?? []),
-    contender,
-  ])
+  // For an HTTPRoute match, the copies to insert before it.
+  const copiesBefore = new Map<T, T[]>()
+  for (const { match, route, grpcOnlyCopy } of sorted) {
+    if (grpcOnlyCopy === undefined) continue
+    const tied = tiedHttpMatches(match, byPath)
+    const [firstTied] = tied
+    if (firstTied === undefined) continue
+    if (tied.some((httpMatch) => keepsGrpcCalls(httpMatch, route))) continue
+    const copies = copiesBefore.get(firstTied) ?? []
+    copies.push(grpcOnlyCopy)
+    copiesBefore.set(firstTied, copies)
+  }
+  return sorted.flatMap((contender) => [...(copiesBefore.get(contender) ?? []), contender])
 }
 
 /** Returns every match of a route as a `Contender`. */
@@ -107,52 +115,67 @@ export function withAllLostTies(
   ports: readonly GatewayPort[],
   features: GatewayModel['features'],
 ): GatewayResolution {
-  const matchesOf = oncePerObject((route: ResolvedRoute) => contendersOf(route, features))
-  // One element for each GRPCRoute on each listener.
-  const attachments = ports
-    .flatMap(({ listeners }) => listeners)
-    .flatMap(({ ref, hostname, routes }) => {
-      const grpcRoutes = routes.filter((route) => route.ref.kind === 'GRPCRoute')
-      if (grpcRoutes.length === 0) return []
-      const named = routes.flatMap((route) => route.hostnames.map((name) => ({ name, route })))
-      const byName = groupBy(named, ({ name }) => name)
-      const contenders = (name: string): readonly Contender[] =>
-        (byName.get(name) ?? []).flatMap(({ route }) => matchesOf(route))
-      return grpcRoutes.map((route) => ({ key: printRef(route.ref), ref, hostname, contenders }))
-    })
-  const byRoute = groupBy(attachments, ({ key }) => key)
+  const cachedContendersOf = oncePerObject((route: ResolvedRoute) => contendersOf(route, features))
+  const listenersByRoute = new Map<string, ContestedListener[]>()
+  for (const listener of ports.flatMap(({ listeners }) => listeners)) {
+    const grpcRoutes = listener.routes.filter(({ ref }) => ref.kind === 'GRPCRoute')
+    if (grpcRoutes.length === 0) continue
+    const contested = contestedListener(listener, cachedContendersOf)
+    for (const { ref } of grpcRoutes) {
+      const listeners = listenersByRoute.get(printRef(ref)) ?? []
+      listeners.push(contested)
+      listenersByRoute.set(printRef(ref), listeners)
+    }
+  }
   return {
     ...resolution,
-    routes: resolution.routes.map((route) => withLostTies(route, byRoute.get(printRef(route.ref)) ?? [])),
+    routes: resolution.routes.map((route) => withLostTies(route, listenersByRoute.get(printRef(route.ref)) ?? [])),
   }
+}
+
+/** Indexes the routes of a listener by their hostnames. */
+function contestedListener(
+  { ref, hostname, routes }: ResolvedListener,
+  contendersOfRoute: (route: ResolvedRoute) => readonly Contender[],
+): ContestedListener {
+  const routesByHostname = new Map<string, ResolvedRoute[]>()
+  for (const route of routes) {
+    for (const name of route.hostnames) {
+      if (!routesByHostname.has(name)) routesByHostname.set(name, [])
+      routesByHostname.get(name)?.push(route)
+    }
+  }
+  const contenders = (name: string): readonly Contender[] =>
+    (routesByHostname.get(name) ?? []).flatMap((route) => contendersOfRoute(route))
+  return { ref, hostname, contenders }
 }
 
 /** Returns a condition for each hostname and rule of a GRPCRoute that loses a tie on this listener. */
 function lostTies({ ref, hostnames, rules }: ResolvedRoute, listener: ContestedListener): readonly Condition[] {
-  return hostnames
-    .filter((name) => hostnamesIntersect(name, listener.hostname))
-    .flatMap((name) => {
-      const byPath = httpMatchesByPath(listener.contenders(name))
-      return rules.flatMap(({ index, matches }) => {
-        const winner = matches
-          .flatMap((match) => tiedHttpMatches(match, byPath))
-          .find((httpMatch) => !yieldsTo(httpMatch, ref))
-        if (winner === undefined) return []
-        const explanation = winner.route.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
-        return {
-          type: lostTieCondition,
-          status: 'True',
-          reason: 'MatchConflict',
-          path: `spec.rules[${index}]`,
-          message: `${printRef(winner.route)} gets the calls for ${name}: it has a match of the same precedence, and ${explanation}`,
-        } as const
+  const conditions: Condition[] = []
+  for (const name of hostnames) {
+    if (!hostnamesIntersect(name, listener.hostname)) continue
+    const byPath = httpMatchesByPath(listener.contenders(name))
+    for (const { index, matches } of rules) {
+      const tied = matches.flatMap((match) => tiedHttpMatches(match, byPath))
+      const httpRoute = tied.find((httpMatch) => keepsGrpcCalls(httpMatch, ref))?.route
+      if (httpRoute === undefined) continue
+      const explanation = httpRoute.namespace === ref.namespace ? 'has access rules' : 'is in another namespace'
+      conditions.push({
+        type: lostTieCondition,
+        status: 'True',
+        reason: 'MatchConflict',
+        path: `spec.rules[${index}]`,
+        message: `${printRef(httpRoute)} gets the calls for ${name}: it has a match of the same precedence, and ${explanation}`,
       })
-    })
+    }
+  }
+  return conditions
 }
 
-/** Reports whether an HTTPRoute match lets a tied GRPCRoute in `namespace` have the gRPC calls. */
-function yieldsTo(httpMatch: Contender, { namespace }: ObjectRef): boolean {
-  return httpMatch.route.namespace === namespace && !httpMatch.hasAccessRules
+/** Reports whether an HTTPRoute match keeps the gRPC calls when it ties with a match of `grpcRoute`. */
+function keepsGrpcCalls(httpMatch: Contender, grpcRoute: ObjectRef): boolean {
+  return httpMatch.route.namespace !== grpcRoute.namespace || httpMatch.hasAccessRules
 }
 
 function httpMatchesByPath<T extends Contender>(all: readonly T[]): ReadonlyMap<string, readonly T[]> {
