@@ -155,6 +155,40 @@ class RouteOutput {
   }
 }
 
+/** A target's action (its filters as data), with its JSON `text` and its `key` among the shared entries. */
+interface StoredAction {
+  readonly action: ActionEntry | undefined
+  readonly key: string | undefined
+  readonly text: string
+}
+
+/** Returns the action of each target. Targets with the same filters, failure and HTTP version share one action. */
+function actionsOf(
+  ref: ObjectRef,
+  rule: ResolvedRule,
+  served: readonly ServedTarget[],
+  context: RulesContext,
+): readonly StoredAction[] {
+  const actions: StoredAction[] = []
+  for (const current of served) {
+    const earlierAction = actions.find((_, index) => canShareAction(served[index] as ServedTarget, current))
+    actions.push(earlierAction ?? storedActionOf(ref, rule, current, context))
+  }
+  return actions
+}
+
+function canShareAction({ target: a }: ServedTarget, { target: b }: ServedTarget): boolean {
+  return a.filters === b.filters && a.failure === b.failure && a.backend?.isHttp2 === b.backend?.isHttp2
+}
+
+function storedActionOf(ref: ObjectRef, rule: ResolvedRule, target: ServedTarget, context: RulesContext): StoredAction {
+  // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
+  const action =
+    context.gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', context) : { status: 503 }
+  const text = JSON.stringify(action ?? null)
+  return { action, text, key: action && sharedKey(text) }
+}
+
 /** One match, with the rule and route that contain it. */
 interface MatchSource {
   readonly route: RestrictedRoute
@@ -207,93 +241,6 @@ function renderTarget(
 function withoutLocationPath(namesAndValues: readonly string[]): readonly string[] {
   const position = namesAndValues.findIndex((text, index) => index % 2 === 0 && text === 'location_path')
   return namesAndValues.toSpliced(position, 2)
-}
-
-function renderMatch(
-  match: ResolvedMatch,
-  route: ObjectRef,
-  routeHasAccessRules: boolean,
-  targetsKey: string,
-): RenderedMatch {
-  const conditions = conditionsOf(match)
-  const { exact, prefix, pattern, headers = [] } = conditions
-  // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
-  const path = prefix ? undefined : match.path || '/'
-  const entry = { ...conditions, path, targets: targetsKey }
-  // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
-  const part = pattern === undefined ? partOf(match.path) : 0
-  const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
-    const text = JSON.stringify(fields)
-    // For speed, every field is listed rather than spread, so that V8 gives all matches the same hidden class.
-    return { match, route, hasAccessRules: routeHasAccessRules, text, exact, prefix, pattern, part, grpcOnlyCopy }
-  }
-  if (route.kind !== 'GRPCRoute') return render(entry)
-  // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.
-  const grpcOnlyCopy = render({ ...entry, method: 'POST', headers: [...headers, grpcContentType] })
-  return render(entry, grpcOnlyCopy)
-}
-
-/** A target's action (its filters as data), with its JSON `text` and its `key` among the shared entries. */
-interface StoredAction {
-  readonly action: ActionEntry | undefined
-  readonly key: string | undefined
-  readonly text: string
-}
-
-/** Returns the action of each target. Targets with the same filters, failure and HTTP version share one action. */
-function actionsOf(
-  ref: ObjectRef,
-  rule: ResolvedRule,
-  served: readonly ServedTarget[],
-  context: RulesContext,
-): readonly StoredAction[] {
-  const actions: StoredAction[] = []
-  for (const servedTarget of served) {
-    const { target } = servedTarget
-    const sameActionIndex = served.findIndex(
-      ({ target: { filters, failure, backend } }) =>
-        filters === target.filters && failure === target.failure && backend?.isHttp2 === target.backend?.isHttp2,
-    )
-    // Reuse the action of an earlier target. For the first target of its kind, `actions` has no such element yet.
-    actions.push(actions[sameActionIndex] ?? storedActionOf(ref, rule, servedTarget, context))
-  }
-  return actions
-}
-
-function storedActionOf(ref: ObjectRef, rule: ResolvedRule, target: ServedTarget, context: RulesContext): StoredAction {
-  // If an access restriction in the ConfigMap cannot be applied (`denied`), every route fails closed.
-  const action =
-    context.gateway.denied === undefined ? actionOf(rule, target, ref.kind === 'GRPCRoute', context) : { status: 503 }
-  const text = JSON.stringify(action ?? null)
-  return { action, text, key: action && sharedKey(text) }
-}
-
-function conditionsOf({
-  pathType,
-  path,
-  pathSuffix,
-  method,
-  headers,
-  queryParams,
-}: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
-  const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
-    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
-  return {
-    ...pathCondition(pathType, path),
-    suffix: pathSuffix,
-    method,
-    headers: unlessEmpty(headers.map(entryOf)),
-    query: unlessEmpty(queryParams.map(entryOf)),
-  }
-}
-
-function pathCondition(
-  pathType: ResolvedMatch['pathType'],
-  path: string,
-): Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
-  if (pathType === 'Exact') return { exact: path }
-  if (pathType === 'PathPrefix') return { prefix: path }
-  return { pattern: wholeMatch(path) }
 }
 
 /** Splits a target into its settings class and its table entry. `overrides` replaces parts of its transport. */
@@ -352,4 +299,56 @@ function asIngressPath(
     serviceName: backend?.service.metadata?.name ?? '',
     servicePort: String(backend?.port.port ?? ''),
   }
+}
+
+function renderMatch(
+  match: ResolvedMatch,
+  route: ObjectRef,
+  routeHasAccessRules: boolean,
+  targetsKey: string,
+): RenderedMatch {
+  const conditions = conditionsOf(match)
+  const { exact, prefix, pattern, headers = [] } = conditions
+  // The value of `$location_path`. It is omitted for a non-empty prefix match, where it equals the prefix.
+  const path = prefix ? undefined : match.path || '/'
+  const entry = { ...conditions, path, targets: targetsKey }
+  // A hostname with many routes is split into parts by path. Regexes stay in the main entry, part 0.
+  const part = pattern === undefined ? partOf(match.path) : 0
+  const render = (fields: object, grpcOnlyCopy?: RenderedMatch): RenderedMatch => {
+    const text = JSON.stringify(fields)
+    // For speed, every field is listed rather than spread, so that V8 gives all matches the same hidden class.
+    return { match, route, hasAccessRules: routeHasAccessRules, text, exact, prefix, pattern, part, grpcOnlyCopy }
+  }
+  if (route.kind !== 'GRPCRoute') return render(entry)
+  // A gRPC match gets a copy that accepts only gRPC calls, which can be ranked before a tied HTTPRoute match.
+  const grpcOnlyCopy = render({ ...entry, method: 'POST', headers: [...headers, grpcContentType] })
+  return render(entry, grpcOnlyCopy)
+}
+
+function conditionsOf({
+  pathType,
+  path,
+  pathSuffix,
+  method,
+  headers,
+  queryParams,
+}: ResolvedMatch): Omit<MatchEntry, 'source' | 'targets'> {
+  const entryOf = ({ type, name, value }: ValueMatch): ValueEntry =>
+    type === 'RegularExpression' ? { name, pattern: wholeMatch(value) } : { name, value }
+  return {
+    ...pathCondition(pathType, path),
+    suffix: pathSuffix,
+    method,
+    headers: unlessEmpty(headers.map(entryOf)),
+    query: unlessEmpty(queryParams.map(entryOf)),
+  }
+}
+
+function pathCondition(
+  pathType: ResolvedMatch['pathType'],
+  path: string,
+): Pick<MatchEntry, 'exact' | 'prefix' | 'pattern'> {
+  if (pathType === 'Exact') return { exact: path }
+  if (pathType === 'PathPrefix') return { prefix: path }
+  return { pattern: wholeMatch(path) }
 }

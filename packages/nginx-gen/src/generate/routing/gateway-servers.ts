@@ -43,9 +43,9 @@ export function renderGatewayHttp(
   // Only Gateways with their own Service have a `localPort`. The others are on the shared address.
   const ownPorts = ports.filter(({ localPort }) => localPort !== undefined)
   // The default server's directives, without its listeners and certificate hooks, because each Gateway has its own.
-  const common = routerParts(render).head.filter((node) => !isListenerDirective(node))
+  const commonHead = routerParts(render).head.filter((node) => !isListenerDirective(node))
   const groups = [...groupBy(ownPorts, serverKeyOf).values()]
-  const servers = groups.flatMap((group) => renderOwnServer(group, common, classes, render))
+  const servers = groups.flatMap((group) => renderOwnServer(group, commonHead, classes, render))
   return [...renderGatewayVariables(render), ...renderSharedOrigin(render.model), ...servers]
 }
 
@@ -69,7 +69,7 @@ function serverKeyOf({ clientValidation, parameters = {}, isBehindPassthrough, i
 /** Renders the server for a group of ports with the same `serverKeyOf`, preceded by the maps that it needs. */
 function renderOwnServer(
   group: readonly GatewayPort[],
-  common: readonly ConfigNode[],
+  commonHead: readonly ConfigNode[],
   classes: readonly SettingsClass[],
   render: RenderModel,
 ): readonly ConfigNode[] {
@@ -81,127 +81,16 @@ function renderOwnServer(
   const router = [...origin.router, luaRoute('route_gateway')]
   const head = [
     ...group.flatMap((port) => renderListen(port, model)),
-    ...common,
+    ...commonHead,
     ...renderAcceptedHeaders(acceptedHeaders(model)),
     // nginx's realip module tries twice to find the client's address: with the server's directives (`renderFirstTry`),
     // and then with each location's (`withSecondTry`). The server does not repeat directives that it inherits from
     // `http`, because a server-snippet may set them too.
     ...(inheritsRealIp(clientSource, model) ? [] : renderFirstTry(clientSource)),
     lua('ssl_certificate_by_lua_block', `kubewire.gateway_certificate(${model.settings['ssl-reject-handshake']})`),
-    ...renderValidation(firstPort.clientValidation, common, router, render),
+    ...renderValidation(firstPort.clientValidation, commonHead, router, render),
   ]
   return [...origin.http, ...withSecondTry([gatewayServer(head, classes, router, render)], clientSource)]
-}
-
-function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
-  // Lua keeps per-request state in `$gateway_NAME` variables. A `map` with only an empty default declares each one.
-  const stateNames = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
-  const otherNames = ['target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port']
-  const declarations = [...stateNames, ...otherNames].map((name) =>
-    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
-  )
-  // Lua can set a variable only if some directive uses it. `dummyReader` is a map that exists only to use `setByLua`.
-  const setByLua = [...stateNames.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
-  const dummyReader = block('map', [interpolated(setByLua.join('')), '$gateway_state'], [])
-  // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
-  // before the realip module has replaced it.
-  const addresses = render.headers
-    .filter(hasClientAddress)
-    .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
-  return [...declarations, ...addresses, dummyReader]
-}
-
-/** Reports whether an Ingress without a host uses the default server. */
-export function hasCatchAllIngress({ servers }: Model): boolean {
-  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
-  if (snippet !== undefined || clientAuth !== undefined) return true
-  return locations.some(({ route }) => route.ingress !== undefined)
-}
-
-/**
- * Renders the HTTP and HTTPS servers for Gateways on the shared address. Their names are regexes and they follow the
- * servers of Ingresses, so they never take an Ingress's host.
- */
-export function renderSharedServers(
-  { ports }: GatewayModel,
-  classes: readonly SettingsClass[],
-  render: RenderModel,
-): readonly ConfigNode[] {
-  // The empty server name gives `listen` directives without `default_server`. The name is replaced below.
-  const { head } = routerParts(render, '')
-  const shared = ports.filter(({ localPort }) => localPort === undefined)
-  return [...groupBy(shared, ({ scheme }) => scheme)].flatMap(([scheme, group]) => {
-    const names = serverNames(group, render.model)
-    if (names.length === 0) return []
-    const { head: headerDirectives, router } = renderSharedRouter(render.model)
-    return gatewayServer(
-      [directive('server_name', ...names.map(regex)), ...headForScheme(head, scheme), ...headerDirectives],
-      classes,
-      [router],
-      render,
-    )
-  })
-}
-
-/** Removes the `server_name` from a server's head, and the `listen` directives of the other scheme. */
-function headForScheme(head: readonly ConfigNode[], scheme: GatewayPort['scheme']): readonly ConfigNode[] {
-  return head.filter((node) => {
-    if (node.kind !== 'directive') return true
-    if (node.name !== 'listen') return node.name !== 'server_name'
-    const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
-    return isTls === (scheme === 'https')
-  })
-}
-
-/**
- * Renders a server whose `server_name` lists hostnames that must reach the Lua router, such as route hostnames that a
- * wildcard or regex `server-alias` would otherwise match.
- */
-export function renderListingServer(
-  names: readonly ConfigNode[],
-  classes: readonly SettingsClass[],
-  render: RenderModel,
-): ConfigNode {
-  const { head, router } = renderSharedRouter(render.model)
-  return gatewayServer(
-    [...routerParts(render, placeholderServerName).head, ...names, ...head],
-    classes,
-    [router],
-    render,
-  )
-}
-
-/**
- * Returns the `server_name` regexes of a shared server. Normally one regex matches every name, so that a new hostname
- * needs no reload. The hostnames are listed only if unknown names must reach the default server, because it has an
- * Ingress without a host or must reject their TLS handshakes.
- */
-function serverNames(ports: readonly GatewayPort[], model: Model): readonly string[] {
-  const served = sharedListeners(model.gateway)
-    .filter(({ socket }) => socket === ports[0]?.scheme)
-    .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
-  const rejectsUnknown = ports[0]?.scheme === 'https' && model.settings['ssl-reject-handshake']
-  const acceptsEveryName = !rejectsUnknown || served.includes(anyHostname)
-  if (acceptsEveryName && !hasCatchAllIngress(model)) return ['~.']
-  return [...new Set(served)]
-    .filter((name) => name !== anyHostname)
-    .sort()
-    .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
-}
-
-/** Renders a server from the directives before its locations (`head`), and those that run the Lua `router`. */
-function gatewayServer(
-  head: readonly ConfigNode[],
-  classes: readonly SettingsClass[],
-  router: readonly ConfigNode[],
-  { model: { settings, options } }: RenderModel,
-): ConfigNode {
-  // The ConfigMap's `server-snippet` runs before the router, and reads `$route_host` in place of `$server_name`.
-  const setRouteHost = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
-  // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
-  // location.
-  const routerBody = [...withoutModsecurity(settings, options), ...router]
-  return routerServer([...setRouteHost, ...head], classes, routerBody).server
 }
 
 /** Reports whether the realip directives of the `http` block already suit this port. */
@@ -237,14 +126,14 @@ function renderListen(
 /** Renders client certificate validation. If it is optional, a request with an invalid certificate is still routed. */
 function renderValidation(
   validation: GatewayPort['clientValidation'],
-  head: readonly ConfigNode[],
+  commonHead: readonly ConfigNode[],
   router: readonly ConfigNode[],
   { filePath, model }: RenderModel,
 ): readonly ConfigNode[] {
   if (validation === undefined) return []
   // A named location skips the server's rewrite phase, so the fallback repeats the server's snippets and `if` checks.
   const fallback = [
-    ...head.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
+    ...commonHead.filter((node) => node.kind === 'raw' || (node.kind === 'block' && node.name === 'if')),
     ...router,
   ]
   return [
@@ -262,4 +151,116 @@ function renderValidation(
     // 444 closes the connection without a response.
     block('location', ['@unverified'], validation.isOptional ? fallback : [directive('return', 444)]),
   ]
+}
+
+function renderGatewayVariables(render: RenderModel): readonly ConfigNode[] {
+  // Lua keeps per-request state in `$gateway_NAME` variables. A `map` with only an empty default declares each one.
+  const namesWithDummyReader = ['action', 'prefix', 'port', 'auth_answer', 'forwarded_scheme']
+  const otherNames = ['target', 'mirror_target', 'auth_target', 'auth_host', 'forwarded_port']
+  const declarations = [...namesWithDummyReader, ...otherNames].map((name) =>
+    block('map', [literal(''), `$gateway_${name}`], [directive('default', literal(''))]),
+  )
+  // Lua can set a variable only if some directive uses it. `dummyReader` is a map that exists only to use these.
+  const dummyInputs = [...namesWithDummyReader.map((name) => `$gateway_${name}`), '$pass_access_scheme', '$pass_port']
+  const dummyReader = block('map', [interpolated(dummyInputs.join('')), '$gateway_state'], [])
+  // A header that contains the client's address gets its variable from a `map`, because `set` would read the address
+  // before the realip module has replaced it.
+  const addresses = render.headers
+    .filter(hasClientAddress)
+    .map(({ name, value }) => block('map', [literal(''), `$${managedVariable(name)}`], [directive('default', value)]))
+  return [...declarations, ...addresses, dummyReader]
+}
+
+/** Reports whether an Ingress without a host uses the default server. */
+export function hasCatchAllIngress({ servers }: Model): boolean {
+  const { locations, snippet, clientAuth } = servers.find(({ host }) => host === catchAllHost) ?? defaultServer
+  if (snippet !== undefined || clientAuth !== undefined) return true
+  return locations.some(({ route }) => route.ingress !== undefined)
+}
+
+/**
+ * Renders the HTTP and HTTPS servers for Gateways on the shared address. Their names are regexes and they follow the
+ * servers of Ingresses, so they never take an Ingress's host.
+ */
+export function renderSharedServers(
+  { ports }: GatewayModel,
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): readonly ConfigNode[] {
+  // The empty server name gives `listen` directives without `default_server`. The name is replaced below.
+  const { head } = routerParts(render, '')
+  const sharedPorts = ports.filter(({ localPort }) => localPort === undefined)
+  const schemes = new Set(sharedPorts.map(({ scheme }) => scheme))
+  return [...schemes].flatMap((scheme) => {
+    const names = serverNames(scheme, render.model)
+    if (names.length === 0) return []
+    const { head: headerDirectives, router } = renderSharedRouter(render.model)
+    return gatewayServer(
+      [directive('server_name', ...names.map(regex)), ...headForScheme(head, scheme), ...headerDirectives],
+      classes,
+      [router],
+      render,
+    )
+  })
+}
+
+/** Removes the `server_name` from a server's head, and the `listen` directives of the other scheme. */
+function headForScheme(head: readonly ConfigNode[], scheme: GatewayPort['scheme']): readonly ConfigNode[] {
+  return head.filter((node) => {
+    if (node.kind !== 'directive') return true
+    if (node.name !== 'listen') return node.name !== 'server_name'
+    const isTls = node.args.some((arg) => arg.kind === 'word' && arg.text === 'ssl')
+    return isTls === (scheme === 'https')
+  })
+}
+
+/**
+ * Renders a server whose `server_name` lists hostnames that must reach the Lua router, such as route hostnames that a
+ * wildcard or regex `server-alias` would otherwise match.
+ */
+export function renderListingServer(
+  names: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  render: RenderModel,
+): ConfigNode {
+  const { head: headerDirectives, router } = renderSharedRouter(render.model)
+  return gatewayServer(
+    [...routerParts(render, placeholderServerName).head, ...names, ...headerDirectives],
+    classes,
+    [router],
+    render,
+  )
+}
+
+/**
+ * Returns the `server_name` regexes of a shared server. Normally one regex matches every name, so that a new hostname
+ * needs no reload. The hostnames are listed only if unknown names must reach the default server, because it has an
+ * Ingress without a host or must reject their TLS handshakes.
+ */
+function serverNames(scheme: GatewayPort['scheme'], model: Model): readonly string[] {
+  const served = sharedListeners(model.gateway)
+    .filter(({ socket }) => socket === scheme)
+    .flatMap(({ hostname, routes }) => routes.flatMap((route) => servedHostnames(route.hostnames, hostname)))
+  const rejectsUnknown = scheme === 'https' && model.settings['ssl-reject-handshake']
+  const acceptsEveryName = !rejectsUnknown || served.includes(anyHostname)
+  if (acceptsEveryName && !hasCatchAllIngress(model)) return ['~.']
+  return [...new Set(served)]
+    .filter((name) => name !== anyHostname)
+    .sort()
+    .map((name) => `~^${name.split('*').map(quoteRegex).join('.+')}$`)
+}
+
+/** Renders a server from the directives before its locations (`head`), and those that run the Lua `router`. */
+function gatewayServer(
+  head: readonly ConfigNode[],
+  classes: readonly SettingsClass[],
+  router: readonly ConfigNode[],
+  { model: { settings, options } }: RenderModel,
+): ConfigNode {
+  // The ConfigMap's `server-snippet` runs before the router, and reads `$route_host` in place of `$server_name`.
+  const setRouteHost = settings['server-snippet'] === '' ? [] : [directive('set', '$route_host', '$host')]
+  // ModSecurity is off in the router's location, so that it inspects a request only once, in the route's own named
+  // location.
+  const routerBody = [...withoutModsecurity(settings, options), ...router]
+  return routerServer([...setRouteHost, ...head], classes, routerBody).server
 }

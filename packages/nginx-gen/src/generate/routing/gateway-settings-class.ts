@@ -68,8 +68,6 @@ function listCommonTransports(isHttp2: boolean): readonly TargetTransport[] {
 /** Splits a route's target into its settings class and its entry in the routing table. */
 export type SplitTarget = (route: Route, features: FeatureValues, transport: TargetTransport) => SplitLocation
 
-const maxCachedTransports = 256
-
 /**
  * Creates a `SplitTarget` function that caches what it renders. `splitOnce` separates rendered directives into the
  * settings class and the values that go into the routing table.
@@ -83,32 +81,17 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
   const headers = base.headers.map(({ name }) => ({ name, value: word(`$${managedVariable(name)}`) }))
   const renderWithAction: RenderModel = { ...renderWithoutAction, headers, rendered: new WeakMap() }
   const cachedWithHeaderBuffer = oncePerObject((features: FeatureValues) => withHeaderBuffer(features, base))
+  const cachedWithTransport = createTransportAdder(base)
 
-  // For the directives of one set of annotations, caches the result of `withTransport` by the transport's JSON.
-  const transportCacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
-  const cachedWithTransport = (
-    fromAnnotations: RenderedSettings,
-    transport: TargetTransport,
-    features: FeatureValues,
-  ) => {
-    const key = JSON.stringify(transport)
-    const cache = transportCacheOf(fromAnnotations)
-    const settings = cache.get(key) ?? withTransport(fromAnnotations, transport, features, base)
-    // Bounds the cache, which can outlive many versions of the routes.
-    if (cache.size >= maxCachedTransports) cache.clear()
-    cache.set(key, settings)
-    return settings
-  }
-
-  return (route, routeFeatures, transport) => {
-    const features = cachedWithHeaderBuffer(routeFeatures)
+  return (route, features, transport) => {
+    const locationFeatures = cachedWithHeaderBuffer(features)
     // `field` names a field of an Ingress, so it is empty for a route.
     const location: Location = {
       route,
       field: '',
       isDefaultBackend: false,
       denied: undefined,
-      features: transport.isHttp2 ? overHttp2(features) : features,
+      features: transport.isHttp2 ? overHttp2(locationFeatures) : locationFeatures,
     }
     // The target is rendered as an Ingress location would be, and then gets the directives of its transport.
     const fromAnnotations = locationSettings(
@@ -116,8 +99,26 @@ export function createTargetSplitter(base: RenderModel, splitOnce: SplitOnce): S
       defaultServer,
       transport.hasAction ? renderWithAction : renderWithoutAction,
     )
-    const settings = cachedWithTransport(fromAnnotations, transport, routeFeatures)
+    const settings = cachedWithTransport(fromAnnotations, transport, features)
     return splitLocation(location, settings, defaultServer, renderWithoutAction, splitOnce)
+  }
+}
+
+const maxCachedTransports = 256
+
+/** Returns a cached `withTransport`. Each object `fromAnnotations` has its own cache, keyed by the transport's JSON. */
+function createTransportAdder(
+  render: RenderModel,
+): (fromAnnotations: RenderedSettings, transport: TargetTransport, features: FeatureValues) => RenderedSettings {
+  const cacheOf = oncePerObject((_: RenderedSettings) => new Map<string, RenderedSettings>())
+  return (fromAnnotations, transport, features) => {
+    const key = JSON.stringify(transport)
+    const cache = cacheOf(fromAnnotations)
+    const settings = cache.get(key) ?? withTransport(fromAnnotations, transport, features, render)
+    // Bounds the cache, which can outlive many versions of the routes.
+    if (cache.size >= maxCachedTransports) cache.clear()
+    cache.set(key, settings)
+    return settings
   }
 }
 

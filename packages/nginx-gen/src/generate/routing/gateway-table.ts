@@ -6,6 +6,9 @@
 //
 // A Gateway either has its own ports or shares nginx's HTTP and HTTPS ports with Ingresses. A *socket* identifies a
 // port in the table's keys: `http` or `https` for a shared port, or else the port's local number.
+//
+// A listener's key has its socket and hostname, as in `Lhttps *.example.org`. The key of its rules for one route
+// hostname also ends with that hostname, as in `Rhttps *.example.org shop.example.org`.
 
 import {
   anyHostname,
@@ -60,7 +63,7 @@ export function renderGatewayTable(
     const { clientPairFile, policy } = port
     const validatesClients = port.clientValidation !== undefined
     // Renders a route once for each port, and records the shared entries and settings classes that it needs.
-    const addRoute = oncePerObject((route: ResolvedRoute) => {
+    const renderAndRecord = oncePerObject((route: ResolvedRoute) => {
       const result = renderRoute(route, { gateway, clientPairFile, validatesClients, policy, settings, headers, split })
       for (const [key, text] of result.shared) entries.set(key, text)
       for (const settingsClass of result.classes) classes.set(settingsClass.name, settingsClass)
@@ -69,11 +72,16 @@ export function renderGatewayTable(
     const socket = socketName(port)
     for (const listener of port.listeners) {
       entries.set(listenerKey(socket, listener.hostname), printListener(listener))
-      for (const [key, routes] of routesByKey(listener, socket))
-        for (const source of splitEntry(key, routes.map(addRoute))) entries.set(source.key, entryOf(source))
+      for (const [key, routes] of routesByKey(listener, socket)) {
+        const renderedRoutes = routes.map(renderAndRecord)
+        for (const source of splitEntry(key, renderedRoutes)) entries.set(source.key, entryOf(source))
+      }
     }
   }
-  addListenersWithoutRules(entries, gateway)
+  // These listeners serve no HTTP rules, but need entries so that other listeners do not get their requests.
+  addPassthroughListeners(entries, gateway)
+  addIdleListeners(entries, gateway)
+  addClosedHosts(entries, gateway)
   return { entries, classes: [...classes.values()] }
 }
 
@@ -81,19 +89,25 @@ function printListener({ hostname, object }: ResolvedListener): string {
   return JSON.stringify({ name: hostname, port: object.port })
 }
 
-/** Adds the entries of listeners that serve no HTTP rules, so that other listeners do not get their requests. */
-function addListenersWithoutRules(entries: Map<string, string>, gateway: GatewayModel): void {
-  // TLS passthrough hostnames get a listener entry on the HTTPS port. `ownPorts` is absent if that port is shared.
-  for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? [])
+/** Adds a listener entry on the HTTPS port for each TLS passthrough hostname. */
+function addPassthroughListeners(entries: Map<string, string>, gateway: GatewayModel): void {
+  for (const { own: ownPorts, hosts, port } of gateway.passthrough ?? []) {
+    // `ownPorts` is absent if the HTTPS port is shared.
+    const socket = String(ownPorts?.httpsPort ?? 'https')
     for (const { hostname: name } of hosts)
-      entries.set(
-        listenerKey(String(ownPorts?.httpsPort ?? 'https'), name),
-        JSON.stringify({ name, port, isPassthrough: true }),
-      )
+      entries.set(listenerKey(socket, name), JSON.stringify({ name, port, isPassthrough: true }))
+  }
+}
+
+/** Adds an entry for each of the `idleListeners` that has a hostname, unless another listener has that entry. */
+function addIdleListeners(entries: Map<string, string>, gateway: GatewayModel): void {
   for (const { listener, socket } of idleListeners(gateway)) {
     const key = listenerKey(socket, listener.hostname)
     if (listener.hostname !== anyHostname && !entries.has(key)) entries.set(key, printListener(listener))
   }
+}
+
+function addClosedHosts(entries: Map<string, string>, gateway: GatewayModel): void {
   for (const listener of closedListeners(gateway))
     for (const route of listener.routes)
       for (const [key, text] of closedEntries(route, listener)) entries.set(key, text)
@@ -206,12 +220,11 @@ export function splitEntry<R extends RouteMatches>(key: string, routes: readonly
 export function entryOf({ key, routes, classes, part }: EntrySource<RouteMatches>): string {
   const matches = routes.flatMap((route) => route.matches.filter((match) => part === undefined || match.part === part))
   matches.sort((a, b) => compareMatches(a.match, b.match))
-  // The last word of the key is the route hostname (see `rulesKey`).
-  const hostname = key.slice(key.lastIndexOf(' ') + 1)
+  const routeHostname = key.slice(key.lastIndexOf(' ') + 1)
   // Part 0 is the main entry, which tells Lua how many further parts to read.
   const furtherParts = part === 0 ? partCount : undefined
   // If a GRPCRoute match wins a tie with HTTPRoute matches, a copy that matches only gRPC calls is put before them.
-  return printRulesEntry(hostname, withGrpcCallsFirst(matches), classes, furtherParts)
+  return printRulesEntry(routeHostname, withGrpcCallsFirst(matches), classes, furtherParts)
 }
 
 // Groups a listener's routes by entry key. Precedence depends on the hostname as written in the route, not on its

@@ -87,8 +87,9 @@ export function listedNames(
   const isIngressHost = createOverlapTest(
     namesOfHosts(blocks, redirectBlocks).filter(({ match }) => match === 'exact' || match === 'one-label'),
   )
-  const isTakenByIngress = (name: TableName): boolean => name.match === 'exact' && isIngressHost(name)
-  const listed = names.filter(needsListing).filter((name: TableName) => !name.isRoute || !isTakenByIngress(name))
+  const isTakenByIngress = (name: TableName): boolean =>
+    Boolean(name.isRoute) && name.match === 'exact' && isIngressHost(name)
+  const listed = names.filter(needsListing).filter((name) => !isTakenByIngress(name))
   const byKey = new Map(listed.map(({ match, name }) => [`${name} ${match}`, { match, name }]))
   return [...byKey].sort(([a], [b]) => compareText(a, b)).map(([, pattern]) => pattern)
 }
@@ -99,17 +100,24 @@ export function listedNames(
  * alias, the alias itself is returned.
  */
 export function namesUnderAliases(model: Model): readonly string[] {
-  const wildcards = Object.keys(model.tls.hosts).filter((name) => name.startsWith('*.'))
-  const hosts = new Set(wildcards.length === 0 ? [] : model.servers.map(({ host }) => host))
-  // A wildcard that has a certificate but is not the host of a server is an alias.
-  const wildcardAliases = wildcards.filter((name) => !hosts.has(name))
-  if (wildcardAliases.length === 0) return []
-  const wildcardAliasSet = new Set(wildcardAliases)
-  return [...namesOfHosts(model.servers, model.wwwRedirects), ...namesWithoutServer(model)].flatMap(
-    ({ match, name, isRoute }: TableName) => {
-      const parentWildcard = name.replace(/^[^.]+/, '*')
-      if (match === 'exact') return wildcardAliasSet.has(parentWildcard) ? [name] : []
-      return isRoute ? wildcardAliases.filter((wildcardAlias) => coversHostname(name, wildcardAlias)) : []
-    },
-  )
+  const aliases = wildcardAliasesOf(model)
+  if (aliases.length === 0) return []
+  const aliasSet = new Set(aliases)
+  const servedNames: readonly TableName[] = [
+    ...namesOfHosts(model.servers, model.wwwRedirects),
+    ...namesWithoutServer(model),
+  ]
+  return servedNames.flatMap(({ match, name, isRoute }) => {
+    const parentWildcard = name.replace(/^[^.]+/, '*')
+    if (match === 'exact') return aliasSet.has(parentWildcard) ? [name] : []
+    return isRoute ? aliases.filter((alias) => coversHostname(name, alias)) : []
+  })
+}
+
+/** Returns the wildcards that have a certificate but are not the host of a server, and must therefore be aliases. */
+function wildcardAliasesOf({ tls, servers }: Model): readonly string[] {
+  const wildcards = Object.keys(tls.hosts).filter((name) => name.startsWith('*.'))
+  if (wildcards.length === 0) return []
+  const hosts = new Set(servers.map(({ host }) => host))
+  return wildcards.filter((name) => !hosts.has(name))
 }

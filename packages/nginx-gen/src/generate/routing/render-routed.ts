@@ -89,8 +89,8 @@ export function renderRouted(model: Model, paths: Partial<ConfigPaths> = {}): Ro
  */
 export function readFrame(text: string): { readonly frame: string; readonly classes: readonly string[] } | undefined {
   // The renderer writes this comment into nginx.conf to record the hash.
-  const baseConfig = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
-  if (baseConfig === undefined) return undefined
+  const hash = /^# routes are data, frame ([0-9a-f]+)$/m.exec(text)?.[1]
+  if (hash === undefined) return undefined
   const classes = [...text.matchAll(/^ *location (@class-[0-9a-f]+) \{$/gm)].map(([, name = '']) => name)
-  return { frame: baseConfig, classes: [...new Set(classes)].sort() }
+  return { frame: hash, classes: [...new Set(classes)].sort() }
 }

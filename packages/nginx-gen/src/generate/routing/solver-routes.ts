@@ -110,9 +110,8 @@ export function withChallengeLocations(
 function needsLocation(server: readonly ConfigNode[], { serverName, path }: Challenge): boolean {
   const name = serverName.startsWith('*.') ? wildcardPattern(serverName).text : serverName
   if (!hasArgument(server, 'server_name', name)) return false
-  return (
-    !hasArgument(server, 'location', path) && !server.some((node) => node.kind === 'raw' && node.text.includes(path))
-  )
+  if (hasArgument(server, 'location', path)) return false
+  return !server.some((node) => node.kind === 'raw' && node.text.includes(path))
 }
 
 function hasArgument(nodes: readonly ConfigNode[], name: string, text: string): boolean {
@@ -132,11 +131,6 @@ function withLocations(
   classes: readonly SettingsClass[],
   model: Model,
 ): readonly ConfigNode[] {
-  // The server for `from-to-www-redirect` has a `return CODE URL`, which runs before a location is selected. Challenge
-  // paths skip it with a `break`.
-  const isRedirect = (node: ConfigNode): boolean =>
-    node.kind === 'directive' && node.name === 'return' && node.args.length > 1
-  const exceptions = paths.map((path) => block('if', ['$uri', '=', literal(path)], [directive('break')]))
   const snippets = server.flatMap((node) => (node.kind === 'raw' ? node.text : []))
   // A settings class may need further locations in the server (`settingsClass.server`). Skip those that the server
   // already has, because nginx rejects duplicates.
@@ -150,11 +144,23 @@ function withLocations(
     ...(snippets.some(setsBuffers) ? classNodes.map(withoutBuffers) : classNodes),
   ]
   return unique([
-    ...server.flatMap((node) => (isRedirect(node) ? [...exceptions, node] : node)),
+    ...withRedirectExceptions(server, paths),
     // Add realip directives to the new locations, so that nginx determines the client's address again just before the
     // access checks (the "second try"). `ingressAddressSource` has the ConfigMap's settings for that.
     ...withSecondTry(locations, ingressAddressSource(model)),
   ])
+}
+
+/**
+ * Lets the challenge paths skip the redirect of a `from-to-www-redirect` server, with a `break`. That redirect is a
+ * `return CODE URL`, which runs before a location is selected.
+ */
+function withRedirectExceptions(server: readonly ConfigNode[], paths: readonly string[]): readonly ConfigNode[] {
+  const exceptions = paths.map((path) => block('if', ['$uri', '=', literal(path)], [directive('break')]))
+  return server.flatMap((node) => {
+    const isRedirect = node.kind === 'directive' && node.name === 'return' && node.args.length > 1
+    return isRedirect ? [...exceptions, node] : node
+  })
 }
 
 /**

@@ -59,7 +59,7 @@ export function serveTarget(
     // any.
     return { target: denyingTarget, features: context.features[''] as FeatureValues, isExempt: false }
   }
-  const routeFeatures = ownFeatures(context, namespace, target)
+  const routeFeatures = routeFeaturesOf(context, namespace, target)
   const combinedFeatures = policy === undefined ? routeFeatures : underPolicy(policy)(routeFeatures)
   const solvesChallenges = isSolver(rule, target)
   if (redirectsAfterAccessCheck(target.filters, combinedFeatures) && !solvesChallenges)
@@ -105,7 +105,7 @@ export function conflictOf(
   target: RuleTarget,
 ): string | undefined {
   const { policy, settings } = context
-  const routeFeatures = ownFeatures(context, namespace, target)
+  const routeFeatures = routeFeaturesOf(context, namespace, target)
   const hasAuthFilter = target.filters.externalAuth !== undefined
   const routeExcludesFilter = isSetExplicitly(routeFeatures, 'auth-url') || satisfiesAny(routeFeatures)
   if (hasAuthFilter && routeExcludesFilter)
@@ -113,8 +113,15 @@ export function conflictOf(
   if (hasAuthFilter && snippetExcludesAuth(settings))
     return "an ExternalAuth filter cannot be combined with satisfy, auth_request or access_by_lua in a snippet of the controller's ConfigMap"
   if (policy === undefined || !isSetExplicitly(policy.features, ...accessKeys)) return undefined
-  // The Gateway has access rules of its own, which the route must not replace or weaken.
-  const { source, features: gatewayFeatures } = policy
+  return conflictWithPolicy(policy, routeFeatures, hasAuthFilter)
+}
+
+/** Returns how a route would replace or weaken the access rules of its Gateway, or `undefined` if it would not. */
+function conflictWithPolicy(
+  { source, features: gatewayFeatures }: GatewayPolicy,
+  routeFeatures: FeatureValues,
+  hasAuthFilter: boolean,
+): string | undefined {
   const differs = (key: string, family: Family<unknown>): boolean =>
     isSetExplicitly(gatewayFeatures, key) &&
     isSetExplicitly(routeFeatures, key) &&
@@ -133,7 +140,7 @@ export function conflictOf(
 }
 
 /** Returns the settings that the target's own ExtensionRef filters give, without the Gateway's policy. */
-function ownFeatures(
+function routeFeaturesOf(
   { features }: TargetContext,
   namespace: string | undefined,
   { filters }: RuleTarget,
@@ -172,8 +179,8 @@ const underPolicy = oncePerObject(({ features: gatewayFeatures }: GatewayPolicy)
  * Combines the source ranges of a Gateway and a route. A list on either one replaces that of the controller's
  * ConfigMap. If both have a list, both apply.
  */
-function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): SourceRanges {
-  const gatewayRanges = featureOf(gateway, sourceRanges)
+function combinedRanges(gatewayFeatures: FeatureValues, routeFeatures: FeatureValues): SourceRanges {
+  const gatewayRanges = featureOf(gatewayFeatures, sourceRanges)
   const routeRanges = featureOf(routeFeatures, sourceRanges)
   // `keys` are the annotations that set the list. `merge` is used if both the Gateway and the route set it.
   const combined = (
@@ -181,7 +188,7 @@ function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): S
     keys: readonly string[],
     merge: typeof intersection,
   ): readonly string[] => {
-    if (!isSetExplicitly(gateway, ...keys)) return routeRanges[list]
+    if (!isSetExplicitly(gatewayFeatures, ...keys)) return routeRanges[list]
     return isSetExplicitly(routeFeatures, ...keys)
       ? [...new Set(merge(gatewayRanges[list], routeRanges[list]))].sort()
       : gatewayRanges[list]
@@ -189,11 +196,11 @@ function combinedRanges(gateway: FeatureValues, routeFeatures: FeatureValues): S
   const allowed = combined('allowed', allowKeys, intersection)
   const denied = combined('denied', ['denylist-source-range'], (a, b) => [...a, ...b])
   // An empty allow list would allow everyone, so an empty intersection must deny all addresses explicitly.
-  const deniesAll = allowed.length === 0 && isSetExplicitly(gateway, ...allowKeys)
+  const deniesAll = allowed.length === 0 && isSetExplicitly(gatewayFeatures, ...allowKeys)
   return {
     allowed,
     denied: deniesAll ? ['0.0.0.0/0', '::/0'] : denied,
-    satisfy: isSetExplicitly(gateway, ...accessKeys) ? gatewayRanges.satisfy : routeRanges.satisfy,
+    satisfy: isSetExplicitly(gatewayFeatures, ...accessKeys) ? gatewayRanges.satisfy : routeRanges.satisfy,
   }
 }
 
@@ -208,6 +215,7 @@ function intersection(a: readonly string[], b: readonly string[]): readonly stri
   const outermost = new Map<string, Cidr>()
   const common: string[] = []
   for (const { cidr, list, otherList } of ordered) {
+    // `container` came earlier in the order, so it does not start after `cidr`.
     const isInside = (container: Cidr | undefined): boolean =>
       container?.family === cidr.family && container.last >= cidr.last
     if (!isInside(outermost.get(list))) outermost.set(list, cidr)
