@@ -3,6 +3,13 @@
 //
 // Lua serves most hosts from a routing table in shared memory. Routes with equal settings share one named location in
 // nginx.conf, called a *settings class*, so a route needs a reload if the running nginx lacks its class.
+//
+// The routing table (`data.routes`) has these keys, among others:
+//
+// - `shop.example`: the routes of an Ingress host
+// - `Rhttps * shop.example`: the Gateway API routes of one port, listener hostname and route hostname
+// - `P1 Rhttps * shop.example`: one part of such an entry, if it is large
+// - `S` and a hash: a value that entries share, such as the backends of a Gateway API rule
 
 import type { DynamicData } from '../generate/shared-memory/backends.ts'
 import {
@@ -12,11 +19,12 @@ import {
   type NginxState,
   reloadReasons,
 } from '../generate/shared-memory/changes.ts'
-import type { Backend } from '../read/model/backend.ts'
 import type { Model } from '../read/model/model.ts'
 import type { Server } from '../read/model/server.ts'
 
 const maxReasons = 10
+
+const noChange: DataChange = { backends: {}, servers: {}, certificates: {}, routes: {} }
 
 /** The action that brings a running nginx to the wanted state. */
 export type UpdatePlan =
@@ -44,23 +52,21 @@ export function planUpdate(running: NginxState | undefined, wanted: NginxState):
     certificates: changedEntries(running.data.certificates, wanted.data.certificates),
     routes: changedEntries(running.data.routes, wanted.data.routes),
   }
-  // `rendered` lists the settings classes in nginx.conf, and `classes` those that routes use. `frame` identifies the
-  // rest of nginx.conf. `routed` has the hosts that Lua serves from the routing table in shared memory.
-  const runningClasses = new Set(running.rendered)
-  const isNewClass = (name: string): boolean => !runningClasses.has(name)
-  if (running.frame !== wanted.frame || wanted.classes.some(isNewClass)) {
+  const classesInRunningConfig = new Set(running.rendered)
+  const isNewClass = (name: string): boolean => !classesInRunningConfig.has(name)
+  if (hasBaseConfigChanged(running, wanted) || wanted.classes.some(isNewClass)) {
     return {
       kind: 'reload',
       reasons: reasonsOf(running, wanted, isNewClass),
-      early: earlyChange(change, isNewClass, running, wanted),
+      early: earlyChange(change, running, wanted, isNewClass),
     }
   }
   return isEmptyChange(change) ? { kind: 'nothing' } : { kind: 'data', change }
 }
 
 /**
- * Returns the running state after the data of `wanted` has been pushed without a reload. The text of nginx.conf stays
- * that of `running`.
+ * Returns the running state after the data of `wanted` has been pushed without a reload. The fields that describe
+ * nginx.conf stay those of `running`.
  *
  * @deprecated Since 0.2.0. There is no public successor.
  */
@@ -84,91 +90,121 @@ export function withChange<S extends NginxState>(running: S, change: DataChange)
   return { ...running, data }
 }
 
-const noChange: DataChange = { backends: {}, servers: {}, certificates: {}, routes: {} }
+/** Returns the new text of each added or updated entry, and `null` for each removed one. */
+function changedEntries(
+  running: { readonly [key: string]: string },
+  wanted: { readonly [key: string]: string },
+): { readonly [key: string]: string | null } {
+  const change: { [key: string]: string | null } = {}
+  for (const key of Object.keys(wanted)) {
+    const value = wanted[key]
+    if (value !== undefined && running[key] !== value) change[key] = value
+  }
+  for (const key of Object.keys(running)) if (wanted[key] === undefined) change[key] = null
+  return change
+}
 
-// Returns the part of a change that is safe before the reload. It removes nothing, because the old nginx.conf may still
-// refer to those entries.
+/** Reports whether nginx.conf differs in anything but its settings classes. */
+function hasBaseConfigChanged(running: NginxState, wanted: NginxState): boolean {
+  return running.frame !== wanted.frame
+}
+
+/** Reports whether the state does not serve a host from the routing table. */
+function isOutsideTable({ routed: hostsInTable }: NginxState, { host }: Server): boolean {
+  return !hostsInTable.has(host)
+}
+
+/**
+ * Lists the reasons for a reload. A change to a host in the routing table counts only if the host needs a new settings
+ * class.
+ */
+function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: string) => boolean): readonly string[] {
+  const classReasons = newClassReasons(running, wanted, isNewClass)
+  if (!hasBaseConfigChanged(running, wanted))
+    return classReasons.length > 0 ? classReasons : ['settings of routes are new']
+  const withOnlyServerBlocks = ({ model }: NginxState): Model => ({
+    ...model,
+    servers: model.servers.filter((server) => isOutsideTable(running, server) || isOutsideTable(wanted, server)),
+  })
+  const baseConfigReasons = reloadReasons(withOnlyServerBlocks(running), withOnlyServerBlocks(wanted))
+  // `reloadReasons` returns up to ten reasons and then the line "and N more", for which the extra 1 leaves room.
+  return [...classReasons, ...baseConfigReasons].slice(0, maxReasons + 1)
+}
+
+/** Returns a reason for each changed entry of the routing table that uses a new class, up to `maxReasons`. */
+function newClassReasons(
+  running: NginxState,
+  wanted: NginxState,
+  isNewClass: (name: string) => boolean,
+): readonly string[] {
+  const reasons: string[] = []
+  for (const [key, text] of Object.entries(wanted.data.routes)) {
+    // The parts of an entry would only repeat its host.
+    const isPart = key.startsWith('P')
+    if (isPart || running.data.routes[key] === text) continue
+    if (!classesIn(text).some(isNewClass)) continue
+    const host = key.split(' ').at(-1)
+    reasons.push(`host ${host} has settings that are new`)
+  }
+  return reasons.slice(0, maxReasons)
+}
+
+/**
+ * Returns the part of a change that is safe before the reload. It removes nothing, because the old nginx.conf may still
+ * refer to those entries.
+ */
 function earlyChange(
   change: DataChange,
+  running: NginxState,
+  wanted: NginxState,
   isNewClass: (name: string) => boolean,
-  { model: before, routed: routingTableHosts }: NginxState,
-  { model: after }: NginxState,
 ): DataChange {
-  // The backend name `a-b-c-80` can mean the Service `a/b-c` or `a-b/c`. If a name has moved to another namespace, push
-  // nothing early, because old routes still use it.
-  const namespaces = new Map(before.backends.map(({ name, service }) => [name, service?.namespace]))
-  const hasChangedNamespace = ({ name, service }: Backend): boolean => {
-    const oldNamespace = namespaces.get(name)
-    if (service === undefined || oldNamespace === undefined) return false
-    return service.namespace !== oldNamespace
-  }
-  if (after.backends.some(hasChangedNamespace)) return noChange
-  // A host that still has a server block does not read its route until the reload. Its route can therefore be pushed
-  // now, even if it needs a new class.
+  // Old routes still use the backend's name, and would reach the Service of the other namespace.
+  if (hasBackendChangedNamespace(running, wanted)) return noChange
   const serverBlockHosts = new Set(
-    before.servers.map(({ host }) => host).filter((host) => !routingTableHosts.has(host)),
+    running.model.servers.filter((server) => isOutsideTable(running, server)).map(({ host }) => host),
   )
-  const needsNewClass = (text: string, host: string): boolean =>
-    !serverBlockHosts.has(host) && classesIn(text).some(isNewClass)
+  const mustWaitForReload = (key: string, text: string): boolean => {
+    // nginx does not read the entry of an Ingress host while that host still has a server block.
+    if (serverBlockHosts.has(key)) return false
+    return classesIn(text).some(isNewClass)
+  }
   return {
     backends: additions(change.backends),
     servers: additions(change.servers),
     certificates: additions(change.certificates),
-    routes: additions(change.routes, needsNewClass),
+    routes: additions(change.routes, mustWaitForReload),
   }
+}
+
+/**
+ * Reports whether a backend name now means a Service in another namespace. For example, `a-b-c-80` can mean the Service
+ * `a/b-c` or `a-b/c`.
+ */
+function hasBackendChangedNamespace(running: NginxState, wanted: NginxState): boolean {
+  const runningNamespaces = new Map(running.model.backends.map(({ name, service }) => [name, service?.namespace]))
+  return wanted.model.backends.some(({ name, service }) => {
+    const runningNamespace = runningNamespaces.get(name)
+    if (service === undefined || runningNamespace === undefined) return false
+    return service.namespace !== runningNamespace
+  })
 }
 
 /** Returns the added and updated entries, without removals (`null`) and those that `mustWait`. */
 function additions(
   entries: { readonly [key: string]: string | null },
-  mustWait: (text: string, key: string) => boolean = () => false,
+  mustWait: (key: string, text: string) => boolean = () => false,
 ): { readonly [key: string]: string } {
   const result: { [key: string]: string } = {}
-  for (const [key, text] of Object.entries(entries)) if (text !== null && !mustWait(text, key)) result[key] = text
+  for (const [key, text] of Object.entries(entries)) if (text !== null && !mustWait(key, text)) result[key] = text
   return result
 }
 
 function withEntriesChanged(
-  before: { readonly [key: string]: string },
+  entries: { readonly [key: string]: string },
   change: { readonly [key: string]: string | null },
 ): { readonly [key: string]: string } {
-  if (Object.keys(change).length === 0) return before
-  const all = Object.entries({ ...before, ...change })
+  if (Object.keys(change).length === 0) return entries
+  const all = Object.entries({ ...entries, ...change })
   return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== null))
-}
-
-// Lists the reasons for a reload. A change to a host in the routing table counts only if the host needs a new settings
-// class.
-function reasonsOf(running: NginxState, wanted: NginxState, isNewClass: (name: string) => boolean): readonly string[] {
-  const hasServerBlock = ({ host }: Server): boolean => !running.routed.has(host) || !wanted.routed.has(host)
-  const withOnlyServerBlocks = (state: NginxState): Model => ({
-    ...state.model,
-    servers: state.model.servers.filter(hasServerBlock),
-  })
-  const changedRoutes = Object.entries(wanted.data.routes).filter(([key, text]) => running.data.routes[key] !== text)
-  const hostReasons = changedRoutes
-    // A large entry is split into parts with the keys `P1 KEY`, `P2 KEY` and so on. Skip them, so that the host is
-    // listed only once.
-    .filter(([key, text]) => !key.startsWith('P') && classesIn(text).some(isNewClass))
-    .slice(0, maxReasons)
-    // The last word of a key is its host.
-    .map(([key]) => `host ${key.split(' ').at(-1)} has settings that are new`)
-  if (running.frame === wanted.frame) return hostReasons.length > 0 ? hostReasons : ['settings of routes are new']
-  return [...hostReasons, ...reloadReasons(withOnlyServerBlocks(running), withOnlyServerBlocks(wanted))].slice(
-    0,
-    maxReasons + 1,
-  )
-}
-
-function changedEntries(
-  before: { readonly [key: string]: string },
-  after: { readonly [key: string]: string },
-): { readonly [key: string]: string | null } {
-  const change: { [key: string]: string | null } = {}
-  for (const key of Object.keys(after)) {
-    const value = after[key]
-    if (value !== undefined && before[key] !== value) change[key] = value
-  }
-  for (const key of Object.keys(before)) if (after[key] === undefined) change[key] = null
-  return change
 }

@@ -4,8 +4,7 @@
 // library users.
 //
 // A *state* is a complete rendering: nginx.conf, its files and the data for shared memory. A *settings class* is a
-// named location that routes share. `state.classes` lists those in use, and `state.rendered` also the unused ones that
-// were kept from earlier states.
+// named location that routes share. A state may keep unused ones from earlier states.
 
 import { type ClusterSnapshot, type Ingress, keyOf, type ObjectKey } from '@kubewire/kube-model'
 import { collectionOf } from '../control/quarantine/collection-of.ts'
@@ -123,18 +122,22 @@ async function rejectSetting<R extends Rejection>(
   }
   const rejection = await test(keys)
   if (rejection === undefined) return false
-  // Bisects for the first key that nginx rejects. `item` is that key, and `refusal` is nginx's error.
+  // Bisects for the first key that nginx rejects.
   const [found] = (await findGuilty(keys, rejection, test, /* limit */ 1)).guilty
-  const value = found && mainConfigMap(parts.snapshot, parts.configMap)?.data?.[found.item]
   const error = new Error(`nginx rejects the configuration: ${rejection.message}`)
-  if (found === undefined || value === undefined) throw error
-  const isAlreadyRejected = parts.leftOut.get(found.item) === value
-  // The value is already rejected and no last valid value replaces it, so there is nothing left to discard.
-  if (isAlreadyRejected && !parts.renderer.goodSettings[found.item]) throw error
-  // The value was already replaced by its last valid one, so nginx has now rejected that too.
-  if (isAlreadyRejected) parts.renderer.forgetSetting(found.item)
-  parts.leftOut.set(found.item, value)
-  parts.onSetting(found.item, found.refusal)
+  if (found === undefined) throw error
+  const { item: key, refusal: keyRejection } = found
+  const value = mainConfigMap(parts.snapshot, parts.configMap)?.data?.[key]
+  if (value === undefined) throw error
+  const isAlreadyRejected = parts.leftOut.get(key) === value
+  if (isAlreadyRejected) {
+    // The key has fallen back to its last valid value, which nginx now rejects too. Without such a value, nothing is
+    // left to discard.
+    if (!parts.renderer.goodSettings[key]) throw error
+    parts.renderer.forgetSetting(key)
+  }
+  parts.leftOut.set(key, value)
+  parts.onSetting(key, keyRejection)
   return true
 }
 
@@ -162,14 +165,19 @@ async function isValidWithoutUnusedClasses<R extends Rejection>(
   parts: RecoveryParts<R>,
   state: WantedState,
 ): Promise<boolean> {
-  if (state.rendered.length === state.classes.length) return false
+  if (!hasUnusedClasses(state)) return false
   return (await parts.test(parts.renderer.renderOnly(usableSnapshot(parts), [...state.served.values()]))) === undefined
 }
 
+function hasUnusedClasses({ rendered: allClasses, classes: usedClasses }: WantedState): boolean {
+  return allClasses.length !== usedClasses.length
+}
+
 // Drops the unused settings classes, because one may refer to a variable or zone that is no longer defined. This has a
-// cost: after the reload, requests for a dropped class fail until the new routes are pushed.
+// cost: after the reload, requests for a dropped class fail until the new routes are pushed. Returns false if there
+// are none.
 function dropUnusedClasses<R extends Rejection>({ renderer }: RecoveryParts<R>, state: WantedState): boolean {
-  if (state.rendered.length === state.classes.length) return false
+  if (!hasUnusedClasses(state)) return false
   renderer.keepClasses([])
   return true
 }
