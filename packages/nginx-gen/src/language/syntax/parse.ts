@@ -15,12 +15,19 @@ import { type Argument, type ConfigNode, type ConfigPosition, type ConfigTree, i
  * @returns the tree, with an `NGX_CONFIG_SYNTAX` problem for each syntax error
  */
 export function parseConfig(text: string, fileName = 'nginx.conf'): WithProblems<ConfigTree> {
-  const state: ParserState = { text, fileName, problems: [], lines: lineStarts(text), offset: 0, depth: 0 }
+  const state: ParserState = {
+    text,
+    fileName,
+    problems: [],
+    lines: lineStarts(text),
+    offset: 0,
+    depth: 0,
+    isTooDeep: false,
+  }
   const nodes: ConfigNode[] = []
   for (;;) {
     const { children, isClosed } = parseChildren(state)
-    // If blocks were nested too deeply, `parseStatement` has left `depth` above the limit. Discard the whole tree.
-    if (state.depth > maxDepth) return { value: [], problems: state.problems }
+    if (state.isTooDeep) return { value: [], problems: state.problems }
     for (const node of children) nodes.push(node)
     if (!isClosed) return { value: nodes, problems: state.problems }
     // There is no block to close at the top level, so report the brace and continue after it.
@@ -36,6 +43,8 @@ interface ParserState {
   readonly lines: readonly number[]
   offset: number
   depth: number
+  /** Set once `depth` exceeds `maxDepth`. The rest of the text is then skipped, and the whole tree is discarded. */
+  isTooDeep: boolean
 }
 
 /** The maximum nesting of blocks. Code that walks a tree is recursive, so deeper trees could overflow the stack. */
@@ -67,12 +76,12 @@ function parseStatement(state: ParserState, statement: ConfigStatement): ConfigN
   state.depth++
   if (state.depth > maxDepth) {
     report(state, `blocks are nested more than ${maxDepth} levels deep`, statement.start, 'nothing is read')
-    // Skipping to the end leaves every open block unclosed, so `depth` stays above the limit.
+    state.isTooDeep = true
     state.offset = state.text.length
   }
   const { children, isClosed } = parseChildren(state)
   if (isClosed) state.depth--
-  else if (state.depth <= maxDepth) {
+  else if (!state.isTooDeep) {
     report(state, `expected "}" that closes ${name}, found the end of the file`, statement.start)
   }
   return { kind: 'block', name, args: name === 'if' ? conditionOf(state, statement) : args, children, position }

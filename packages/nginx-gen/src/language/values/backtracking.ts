@@ -49,9 +49,9 @@ const tokenPattern =
  */
 export function backtrackingSteps(source: string): (length: number) => number {
   const tokens = source.match(tokenPattern) ?? []
-  const options = parseAlternatives(tokens.values())
-  const matchCount = choice(options).matchCount(endOfPattern)
-  const isAnchored = tokens[0] === '^' && options.length === 1
+  const alternatives = parseAlternatives(tokens.values())
+  const matchCount = choice(alternatives).matchCount(endOfPattern)
+  const isAnchored = tokens[0] === '^' && alternatives.length === 1
   // Each attempt scans the subject, which costs one factor of `length + 1`. An unanchored pattern is retried at every
   // position, which costs another. The last factor makes the bound grow with the size of the pattern.
   return (length) => matchCount(length) * (length + 1) ** (isAnchored ? 1 : 2) * (1 + tokens.length / 8)
@@ -141,39 +141,40 @@ function sequence(items: readonly Part[]): Part {
         factors.push(item.matchCount(next))
         next = startOf(item, next)
       }
-      const choices = factors.filter((matchCount) => matchCount !== singleMatch)
-      return choices.length === 0
+      const ambiguousFactors = factors.filter((matchCount) => matchCount !== singleMatch)
+      return ambiguousFactors.length === 0
         ? singleMatch
-        : (length) => choices.reduce((product, matchCount) => product * matchCount(length), 1)
+        : (length) => ambiguousFactors.reduce((product, matchCount) => product * matchCount(length), 1)
     },
   }
 }
 
-function choice(options: readonly Part[]): Part {
+/** One alternative of a choice, given what follows the choice. */
+interface Branch {
+  readonly start: Characters
+  readonly matchCount: MatchCount
+}
+
+function choice(alternatives: readonly Part[]): Part {
   return {
-    first: options.reduce((branches, { first }) => branches | first, 0n),
-    mayBeEmpty: options.some(({ mayBeEmpty }) => mayBeEmpty),
+    first: alternatives.reduce((characters, { first }) => characters | first, 0n),
+    mayBeEmpty: alternatives.some(({ mayBeEmpty }) => mayBeEmpty),
     matchCount: (follow) => {
-      const branches = options.map((option) => ({
-        start: startOf(option, follow),
-        matchCount: option.matchCount(follow),
-      }))
-      // The engine may have to try all alternatives that can start with the same character, so their counts add up. The
+      const branches = alternatives.map(
+        (part): Branch => ({ start: startOf(part, follow), matchCount: part.matchCount(follow) }),
+      )
+      // The engine may have to try all branches that can start with the same character, so their counts add up. The
       // largest such sum is the bound.
-      const overlapping = branches.map(({ start }) => branches.filter((other) => (other.start & start) !== 0n))
-      return (length) => Math.max(1, ...groupTotals(overlapping, branches, length))
+      const overlapSets = branches.map(({ start }) => branches.filter((other) => (other.start & start) !== 0n))
+      return (length) => Math.max(1, ...sumsOfCounts(overlapSets, branches, length))
     },
   }
 }
 
-/** Returns, for each group of alternatives, the sum of their match counts for a subject of this length. */
-function groupTotals(
-  groups: readonly (readonly { matchCount: MatchCount }[])[],
-  branches: readonly { matchCount: MatchCount }[],
-  length: number,
-): number[] {
-  const values = new Map(branches.map((option) => [option, option.matchCount(length)]))
-  return groups.map((group) => group.reduce((sum, option) => sum + (values.get(option) ?? 1), 0))
+/** Returns, for each set of branches, the sum of their match counts for a subject of this length. */
+function sumsOfCounts(sets: readonly (readonly Branch[])[], allBranches: readonly Branch[], length: number): number[] {
+  const counts = new Map(allBranches.map((branch) => [branch, branch.matchCount(length)]))
+  return sets.map((set) => set.reduce((sum, branch) => sum + (counts.get(branch) ?? 1), 0))
 }
 
 /** A lookahead or lookbehind consumes nothing, but each attempt at it may scan the subject. */
