@@ -1,9 +1,16 @@
--- The entry points that the generated nginx.conf calls, each from a constant one-line Lua block. A comment that starts
--- with a phase, such as "rewrite:", says in which nginx phase the function runs. All variable input comes from nginx
--- variables, or from the shared dictionaries to which the controller pushes routes, backends and certificates.
+-- The entry points that the generated nginx.conf calls, each from a one-line Lua block. A comment that starts with a
+-- phase, such as "rewrite:", says in which nginx phase the function runs. Arguments are settings that are written into
+-- nginx.conf. Routes, backends and certificates come from shared dictionaries, to which the controller pushes them.
 --
 -- A host either has its own server block, or is an entry of the *routing table* in shared memory. In the second case a
 -- *router* (`route*` below) looks the request up and jumps to a named location that has the route's settings.
+--
+-- A reload moves clients to the new workers in three steps:
+--
+-- 1. The controller announces the reload. HTTP/1 connections now close after their response (drain.lua).
+-- 2. nginx reloads, and the old workers begin to exit. They send GOAWAY to their HTTP/2 clients (late_http2.lua).
+-- 3. Two seconds later, an old worker also begins to compare its routing table with that of the new workers. If a
+--    request's entry differs, it closes the connection without a response, so that the client retries (routes.lua).
 
 local backends = require("kubewire.backends")
 local balancer = require("kubewire.balancer")
@@ -32,6 +39,15 @@ local substitute = require("kubewire.substitute")
 local tracing = require("kubewire.tracing")
 
 local _M = {}
+
+-- init: loads the control token and the routing table, and fills new shared dictionaries before any worker reads them.
+function _M.init()
+  -- Each read of ngx.var is a tail call, and by default LuaJIT does not compile a phase that has more than 15 of them.
+  require("jit.opt").start("loopunroll=60")
+  control_auth.load()
+  routes.use(route_tables.load())
+  return control.load_seed()
+end
 
 -- The versions of the pushed data that `forget_deleted` last saw.
 local swept_backends_version, swept_routes_version
@@ -69,11 +85,77 @@ function _M.init_worker(max_batch_size)
   end
 end
 
--- rewrite of a location that proxies: redirects to HTTPS, and chooses the main or canary backend. Without endpoints, it
--- uses the `default-backend` annotation's Service (the "substitute"), or else answers 503.
+-- ssl_client_hello: chooses the certificate by SNI, for all servers without their own SSL context.
+function _M.client_hello()
+  return certificates.choose(clienthello.get_client_hello_server_name())
+end
+
+-- ssl_certificate: chooses again for a server with its own SSL context, which discards the earlier choice.
+function _M.certificate()
+  return certificates.choose(ssl.server_name())
+end
+
+-- ssl_certificate with OCSP stapling.
+function _M.stapled_certificate()
+  return certificates.choose(ssl.server_name(), true)
+end
+
+-- ssl_certificate on a Gateway's own ports: chooses the listener's certificate. `rejects_unknown` is the ConfigMap's
+-- `ssl-reject-handshake`, which fails the handshake for a name that no listener has a certificate for.
+function _M.gateway_certificate(rejects_unknown)
+  if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
+    return ngx.exit(ngx.ERROR)
+  end
+  -- `false` turns off OCSP stapling.
+  return certificates.choose(ssl.server_name(), false, ssl.server_port())
+end
+
+-- Wraps a router, so that the three steps of a reload (see the header) come first. The arguments are passed on to the
+-- router. They are spelled out because LuaJIT cannot compile a trace through `...`.
+local function with_reload_steps(router)
+  return function(drops_underscores, limits_size)
+    -- Reading the version makes `drain` notice an announced reload.
+    backends.version()
+    -- Steps 2 and 3.
+    if ngx.worker.exiting() then
+      late_http2.send_away()
+      routes.compare_with(route_tables.successor())
+    end
+    -- Step 1: the location `@drain` turns off keep-alive and routes the request again.
+    if drain.must_restart() then
+      return ngx.exec("@drain")
+    end
+    return router(drops_underscores, limits_size)
+  end
+end
+
+-- rewrite of the server that handles all hosts in the routing table: finds the route and jumps to its named location.
+_M.route = with_reload_steps(route.route)
+
+-- rewrite on the address that Gateways share with Ingresses. Its two arguments say which of nginx's default header
+-- rules to restore for an Ingress: dropping names with underscores, and limiting the size.
+_M.route_shared = with_reload_steps(route.route_shared)
+
+-- rewrite on a Gateway's own ports.
+_M.route_gateway = with_reload_steps(route.route_gateway)
+
+-- rewrite of an ACME challenge path in an Ingress's own server block: passes the request to a Gateway API route.
+_M.route_challenge = route.route_challenge
+
+-- server_rewrite of an Ingress's own server block, on an address shared with Gateways: restores nginx's header limits.
+_M.restore_defaults = request_headers.restore_defaults
+
+-- Returns the request's main or canary backend. If that has no endpoints, it switches the request to the Service of the
+-- `default-backend` annotation. Returns nil if there is no such Service with endpoints either.
+local function choose_backend(version)
+  return canary.choose(version) or substitute.take_over(version)
+end
+
+-- rewrite of a location that proxies: prepares the request for its backend. It handles a reload, rejects or redirects
+-- the request if needed, chooses the backend, and stores the request's state for the later phases.
 function _M.rewrite()
+  -- Step 2 of a reload.
   if ngx.worker.exiting() then
-    -- Sends HTTP/2 GOAWAY, so that the client's next request reaches a new worker.
     late_http2.send_away()
   end
   -- Answers 508 if the request is in a proxy loop.
@@ -84,11 +166,11 @@ function _M.rewrite()
   end
   local version = backends.version()
   redirect.to_https(version)
-  local backend = canary.choose(version) or substitute.take_over(version)
+  local backend = choose_backend(version)
   if not backend then
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   end
-  -- Shortly before a reload, adds `Connection: close` to the response.
+  -- Step 1 of a reload, for a host with its own server block: adds `Connection: close` to the response.
   drain.announce()
   -- Create the table with all its fields, because adding one later reallocates it.
   local ctx = { kubewire_backend = backend, kubewire_last_peer = false, kubewire_tries = 0 }
@@ -102,7 +184,8 @@ end
 -- rewrite, after `rewrite`: enforces `limit-connections`.
 _M.limit_connections = connection_limit.apply
 
--- rewrite of an error page: increments the loop counter (see hops.lua) and picks the page's backend.
+-- rewrite of an error page. It counts one more pass (*hop*) of the request through nginx, to detect proxy loops. It
+-- also switches to the controller's default backend if the page's own has no endpoints.
 function _M.count_hop()
   hops.count()
   substitute.choose_error_backend()
@@ -115,66 +198,24 @@ function _M.mirror()
   end
 end
 
--- Wraps a router so that it hands clients over to the new workers around a reload. The two arguments are only passed
--- on, and are spelled out because LuaJIT cannot compile a trace through `...`. They tell `route_shared` which of
--- nginx's default header rules to restore for an Ingress: dropping names with underscores, and limiting the size.
-local function with_draining(router)
-  return function(drops_underscores, limits_size)
-    -- Called for its side effect: it also tells `drain` whether a reload is imminent.
-    backends.version()
-    if ngx.worker.exiting() then
-      late_http2.send_away()
-      -- From now on, close the connection if the new workers' table has a different route for the request.
-      routes.compare_with(route_tables.successor())
-    end
-    -- Shortly before a reload, `@drain` turns off keep-alive and routes the request again.
-    if drain.must_restart() then
-      return ngx.exec("@drain")
-    end
-    return router(drops_underscores, limits_size)
-  end
-end
-
--- rewrite of the server that handles all hosts in the routing table: finds the route and jumps to its named location.
-_M.route = with_draining(route.route)
-
--- rewrite, if Gateway API is enabled: the routers for the address that Gateways share with Ingresses, for a Gateway's
--- own ports, and for ACME challenges in an Ingress's own server block.
-_M.route_shared = with_draining(route.route_shared)
-_M.route_gateway = with_draining(route.route_gateway)
-_M.route_challenge = route.route_challenge
-
--- server_rewrite of an Ingress's own server block, on an address shared with Gateways: restores nginx's header limits.
-_M.restore_defaults = request_headers.restore_defaults
-
 -- The handlers of a Gateway API rule that has filters or timeouts.
 _M.gateway = gateway_action
 
--- ssl_certificate on a Gateway's own ports: chooses the listener's certificate. `rejects_unknown` is the ConfigMap's
--- `ssl-reject-handshake`, which fails the handshake for a name that no listener has a certificate for.
-function _M.gateway_certificate(rejects_unknown)
-  if rejects_unknown and not certificates.of_listener(ssl.server_port(), ssl.server_name()) then
-    return ngx.exit(ngx.ERROR)
-  end
-  -- `false` turns off OCSP stapling.
-  return certificates.choose(ssl.server_name(), false, ssl.server_port())
-end
-
--- balancer: picks the endpoint for one attempt.
-function _M.balance()
-  -- Records the client's final address and how it authenticated, which may be known only after the access phase.
-  requests.note_admission()
-  return balancer.balance()
-end
-
--- access: sends an auth subrequest over keepalive connections.
+-- access, with `auth-keepalive`: asks the service of `auth-url` whether to admit the request, in a subrequest.
 function _M.ask()
   return external_auth.ask()
 end
 
--- balancer of an auth subrequest: picks an endpoint of the authentication service.
+-- balancer of the subrequest that `ask` sends (its *question*): picks an endpoint of the authentication service.
 function _M.balance_question()
   return balancer.balance_question()
+end
+
+-- balancer: picks the backend's endpoint for one attempt.
+function _M.balance()
+  -- Records the client's final address and how it authenticated, which may be known only after the access phase.
+  requests.note_admission()
+  return balancer.balance()
 end
 
 -- log: releases the request's state, passes the result to the load balancer, and records metrics and the span.
@@ -194,33 +235,9 @@ end
 -- set_by_lua of a traced location: starts the span.
 _M.trace = tracing.start
 
--- ssl_client_hello: chooses the certificate by SNI, for all servers without their own SSL context.
-function _M.client_hello()
-  return certificates.choose(clienthello.get_client_hello_server_name())
-end
-
--- ssl_certificate: chooses again for a server with its own SSL context, which discards the earlier choice.
-function _M.certificate()
-  return certificates.choose(ssl.server_name())
-end
-
--- ssl_certificate with OCSP stapling.
-function _M.stapled_certificate()
-  return certificates.choose(ssl.server_name(), true)
-end
-
 -- content of /configuration/backends on the status port: lists the backends.
 function _M.list_backends()
   return backends.list()
-end
-
--- init: loads the control token and the routing table, and fills new shared dictionaries before any worker reads them.
-function _M.init()
-  -- Each read of ngx.var is a tail call, and by default LuaJIT does not compile a phase that has more than 15 of them.
-  require("jit.opt").start("loopunroll=60")
-  control_auth.load()
-  routes.use(route_tables.load())
-  return control.load_seed()
 end
 
 -- rewrite of the control socket: checks the token.

@@ -40,7 +40,7 @@ end
 
 -- Stores `entries` under `prefix`; null removes a key. With `is_full_push`, all other keys with the prefix are removed,
 -- after `linger_seconds` if given. An entry that does not fit does not stop the others; the first error is returned.
-local function apply(dict, prefix, entries, is_full_push, linger_seconds)
+local function store_entries(dict, prefix, entries, is_full_push, linger_seconds)
   local first_err
   for name, value in pairs(entries) do
     if value == cjson.null then
@@ -67,7 +67,7 @@ end
 
 local function store_backends(body)
   -- A full push follows a reload. Old workers may still use the backends that it removes, so those expire after 10 s.
-  local err = apply(configuration, "backend:", body.backends, body.whole, 10)
+  local err = store_entries(configuration, "backend:", body.backends, body.whole, 10)
   configuration:incr("version", 1, 0)
   if body.whole and not err then
     configuration:set("initialized", true)
@@ -83,9 +83,9 @@ local function store_certificates(body)
     added[id] = pem ~= cjson.null and pem or nil
   end
   -- This call's error can be ignored, because the third call stores the same certificates and reports its own.
-  apply(pems, "", added, false)
-  local hosts_err = apply(hosts, "", body.servers, body.whole)
-  local pems_err = apply(pems, "", body.certificates, body.whole)
+  store_entries(pems, "", added, false)
+  local hosts_err = store_entries(hosts, "", body.servers, body.whole)
+  local pems_err = store_entries(pems, "", body.certificates, body.whole)
   configuration:incr("version", 1, 0)
   if pems_err then
     return "certificate_data: " .. pems_err
@@ -144,7 +144,7 @@ local push_handlers = {
 
 -- Responds with the number of the *owner*: the controller process whose pushes are accepted. A POST gives the caller
 -- the next number and makes it the owner, so the newer of two controllers wins.
-local function owner()
+local function handle_owner()
   if ngx.req.get_method() == "POST" then
     return respond(201, tostring(configuration:incr("owner", 1, 0)))
   end
@@ -177,7 +177,7 @@ function _M.handle()
     return respond(200, tostring(math.floor(collectgarbage("count") * 1024)))
   end
   if uri == "/owner" then
-    return owner()
+    return handle_owner()
   end
   if uri == "/configuration/routes" and ngx.req.get_method() == "GET" then
     return respond(200, cjson.encode(stage_routes.table()))

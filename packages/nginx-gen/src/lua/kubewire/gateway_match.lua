@@ -72,7 +72,16 @@ local function find_listener(socket, names, version)
   end
 end
 
--- Builds a site from the routing table. `_M.site` below describes its fields.
+-- Builds a site from the routing table. It is a list with the rules of each route hostname that covers the host, most
+-- specific first. It also has the fields of `ingress_fields`, and these:
+--
+-- - `listener`, `port`, `is_passthrough`: the hostname, port and TLS mode of the listener, if there is one
+-- - `is_named`: there are rules whose listener or route has a hostname, rather than only catch-all rules
+-- - `is_closed`: the host belongs to an invalid listener, so catch-all rules must not serve it
+-- - `host`: the host itself
+-- - `is_shared`: the socket is on the address of the Ingresses, and so is not a port number
+-- - `is_solver`: the socket is "acme"
+-- - `has_solver`: an Ingress serves the host, and a route solves its ACME challenges
 local function read_site(socket, host, version)
   -- The host itself, then ever wider wildcards, and finally "*".
   local names = hostnames.covering(host)
@@ -108,16 +117,7 @@ local sites, sites_version, site_bytes = {}, nil, 0
 -- Bounds the cache, because clients choose the host names.
 local max_site_bytes = 8 * 1024 * 1024
 
--- Returns the site of a socket and host. It is a list with the rules of each route hostname that covers the host, most
--- specific first. It also has the fields of `ingress_fields`, and these:
---
--- - `listener`, `port`, `is_passthrough`: the hostname, port and TLS mode of the listener, if there is one
--- - `is_named`: there are rules whose listener or route has a hostname, rather than only catch-all rules
--- - `is_closed`: the host belongs to an invalid listener, so catch-all rules must not serve it
--- - `host`: the host itself
--- - `is_shared`: the socket is on the address of the Ingresses, and so is not a port number
--- - `is_solver`: the socket is "acme"
--- - `has_solver`: an Ingress serves the host, and a route solves its ACME challenges
+-- Returns the site of a socket and host, from a cache.
 function _M.site(socket, host, version)
   if version ~= sites_version or site_bytes > max_site_bytes then
     sites, sites_version, site_bytes = {}, version, 0

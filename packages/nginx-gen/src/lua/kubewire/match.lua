@@ -64,6 +64,14 @@ local function subtable(parent, key)
   return parent[key]
 end
 
+local function first_exact_header(route)
+  for _, header in ipairs(route.headers or {}) do
+    if not header.pattern then
+      return header
+    end
+  end
+end
+
 -- Builds the *chain* of one path: the list of its routes in order of precedence, following `next` from the zero-based
 -- index `at`. These fields of the chain let a lookup skip most routes:
 --
@@ -75,19 +83,17 @@ end
 local function index_chain(routes, at)
   local chain = { by_header = {}, names = {}, others = {}, tested = {} }
   while at do
-    -- `positions` is the list that gets this route: `others`, unless the second loop finds an exact header condition.
-    local route, positions = routes[at + 1], chain.others
+    local route = routes[at + 1]
     for _, header in ipairs(route.headers or {}) do
       chain.tested[header.name] = true
     end
-    for _, header in ipairs(route.headers or {}) do
-      if not header.pattern then
-        if not chain.by_header[header.name] then
-          chain.names[#chain.names + 1] = header.name
-        end
-        positions = subtable(subtable(chain.by_header, header.name), header.value)
-        break
+    local positions = chain.others
+    local exact = first_exact_header(route)
+    if exact then
+      if not chain.by_header[exact.name] then
+        chain.names[#chain.names + 1] = exact.name
       end
+      positions = subtable(subtable(chain.by_header, exact.name), exact.value)
     end
     chain[#chain + 1] = route
     positions[#positions + 1] = #chain
@@ -99,7 +105,7 @@ end
 
 -- Returns the first matching route among `lists`, each an ascending list of positions in `chain`. The routes are tried
 -- in the order of the chain, so that a regex error in a later one cannot fail a request that an earlier one matches.
-local function first_of(chain, lists, uri, headers, query)
+local function first_match_in_lists(chain, lists, uri, headers, query)
   -- `cursors[i]` is the index of the first untried position in `lists[i]`; nil means 1.
   local cursors = {}
   while true do
@@ -141,7 +147,7 @@ local function first_match(entry, at, uri)
   for _, name in ipairs(chain.names) do
     lists[#lists + 1] = chain.by_header[name][value_of(headers, name, true)]
   end
-  return first_of(chain, lists, uri, headers, query)
+  return first_match_in_lists(chain, lists, uri, headers, query)
 end
 
 -- Returns the first matching route for a path. `kind` is "exact" or "prefix". A large Gateway API entry is split by

@@ -18,10 +18,10 @@ local get_request = require("resty.core.base").get_request
 local uintptr = ffi.typeof("uintptr_t")
 
 -- All three are keyed by request ID. A request moves from `new_requests` to `session_requests` when it becomes a
--- session, but most end before that. `headers` keeps what `note_headers` recorded until `begin` takes it.
-local new_requests, session_requests, headers = {}, {}, {}
--- This worker's sessions (see sessions.lua), or nil if tracking is off. Its method `doubt` marks a session for
--- re-authorization, and ignores a request that is not a session.
+-- session, but most end before that. `noted_headers` keeps what `note_headers` recorded until `begin` takes it.
+local new_requests, session_requests, noted_headers = {}, {}, {}
+-- This worker's sessions (see sessions.lua), or nil if tracking is off. Its method `require_decision` marks a session
+-- for re-authorization, and ignores a request that is not a session.
 local worker_sessions
 
 local _M = {}
@@ -45,7 +45,7 @@ function _M.note_headers(all, tested)
     return
   end
   local id = _M.id()
-  local recorded = headers[id] or {}
+  local recorded = noted_headers[id] or {}
   for name, value in pairs(all) do
     if tested[name] then
       recorded[name] = type(value) == "table" and table.concat(value, ",") or value
@@ -53,7 +53,7 @@ function _M.note_headers(all, tested)
       recorded[name] = recorded[name] or true
     end
   end
-  headers[id] = recorded
+  noted_headers[id] = recorded
 end
 
 -- End of the rewrite phase: starts tracking the request, before nginx waits for authentication or for the body.
@@ -63,17 +63,17 @@ function _M.begin(backend)
     return
   end
   local id = _M.id()
-  -- `tracked` is an earlier record with the same ID, if there is one.
-  local request, tracked = { text = text, backend = backend.name }, new_requests[id] or session_requests[id]
-  if headers[id] then
-    request.headers, headers[id] = headers[id], nil
+  local request = { text = text, backend = backend.name }
+  local earlier = new_requests[id] or session_requests[id]
+  if noted_headers[id] then
+    request.headers, noted_headers[id] = noted_headers[id], nil
   end
   -- After an internal redirect, both the original and the redirected request must stay allowed, so keep both records.
-  if tracked and ngx.req.is_internal() and socket_of(tracked) == socket_of(request) then
-    tracked.redirected = request
-    worker_sessions:require_decision(tracked)
+  if earlier and ngx.req.is_internal() and socket_of(earlier) == socket_of(request) then
+    earlier.redirected = request
+    worker_sessions:require_decision(earlier)
   else
-    if tracked then
+    if earlier then
       -- An earlier request with this ID was never finished, because a user's snippet replaced the log phase handler.
       _M.finish(id)
     end
@@ -107,8 +107,8 @@ function _M.finish(id)
     worker_sessions:remove(session_requests[id])
     session_requests[id] = nil
   end
-  if headers[id] then
-    headers[id] = nil
+  if noted_headers[id] then
+    noted_headers[id] = nil
   end
 end
 

@@ -55,7 +55,7 @@ end
 
 -- Sets only the $route_* variables, which carry the per-path values of a settings class's directives. It is used for a
 -- 413 or a trailing-slash redirect, where other variables, such as $namespace, must stay unset.
-local function set_route_variables(var, set)
+local function set_only_route_prefixed(var, set)
   for i = 1, #set, 2 do
     if set[i]:find("^route_") then
       var[set[i]] = set[i + 1]
@@ -73,10 +73,10 @@ local function jump_to_route(var, route, uri, lacks_slash)
     var.route_too_large = "1"
     ngx.req.clear_header("Expect")
     ngx.req.discard_body()
-    set_route_variables(var, route.set)
+    set_only_route_prefixed(var, route.set)
   elseif lacks_slash then
     var.route_slash = route.slash .. (var.is_args or "") .. (var.args or "")
-    set_route_variables(var, route.set)
+    set_only_route_prefixed(var, route.set)
   else
     local set = route.set
     for i = 1, #set, 2 do
@@ -117,9 +117,12 @@ function _M.route()
   local route, lacks_slash = find_route(entry, uri)
   if not route then
     return ngx.exit(ngx.HTTP_NOT_FOUND)
-  elseif route.set[1] and denied_paths.denies_host(var, entry.name, uri, version) then
+  end
+  -- nginx's own paths, such as /healthz, set no variables.
+  local is_built_in = not route.set[1]
+  if not is_built_in and denied_paths.denies_host(var, entry.name, uri, version) then
     -- The path has gained an access check that needs a reload, but reloads are failing. Deny it rather than serve it
-    -- unprotected. `route.set[1]` exempts nginx's own paths, such as /healthz, which set no variables.
+    -- unprotected.
     return ngx.exit(ngx.HTTP_SERVICE_UNAVAILABLE)
   elseif not route_data.load(route, version) then
     -- The entry with the route's source ranges, CORS origins and timeouts is missing. A push may have replaced the
