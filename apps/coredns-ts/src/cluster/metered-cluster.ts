@@ -43,16 +43,18 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
     perSecond: limits.qps > 0 ? limits.qps : clientDefaults.perSecond,
     burst: limits.burst > 0 ? limits.burst : clientDefaults.burst,
   })
+  // Each request in flight has one of the `maxInflight` slots. These are the requests that wait for one.
   const waiting: (() => void)[] = []
   let inFlight = 0
-  const acquireSlot = async (): Promise<void> => {
+  const acquireTokenAndSlot = async (): Promise<void> => {
     // `when` reserves a token and returns how long to wait for it. Its argument, a work queue key, is unused here.
     const delayMs = bucket.when('')
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
-    if (limits.maxInflight === 0 || inFlight < limits.maxInflight) inFlight++
-    // A finishing request passes its slot directly to the next waiter, so that a new request cannot overtake the queue.
+    const hasFreeSlot = limits.maxInflight === 0 || inFlight < limits.maxInflight
+    if (hasFreeSlot) inFlight++
     else await new Promise<void>((resolve) => waiting.push(resolve))
   }
+  // A finishing request passes its slot directly to the next waiter, so that a new request cannot overtake the queue.
   const releaseSlot = (): void => {
     const next = waiting.shift()
     if (next === undefined) inFlight--
@@ -60,7 +62,7 @@ function createSender({ limits, host, metrics }: MeterOptions): <T>(run: () => P
   }
   return async (run) => {
     const queuedMs = performance.now()
-    await acquireSlot()
+    await acquireTokenAndSlot()
     const startMs = performance.now()
     metrics.observe(
       'coredns_kubernetes_rest_client_rate_limiter_duration_seconds',

@@ -123,7 +123,9 @@ function useIndex<C>(
     // Collect this plugin's listeners separately, so that `close` can remove them from the shared index.
     index: { ...shared.index, onChange: (listener) => void listeners.push(listener) },
     close() {
-      if (!shared.listenerLists.delete(listeners) || shared.listenerLists.size > 0) return
+      const wasOpen = shared.listenerLists.delete(listeners)
+      const hasOtherUsers = shared.listenerLists.size > 0
+      if (!wasOpen || hasOtherUsers) return
       indexes.delete(key)
       shared.watch.close()
     },
@@ -146,8 +148,9 @@ function useObjects<C>(
   return {
     close() {
       unsubscribe()
-      // Keep a watch that has other subscribers. If the map no longer holds this watch, it has already been closed.
-      if (watch.sinks.size > 0 || objectWatches.get(key) !== watch) return
+      const isOpen = objectWatches.get(key) === watch
+      const hasOtherUsers = watch.sinks.size > 0
+      if (!isOpen || hasOtherUsers) return
       objectWatches.delete(key)
       watch.close()
     },

@@ -66,18 +66,31 @@ export function watchObjects(cluster: Cluster, resource: PluginResource, log: Pi
     }
   }
   const subscription = watchResource(reporting.source, { ...compressedList, onError }).subscribe((event) => {
-    // A list is reported as `init`, one `initApply` per object, and `initDone`. The other events come from the watch.
-    if (event.type === 'init') listedKeys = new Set()
-    else if (event.type === 'initApply') {
-      const key = keyOf(event.object)
-      store(key, event.object)
-      listedKeys.add(key)
-    } else if (event.type === 'apply') store(keyOf(event.object), event.object)
-    else if (event.type === 'delete') remove(keyOf(event.object))
-    else if (event.type === 'initDone') {
-      for (const key of objects.keys()) if (!listedKeys.has(key)) remove(key)
-      listedKeys.clear()
-      markSynced()
+    switch (event.type) {
+      // A list is reported as `init`, one `initApply` per object, and `initDone`.
+      case 'init':
+        listedKeys = new Set()
+        return
+      case 'initApply': {
+        const key = keyOf(event.object)
+        store(key, event.object)
+        listedKeys.add(key)
+        return
+      }
+      case 'initDone':
+        for (const key of objects.keys()) if (!listedKeys.has(key)) remove(key)
+        listedKeys.clear()
+        markSynced()
+        return
+      // The other events come from the watch.
+      case 'apply':
+        store(keyOf(event.object), event.object)
+        return
+      case 'delete':
+        remove(keyOf(event.object))
+        return
+      case 'bookmark':
+        return
     }
   })
   return {

@@ -45,13 +45,15 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
       await openSocket.close()
     }
   }
+  // Opens the sockets of `specs` that are not open yet, and closes any open socket that conflicts with one of them.
   const openMissing = async (specs: ReadonlyMap<string, HttpSocketSpec>): Promise<void> => {
     // A new socket can conflict with an open one, as `:8080` does with `127.0.0.1:8080`, and the open one must then be
     // closed first. Open the sockets without a conflict first, so that if one fails to bind, nothing has been closed.
     const hasConflict = (spec: HttpSocketSpec): boolean =>
       [...open.values()].some((openSocket) => conflictsWith(openSocket.spec, spec))
-    const conflictsLast = [...specs].sort(([, a], [, b]) => Number(hasConflict(a)) - Number(hasConflict(b)))
-    for (const [key, spec] of conflictsLast) {
+    const unobstructed = [...specs].filter(([, spec]) => !hasConflict(spec))
+    const conflicting = [...specs].filter(([, spec]) => hasConflict(spec))
+    for (const [key, spec] of [...unobstructed, ...conflicting]) {
       await closeWhere((other) => conflictsWith(other, spec))
       if (!open.has(key)) open.set(key, await openHttpSocket(spec, routes, log))
     }
@@ -85,13 +87,13 @@ export function createHttpServers(state: HttpState, log: Log, metrics: MetricsPo
   }
 }
 
-/** Reports whether the socket of `open` must be closed before `wanted` can listen. */
-function conflictsWith(open: HttpSocketSpec, wanted: HttpSocketSpec): boolean {
-  if (open.port !== wanted.port) return false
+/** Reports whether the socket of `existing` must be closed before `wanted` can listen. */
+function conflictsWith(existing: HttpSocketSpec, wanted: HttpSocketSpec): boolean {
+  if (existing.port !== wanted.port) return false
   // A socket on the same address is reused, unless its web configuration path differs.
-  if (open.address === wanted.address) return open.tlsConfig !== wanted.tlsConfig
+  if (existing.address === wanted.address) return existing.tlsConfig !== wanted.tlsConfig
   // An empty address is the wildcard, which overlaps every address on its port.
-  return open.address === '' || wanted.address === ''
+  return existing.address === '' || wanted.address === ''
 }
 
 /**

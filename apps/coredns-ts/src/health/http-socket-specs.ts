@@ -20,24 +20,22 @@ export interface HttpSocketSpec {
   readonly routes: { readonly plugin: HttpPlugin; readonly address: string }[]
 }
 
+/** Where one server block has one plugin listen. */
+interface PluginAddress {
+  readonly plugin: HttpPlugin
+  readonly tlsConfig: string | undefined
+  /** The address as the Corefile has it, such as `localhost:9153`. `address` and `port` are what it resolves to. */
+  readonly text: string
+  readonly address: string
+  readonly port: number
+}
+
 /**
  * Returns the sockets that a server needs, keyed by canonical `address:port`. Rejects if one socket would need
  * different TLS settings, such as both HTTP and HTTPS.
  */
 export async function httpSocketSpecsOf({ blocks }: DnsServer): Promise<Map<string, HttpSocketSpec>> {
-  const wanted = []
-  for (const { definition, config } of blocks.flatMap(({ plan }) => plan.plugins)) {
-    const plugin = definition.name
-    if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
-    // All three plugins have `address`. Only `prometheus` has `tlsConfig`.
-    const { address: text, tlsConfig } = config as PrometheusConfig
-    wanted.push({
-      plugin,
-      tlsConfig,
-      text,
-      ...(await resolveAddress(text).catch(rethrowWithPlugins([plugin]))),
-    } as const)
-  }
+  const wanted = await resolvePluginAddresses(blocks)
   const specs = new Map<string, HttpSocketSpec>()
   const seen = new Set<string>()
   for (const { plugin, tlsConfig, text, address, port } of wanted) {
@@ -55,6 +53,19 @@ export async function httpSocketSpecsOf({ blocks }: DnsServer): Promise<Map<stri
     specs.set(key, spec)
   }
   return specs
+}
+
+async function resolvePluginAddresses(blocks: DnsServer['blocks']): Promise<readonly PluginAddress[]> {
+  const resolved: PluginAddress[] = []
+  for (const { definition, config } of blocks.flatMap(({ plan }) => plan.plugins)) {
+    const plugin = definition.name
+    if (plugin !== 'health' && plugin !== 'ready' && plugin !== 'prometheus') continue
+    // All three plugins have `address`. Only `prometheus` has `tlsConfig`.
+    const { address: text, tlsConfig } = config as PrometheusConfig
+    const { address, port } = await resolveAddress(text).catch(rethrowWithPlugins([plugin]))
+    resolved.push({ plugin, tlsConfig, text, address, port })
+  }
+  return resolved
 }
 
 /**

@@ -127,28 +127,32 @@ function printFamily({ definition, allSeries }: MetricFamily): string {
   let text = `# HELP ${name} ${help}\n# TYPE ${name} ${kind}\n`
   const printedSeries = allSeries.length === 0 ? [createSeries(definition, [])] : allSeries
   for (const { series, linePrefixes } of printedSeries) {
-    let line = 0
-    let cumulativeCount = 0
-    for (const count of series.counts) {
-      cumulativeCount += count
-      text += `${linePrefixes[line++]}${cumulativeCount}\n`
-    }
-    // A histogram ends with the `+Inf` bucket, `_sum` and `_count`.
-    for (const value of kind === 'histogram' ? [series.count, series.value, series.count] : [series.value]) {
-      text += `${linePrefixes[line++]}${value}\n`
-    }
+    const numbers = kind === 'histogram' ? histogramNumbers(series) : [series.value]
+    for (let line = 0; line < numbers.length; line++) text += `${linePrefixes[line]}${numbers[line]}\n`
   }
   return text
+}
+
+/** Returns the number for each line of a histogram: the cumulative buckets, the `+Inf` bucket, `_sum` and `_count`. */
+function histogramNumbers({ counts, count, value: sum }: TimeSeries): readonly number[] {
+  const numbers: number[] = []
+  let cumulativeCount = 0
+  for (const bucketCount of counts) {
+    cumulativeCount += bucketCount
+    numbers.push(cumulativeCount)
+  }
+  numbers.push(count, sum, count)
+  return numbers
 }
 
 function createSeries(definition: MetricDefinition, values: readonly string[]): PrintableSeries {
   const { name, kind, labels, buckets = [] } = definition
   const pairs = labels.map((label, i) => `${label}="${escapeLabel(values[i] ?? '')}"`)
-  const bucket = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `
+  const bucketPrefix = (bound: number | string): string => `${name}_bucket${braces([...pairs, `le="${bound}"`])} `
   const linePrefix = (suffix: string): string => `${name}${suffix}${braces(pairs)} `
   const linePrefixes =
     kind === 'histogram'
-      ? [...[...buckets, '+Inf'].map(bucket), linePrefix('_sum'), linePrefix('_count')]
+      ? [...[...buckets, '+Inf'].map(bucketPrefix), linePrefix('_sum'), linePrefix('_count')]
       : [linePrefix('')]
   return { series: emptySeries(definition), linePrefixes }
 }

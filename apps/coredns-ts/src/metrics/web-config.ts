@@ -55,26 +55,34 @@ export function readWebConfig(path: string, nowMs: () => number = monotonicMs): 
   const logged = { warn: '', error: '' }
   const takeToken = createTokenBucket(nowMs)
   let authenticate = createBasicAuth(settings.users, nowMs)
+  const rereadSettings = (): void => {
+    const previousUsers = settings.users
+    settings = readSettings(path)
+    if (!deepEqual(previousUsers, settings.users)) authenticate = createBasicAuth(settings.users, nowMs)
+    const wantsTls = settings.keyPair !== undefined
+    const usesTls = tls !== undefined
+    if (wantsTls !== usesTls) throw new Error('turning TLS on or off needs a restart')
+  }
+  // Returns a warning if the certificate is unusable, and otherwise an empty string.
+  const rereadKeyPair = (): string => {
+    try {
+      pair = readKeyPair(settings, path, pair)
+      return ''
+    } catch (error) {
+      return `${describe(error)}; keeping the current certificate`
+    }
+  }
   return {
     tls,
     refresh(applyTls, log) {
       // An unusable certificate is a warning. Any other problem is an error, and denies all scrapes.
       const messages = { warn: '', error: '' }
       try {
-        const { users } = settings
-        settings = readSettings(path)
-        if (!deepEqual(users, settings.users)) authenticate = createBasicAuth(settings.users, nowMs)
-        const wantsTls = settings.keyPair !== undefined
-        const usesTls = tls !== undefined
-        if (wantsTls !== usesTls) throw new Error('turning TLS on or off needs a restart')
-        try {
-          pair = readKeyPair(settings, path, pair)
-        } catch (error) {
-          messages.warn = `${describe(error)}; keeping the current certificate`
-        }
-        const next = pair && { ...pair, ...settings.handshake }
-        if (next !== undefined && !deepEqual(next, tls)) applyTls(next)
-        tls = next
+        rereadSettings()
+        messages.warn = rereadKeyPair()
+        const nextTls = pair && { ...pair, ...settings.handshake }
+        if (nextTls !== undefined && !deepEqual(nextTls, tls)) applyTls(nextTls)
+        tls = nextTls
         if (settings.unsupported.length > 0) throw new Error(`cannot apply ${settings.unsupported.join(', ')}`)
       } catch (error) {
         messages.error = `${describe(error)}; denying all scrapes`

@@ -145,8 +145,9 @@ async function sendTransfer(request: PendingQuery, answer: Answer & { readonly k
   // `facts` identifies the server block that answered, for the metric labels.
   const { replies, facts } = answer
   // A transfer that fits into one message needs no memory reservation.
-  const records = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
-  if (records > 0 && !inFlight.startTransfer(records)) {
+  const reservedRecords = replies.length === 1 ? 0 : replies.reduce((sum, reply) => sum + reply.answer.length, 0)
+  const mayStart = reservedRecords === 0 || inFlight.startTransfer(reservedRecords)
+  if (!mayStart) {
     const failureBytes = send(request, serverFailure)
     countAnswer(request, { kind: 'reply', reply: serverFailure, facts, plugin: '' }, failureBytes)
     return
@@ -154,12 +155,15 @@ async function sendTransfer(request: PendingQuery, answer: Answer & { readonly k
   try {
     let sentBytes = 0
     for (const reply of replies) {
-      if (sentBytes > 0 && (await request.target.whenWritable?.()) === false) break
+      if (sentBytes > 0) {
+        const isConnected = await request.target.whenWritable?.()
+        if (isConnected === false) break
+      }
       sentBytes += send(request, reply)
     }
     countAnswer(request, answer, sentBytes)
   } finally {
-    inFlight.endTransfer(records)
+    inFlight.endTransfer(reservedRecords)
   }
 }
 

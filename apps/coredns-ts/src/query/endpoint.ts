@@ -50,8 +50,8 @@ export interface OpenEndpoint {
 }
 
 /**
- * Groups listeners into endpoints, keyed by protocol, port and address, so that keys are stable across reloads. Throws
- * if two listeners need the same socket.
+ * Groups listeners into endpoints. A key is `PROTOCOL PORT ADDRESS`, such as `udp 53 10.0.0.1`, with an empty address
+ * for the wildcard, so keys are stable across reloads. Throws if two listeners need the same socket.
  */
 export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string, ListenEndpoint> {
   const endpoints = new Map<string, ListenEndpoint>()
@@ -66,20 +66,26 @@ export function endpointsOf(allHandlers: readonly ListenerHandler[]): Map<string
     for (const network of networks) {
       for (const address of addresses) {
         const key = `${network} ${port} ${address}`
-        // Look for the wildcard endpoint of this port first, whose key has an empty address. If it exists, it serves
-        // this listener too.
-        const existing = endpoints.get(`${network} ${port} `) ?? endpoints.get(key)
+        const wildcardKey = `${network} ${port} `
+        const existing = endpoints.get(wildcardKey) ?? endpoints.get(key)
         if (existing?.handlers.has(address))
           throw new Error(`listen ${network} ${address}:${port}: bind: address already in use`)
-        const handlers = existing?.handlers ?? new Map<string, ListenerHandler>()
-        handlers.set(address, handler)
-        // Only the listener that creates the endpoint stores this function, so `handler` is the endpoint's first one.
-        // Later listeners are added to the same `handlers` map.
-        const handlerAt = (local: string): ListenerHandler =>
-          handlers.size === 1 ? handler : (handlers.get(local) ?? handler)
-        if (existing === undefined) endpoints.set(key, { network, address, port, handlers, handlerAt })
+        if (existing === undefined) endpoints.set(key, createEndpoint(network, address, port, handler))
+        else existing.handlers.set(address, handler)
       }
     }
   }
   return endpoints
+}
+
+function createEndpoint(
+  network: ListenEndpoint['network'],
+  address: string,
+  port: number,
+  firstHandler: ListenerHandler,
+): ListenEndpoint {
+  const handlers = new Map([[address, firstHandler]])
+  const handlerAt = (localAddress: string): ListenerHandler =>
+    handlers.size === 1 ? firstHandler : (handlers.get(localAddress) ?? firstHandler)
+  return { network, address, port, handlers, handlerAt }
 }

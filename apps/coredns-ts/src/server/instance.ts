@@ -66,8 +66,8 @@ export interface InstanceOptions extends UpstreamOptions {
  * problem per line.
  */
 export async function startInstance(corefile: CorefileText, options: InstanceOptions): Promise<Instance> {
-  const file = await loadExtension(options.extension)
-  const extension = { ...file, plugins: [...file.plugins, ...options.plugins] }
+  const fromFile = await loadExtension(options.extension)
+  const extension = { ...fromFile, plugins: [...fromFile.plugins, ...options.plugins] }
   const clusters = options.leaseClusters()
   try {
     return await startPlans(validPlans(corefile, extension, options), extension, clusters, options)
@@ -124,8 +124,8 @@ async function startPlans(
     addressOf: (block) => listening.then(() => addressOf(server, block)),
   })
   const server: DnsServer = createDnsServer(plans, ports)
-  // Leaves the extension open, because `startInstance` closes it after a failed start.
-  const close = async (): Promise<void> => {
+  // After a failed start, `startInstance` closes the extension.
+  const closeExceptExtension = async (): Promise<void> => {
     server.close()
     upstreams.close()
     probeClient.close()
@@ -133,7 +133,7 @@ async function startPlans(
   }
   const startErrors = startErrorsOf(server)
   if (startErrors.length > 0) {
-    await close()
+    await closeExceptExtension()
     throw new Error(startErrors.join('\n'))
   }
   return {
@@ -146,7 +146,7 @@ async function startPlans(
     hasSynced: () => clusterPluginsOf(server).every(({ hasSynced }) => hasSynced()),
     onListening,
     async close() {
-      await close()
+      await closeExceptExtension()
       extension.close()
     },
   }
@@ -229,18 +229,25 @@ function forwardConfigs(plans: readonly ServerPlan[]): ForwardConfig[] {
 /** How long to wait for plugins other than `kubernetes`. It is the default of that plugin's `startup_timeout`. */
 const startupTimeoutMs = 5000
 
-/** Returns the plugins that read the cluster, each with how long the server waits for its initial lists. */
-function clusterPluginsOf({ blocks }: DnsServer): { name: string; timeoutMs: number; hasSynced(): boolean }[] {
-  return blocks
-    .flatMap((block) => block.plugins)
-    .flatMap(({ name, plugin }) => {
-      if (isKubernetes(plugin))
-        return [{ name, timeoutMs: plugin.config.watch.startupTimeoutMs, hasSynced: () => plugin.index.hasSynced() }]
+/** A plugin that reads the cluster. */
+interface ClusterPlugin {
+  readonly name: string
+  /** How long the server waits for the plugin's initial lists. */
+  readonly timeoutMs: number
+  hasSynced(): boolean
+}
+
+function clusterPluginsOf({ blocks }: DnsServer): ClusterPlugin[] {
+  const found: ClusterPlugin[] = []
+  for (const { name, plugin } of blocks.flatMap((block) => block.plugins)) {
+    if (isKubernetes(plugin)) {
+      found.push({ name, timeoutMs: plugin.config.watch.startupTimeoutMs, hasSynced: () => plugin.index.hasSynced() })
+    } else if (plugin.inputs !== undefined) {
       // Other plugins have `inputs` only if they watch cluster objects.
-      return plugin.inputs === undefined
-        ? []
-        : [{ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced }]
-    })
+      found.push({ name, timeoutMs: startupTimeoutMs, hasSynced: plugin.inputs.hasSynced })
+    }
+  }
+  return found
 }
 
 /**

@@ -44,33 +44,36 @@ export async function listenDescriptor(
     libc.getsockname(socket, sockaddr, sockaddrLength)
     return decodeSocketAddress(sockaddr, 0)
   }
-  const accept = (): void => {
-    for (let count = 0; count < acceptsPerTurn; count++) if (!acceptOne()) return
+  // Stops accepting: it cancels the wait for connections or, during a pause, the timer that would resume that wait.
+  let stopAccepting: () => void
+  const startAccepting = (): void => {
+    stopAccepting = libc.onReadable(fd, acceptWaiting)
   }
-  const acceptOne = (): boolean => {
-    sockaddrLength[0] = sockaddr.length
-    const socket = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
-    if (socket >= 0) {
+  const acceptWaiting = (): void => {
+    for (let count = 0; count < acceptsPerTurn; count++) {
+      sockaddrLength[0] = sockaddr.length
+      const socket = libc.accept(fd, sockaddr, sockaddrLength, linux.SOCK_NONBLOCK | linux.SOCK_CLOEXEC)
+      if (socket < 0) {
+        // Unlike an empty queue (EAGAIN) or a client that gave up (ECONNABORTED), any other error may persist.
+        if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED)
+          pauseAndReport(systemError(libc, 'accept', bindAddress))
+        return
+      }
       const remote = decodeSocketAddress(sockaddr, 0)
       events.onConnection(new DescriptorSocket(libc, polls, socket, remote, localOf(socket)))
-    } else if (libc.errno() !== linux.EAGAIN && libc.errno() !== linux.ECONNABORTED) {
-      const error = systemError(libc, 'accept', bindAddress)
-      // Unlike an empty queue (EAGAIN) or a client that gave up (ECONNABORTED), this error may persist, so pause.
-      stop()
-      const timer = setTimeout(() => {
-        stop = libc.onReadable(fd, accept)
-      }, pauseMs)
-      stop = () => clearTimeout(timer)
-      events.onError(error)
     }
-    return socket >= 0
   }
-  // Stops accepting: it cancels the wait for connections or, during a pause, the timer that would resume that wait.
-  let stop = libc.onReadable(fd, accept)
+  const pauseAndReport = (error: Error): void => {
+    stopAccepting()
+    const timer = setTimeout(startAccepting, pauseMs)
+    stopAccepting = () => clearTimeout(timer)
+    events.onError(error)
+  }
+  startAccepting()
   return {
     port: localOf(fd).port,
     close() {
-      stop()
+      stopAccepting()
       libc.close(fd)
     },
   }

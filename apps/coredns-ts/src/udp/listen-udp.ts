@@ -66,8 +66,7 @@ export async function listenUdp(
       await socket.close()
     }
   }
-  // Opens and closes sockets to match the machine's addresses. It tries `::` even without an IPv6 address, because one
-  // may be added later.
+  // Opens and closes sockets to match the machine's addresses. `::` is always tried, in case IPv6 is added later.
   const matchMachineAddresses = async (): Promise<void> => {
     try {
       const wanted = [...requiredAddresses(), '::', ...machineAddresses().slice(0, maxMachineAddresses)]
@@ -90,9 +89,11 @@ export async function listenUdp(
   }
   let stopScanning: (() => Promise<void>) | undefined
   if (needsSocketPerAddress) stopScanning = await scanRepeatedly(matchMachineAddresses)
-  // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. A failure is ignored, since
-  // the kernel may have no IPv6.
-  else if (isWildcard) await open('::').catch(() => {})
+  else if (isWildcard) {
+    // Open the IPv6 wildcard even without an IPv6 address, because one may be added later. A failure is ignored, since
+    // the kernel may have no IPv6.
+    await open('::').catch(() => {})
+  }
   return {
     update(next) {
       endpoint = next
@@ -129,10 +130,14 @@ async function scanRepeatedly(scan: () => Promise<void>): Promise<() => Promise<
  * Returns the handler for the datagrams of one socket.
  *
  * @param currentEndpoint - returns the endpoint of the running configuration
- * @param wildcard - the server address that plugins see for a listener without `bind`: `::` if the machine has an IPv6
+ * @param wildcardSeenByPlugins - the server address for a listener without `bind`: `::` if the machine has an IPv6
  * address, and otherwise `0.0.0.0`
  */
-function receiverOf(currentEndpoint: () => ListenEndpoint, family: 4 | 6, wildcard: string): DatagramReceiver {
+function receiverOf(
+  currentEndpoint: () => ListenEndpoint,
+  family: 4 | 6,
+  wildcardSeenByPlugins: string,
+): DatagramReceiver {
   const queryTransport = queryTransportOf('udp', family)
   /**
    * Returns the `bind` address of the Corefile listener that a datagram is for, or an empty string for the wildcard.
@@ -146,7 +151,7 @@ function receiverOf(currentEndpoint: () => ListenEndpoint, family: 4 | 6, wildca
   const arrivalOf = (addresses: DatagramAddresses, bindAddress: string): Arrival => {
     const { address, port } = addresses.client()
     // COMPAT: over UDP, plugins see the listening address as the server's address, even if that is the wildcard.
-    const local = { address: bindAddress === '' ? wildcard : bindAddress, port: currentEndpoint().port }
+    const local = { address: bindAddress === '' ? wildcardSeenByPlugins : bindAddress, port: currentEndpoint().port }
     return { transport: 'udp', client: { address: withoutScope(address), port }, local }
   }
   return {

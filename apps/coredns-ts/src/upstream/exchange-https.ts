@@ -1,7 +1,7 @@
 // The DNS-over-HTTPS client (RFC 8484), for the `https://` upstreams of the `forward` plugin. Queries to an upstream
 // share one HTTP/2 connection. If the upstream does not support HTTP/2, they use HTTP/1.1.
 
-import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
+import { type ClientHttp2Session, connect as connectHttp2, type OutgoingHttpHeaders } from 'node:http2'
 import { Agent, request as httpsRequest } from 'node:https'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { TLSSocket } from 'node:tls'
@@ -25,6 +25,12 @@ export interface HttpsExchange {
 
 /** An HTTP/2 session that is open or being opened. Resolves to `undefined` if the upstream supports only HTTP/1.1. */
 type SessionPromise = Promise<ClientHttp2Session | undefined>
+
+interface RequestInFlight {
+  readonly upstream: Upstream
+  readonly query: Query
+  readonly cancel: AbortController
+}
 
 const contentType = 'application/dns-message'
 const path = '/dns-query'
@@ -51,11 +57,7 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
     sessions.set(upstream, session)
     return session
   }
-  const requestsInFlight = new Set<{
-    readonly upstream: Upstream
-    readonly query: Query
-    readonly cancel: AbortController
-  }>()
+  const requestsInFlight = new Set<RequestInFlight>()
   let isClosed = false
   // Destroying an agent also aborts its requests, so do nothing while any is pending. After `close`, each finishing
   // request calls this again.
@@ -83,8 +85,8 @@ export function createHttpsExchange(maxSockets: number, tls: UpstreamTlsCache): 
           session === undefined
             ? await requestHttp1(agentOf(upstream, options), upstream, body, options, signal)
             : await requestHttp2(session, authorityOf(upstream), body, options, signal)
-        // With `acceptsEncoded`, the reply's records may stay in wire format instead of being decoded.
         const isDatagram = false
+        // With `acceptsEncoded`, the reply's records may stay in wire format instead of being decoded.
         return readResponse(reply, isDatagram, options.acceptsEncoded)
       } catch (cause) {
         // The connection may be dead, so let the next query open a new one.
@@ -160,23 +162,14 @@ function requestHttp2(
 ): Promise<Buffer> {
   const isGet = options.method === 'GET'
   return new Promise((resolve, reject) => {
-    const stream = session.request(
-      isGet
-        ? {
-            ':method': 'GET',
-            ':authority': authority,
-            ':path': `${path}?dns=${body.toString('base64url')}`,
-            accept: contentType,
-          }
-        : {
-            ':method': 'POST',
-            ':authority': authority,
-            ':path': path,
-            accept: contentType,
-            'content-type': contentType,
-          },
-      { signal },
-    )
+    const requestHeaders: OutgoingHttpHeaders = {
+      ':method': isGet ? 'GET' : 'POST',
+      ':authority': authority,
+      ':path': isGet ? `${path}?dns=${body.toString('base64url')}` : path,
+      accept: contentType,
+    }
+    if (!isGet) requestHeaders['content-type'] = contentType
+    const stream = session.request(requestHeaders, { signal })
     const timer = setTimeout(() => {
       stream.destroy(new TimeoutError())
       // The connection may be dead, so close it and let later queries open a new one.

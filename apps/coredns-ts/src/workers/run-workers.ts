@@ -21,7 +21,7 @@ export interface Workers {
 /** A worker that does not report its metrics or readiness within this time is omitted from the result. */
 const reportTimeoutMs = 2000
 /** The timeout for one worker's reload, which may have to wait for lists from the API server. */
-const reloadLimitMs = 60_000
+const reloadTimeoutMs = 60_000
 
 /** The environment variable that holds a worker's number, starting at 1. */
 export const workerNumberVariable = 'KUBEWIRE_WORKER'
@@ -41,10 +41,10 @@ export async function runWorkers(
   // process.
   cluster.schedulingPolicy = cluster.SCHED_NONE
   const group = new WorkerGroup(onWorkerLost)
-  const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
+  const otherNumbers = Array.from({ length: count }, (_, i) => i + 1).slice(1)
   let startupExitCode = await group.start(1)
   if (startupExitCode === undefined) {
-    const exitCodes = await Promise.all(others.map((number) => group.start(number)))
+    const exitCodes = await Promise.all(otherNumbers.map((number) => group.start(number)))
     startupExitCode = exitCodes.find((code) => code !== undefined)
   }
   if (startupExitCode === undefined) return group
@@ -56,7 +56,7 @@ class WorkerGroup implements Workers {
   startText = ''
   private readonly onWorkerLost: (number: number, exitCode: number) => void
   private readonly workers = new Map<number, Worker>()
-  private readonly serving = new Set<Worker>()
+  private readonly servingWorkers = new Set<Worker>()
   /** The callbacks of the requests that await a worker's reply, by request ID. */
   private readonly pendingRequests = new Map<number, (value: unknown) => void>()
   private nextId = 1
@@ -73,21 +73,20 @@ class WorkerGroup implements Workers {
   async start(number: number): Promise<number | undefined> {
     const worker = cluster.fork({ [workerNumberVariable]: String(number) })
     this.workers.set(number, worker)
-    const serving = new Promise<undefined>((resolve) => {
+    const started = new Promise<undefined>((resolve) => {
       worker.on('message', (message: FromWorker) => {
-        if (message.kind !== 'serving') this.receive(worker, message)
-        else {
-          this.serving.add(worker)
+        if (message.kind === 'serving') {
+          this.servingWorkers.add(worker)
           this.startText = message.startText
           resolve(undefined)
-        }
+        } else this.receive(worker, message)
       })
     })
     // A worker that a signal has killed has no exit code, and counts as having exited with 1.
-    const ended = once(worker, 'exit').then(([code]) => Number(code ?? 1))
-    const startupExitCode = await Promise.race([serving, ended])
+    const exited = once(worker, 'exit').then(([code]) => Number(code ?? 1))
+    const startupExitCode = await Promise.race([started, exited])
     const hasStarted = startupExitCode === undefined
-    void ended.then((code) => {
+    void exited.then((code) => {
       this.workers.delete(number)
       this.highestExitCode = Math.max(this.highestExitCode, code)
       // A failed start is reported through the return value instead.
@@ -99,7 +98,7 @@ class WorkerGroup implements Workers {
   reload(): Promise<void> {
     this.reloading = this.reloading.then(async () => {
       for (const worker of this.workers.values()) {
-        const isLoaded = await this.request(worker, (id) => ({ kind: 'reload', id }), reloadLimitMs)
+        const isLoaded = await this.request(worker, (id) => ({ kind: 'reload', id }), reloadTimeoutMs)
         if (isLoaded !== true) return
       }
     })
@@ -138,7 +137,7 @@ class WorkerGroup implements Workers {
     // Query the serving workers. The first worker is included even while it starts, so that it can answer `/ready` and
     // `/metrics` before the others exist.
     const [first] = this.workers.values()
-    const targets = [...this.workers.values()].filter((worker) => worker === first || this.serving.has(worker))
+    const targets = [...this.workers.values()].filter((worker) => worker === first || this.servingWorkers.has(worker))
     const parts = targets.map((worker) =>
       this.request(worker, (id) => ({ kind: 'tell', id, fact: reportKind }), reportTimeoutMs),
     )
@@ -146,7 +145,7 @@ class WorkerGroup implements Workers {
   }
 
   /** Sends a request to a worker, and resolves to its reply, or to `undefined` if the worker exits or times out. */
-  private request(worker: Worker, buildMessage: (id: number) => ToWorker, limitMs: number): Promise<unknown> {
+  private request(worker: Worker, buildMessage: (id: number) => ToWorker, timeoutMs: number): Promise<unknown> {
     const id = this.nextId++
     return new Promise((resolve) => {
       const end = (value: unknown): void => {
@@ -156,7 +155,7 @@ class WorkerGroup implements Workers {
         resolve(value)
       }
       const giveUp = (): void => end(undefined)
-      const timer = setTimeout(giveUp, limitMs)
+      const timer = setTimeout(giveUp, timeoutMs)
       worker.once('exit', giveUp)
       this.pendingRequests.set(id, end)
       send(worker, buildMessage(id))
