@@ -31,11 +31,11 @@ import { startWatching, type WatchedInputs } from './startup/start-watching.ts'
 
 /** Runs the controller until a signal stops it, and returns the exit status. */
 export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Log): Promise<number> {
-  // If a previous controller process left nginx running, this one takes it over. `found` is that HTTP nginx. It has the
+  // If a previous controller process left nginx running, this one takes it over. A running HTTP nginx has the
   // ports open, so the check that they are free is then skipped.
-  const found = await findNginxToTakeOver(flags['run-directory'], log)
+  const foundHttpNginx = await findNginxToTakeOver(flags['run-directory'], log)
   const foundStreamNginx = await findNginxToTakeOver(streamDirectoryOf(flags['run-directory']), log)
-  const portErrors = found === undefined ? await checkPorts(flags) : []
+  const portErrors = foundHttpNginx === undefined ? await checkPorts(flags) : []
   for (const error of portErrors) log.error(error)
   if (portErrors.length > 0) return 1
   const pod = ownPod(env)
@@ -49,7 +49,7 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
     const { signal, done } = context.shutdown
     await Promise.race([checkCluster(context.cluster, flags, log, { signal }), done])
     if (signal.aborted) await done
-    else await run(context, { found, foundStreamNginx, fallbackCertificate })
+    else await run(context, { foundHttpNginx, foundStreamNginx, fallbackCertificate })
     return 0
   } catch (error) {
     if (!(error instanceof StartError)) throw error
@@ -61,21 +61,20 @@ export async function serve(flags: IngressFlags, env: NodeJS.ProcessEnv, log: Lo
 
 /** The nginx instances to take over (HTTP and TCP/UDP), and the default certificate that is being generated. */
 interface StartupState {
-  /** The HTTP nginx. */
-  readonly found: RunningNginx | undefined
+  readonly foundHttpNginx: RunningNginx | undefined
   readonly foundStreamNginx: RunningNginx | undefined
   readonly fallbackCertificate: Promise<string>
 }
 
 async function run(
   context: DaemonContext,
-  { found, foundStreamNginx, fallbackCertificate }: StartupState,
+  { foundHttpNginx, foundStreamNginx, fallbackCertificate }: StartupState,
 ): Promise<void> {
   const { flags, log, shutdown } = context
   // `--extension` names a user's module that customizes the generated configuration.
   const extension = flags.extension === '' ? undefined : await loadInitialExtension(flags.extension)
   const nginxVersion = nginxVersionOf(flags['nginx-binary'], log)
-  const files = await prepareRunDirectory(context, found !== undefined)
+  const files = await prepareRunDirectory(context, foundHttpNginx !== undefined)
   // Carries events, such as an exit of nginx or new addresses for a DNS name, to the sync controller created below.
   const feedback = createFeedback()
 
@@ -86,7 +85,14 @@ async function run(
   const pipeline = await startPipeline(context, watched, { files, nginxVersion, fallbackCertificate })
 
   // Apply
-  const applying = startApplying(context, { ...watched, pipeline, files, feedback, found, foundStreamNginx })
+  const applying = startApplying(context, {
+    ...watched,
+    pipeline,
+    files,
+    feedback,
+    found: foundHttpNginx,
+    foundStreamNginx,
+  })
   // The sync controller decides when to push data to nginx and when to reload it. `note` tells it of a changed object.
   const { controller } = applying
   // Lets nginx's workers ask whether the current configuration still allows their sessions (open requests and

@@ -108,8 +108,7 @@ export async function createClusterState(options: ClusterStateOptions): Promise<
   const secrets = createReferencedSecrets({ cluster, namespace, onError: options.onError })
   // Start first, so that the initial lists load during the IngressClass permission check.
   factory.start()
-  // Try three times, because an API server that is starting may forbid everything for a moment.
-  const hasIngressClasses = await mayListIngressClasses(cluster, { attempts: 3 })
+  const hasIngressClasses = await mayListIngressClassesAtStartup(cluster)
   // The IngressClass informer may start later than the others, so its changes go through a Subject.
   let classInformer: Informer<IngressClass> | undefined
   const classChanges = new Subject<StateChange>()
@@ -207,19 +206,13 @@ const ingressesWithKind = transformed(
   (ingress): Ingress => ({ ...ingress, apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' }),
 )
 
-// Returns false if every attempt to list IngressClasses gets 403 Forbidden, and true after a success or any other
-// error. COMPAT: only 403 turns IngressClass support off (ingress-nginx 1.15 cmd/nginx/main.go).
-async function mayListIngressClasses(cluster: Cluster, { attempts = 1 } = {}): Promise<boolean> {
-  try {
-    await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
-    return true
-  } catch (error) {
-    const isForbidden = error instanceof WatchError && error.status?.code === 403
-    if (!isForbidden) return true
+/** Tries three times, because an API server that is starting may forbid everything for a moment. */
+async function mayListIngressClassesAtStartup(cluster: Cluster): Promise<boolean> {
+  for (let attempt = 1; attempt <= 3; attempt++) {
+    if (attempt > 1) await systemClock.sleep(500)
+    if (await mayListIngressClasses(cluster)) return true
   }
-  if (attempts <= 1) return false
-  await systemClock.sleep(500)
-  return mayListIngressClasses(cluster, { attempts: attempts - 1 })
+  return false
 }
 
 /** Polls with exponential back-off until listing IngressClasses no longer gets 403 Forbidden. */
@@ -230,4 +223,16 @@ async function untilListable(cluster: Cluster, signal: AbortSignal): Promise<voi
     signal.throwIfAborted()
     delayMs = Math.min(2 * delayMs, 60_000)
   } while (!(await mayListIngressClasses(cluster)))
+}
+
+// Returns false if listing IngressClasses gets 403 Forbidden, and true after a success or any other error.
+// COMPAT: only 403 turns IngressClass support off (ingress-nginx 1.15 cmd/nginx/main.go).
+async function mayListIngressClasses(cluster: Cluster): Promise<boolean> {
+  try {
+    await cluster.request({ method: 'GET', path: '/apis/networking.k8s.io/v1/ingressclasses', query: { limit: 1 } })
+    return true
+  } catch (error) {
+    const isForbidden = error instanceof WatchError && error.status?.code === 403
+    return !isForbidden
+  }
 }

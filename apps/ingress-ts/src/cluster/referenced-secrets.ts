@@ -220,14 +220,15 @@ class SecretReader {
   }
 
   /** Fetches the Secret into its entry, and retries with back-off after any error other than 404. */
-  async #read(entry: Entry, failures = 0): Promise<void> {
+  async #read(entry: Entry, earlierFailures = 0): Promise<void> {
     const readNumber = ++entry.latestRead
     this.#readsInFlight++
     try {
       const secret = await this.#limit(entry.namespace, () => this.#fetch(entry))
       if (readNumber === entry.latestRead) this.#storeResult(entry, secret)
     } catch (error) {
-      if ((error as WatchError).status?.code !== 404) this.#handleFailure(entry, error as WatchError, failures)
+      const isNotFound = (error as WatchError).status?.code === 404
+      if (!isNotFound) this.#handleFailure(entry, error as WatchError, earlierFailures)
       else if (readNumber === entry.latestRead) this.#storeResult(entry, undefined)
     } finally {
       this.#readsInFlight--
@@ -277,14 +278,13 @@ class SecretReader {
     return list.items?.find((item) => item.metadata?.name === name)
   }
 
-  #retry(entry: Entry, failures: number): void {
-    const timer = setTimeout(
-      () => {
-        this.#timers.delete(timer)
-        if (this.entries.get(objectKey(entry.namespace, entry.name)) === entry) void this.#read(entry, failures + 1)
-      },
-      Math.min(1000 * 2 ** failures, maxRetryMs),
-    )
+  #retry(entry: Entry, earlierFailures: number): void {
+    const delayMs = Math.min(1000 * 2 ** earlierFailures, maxRetryMs)
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer)
+      const isStillCached = this.entries.get(objectKey(entry.namespace, entry.name)) === entry
+      if (isStillCached) void this.#read(entry, earlierFailures + 1)
+    }, delayMs)
     this.#timers.add(timer)
   }
 

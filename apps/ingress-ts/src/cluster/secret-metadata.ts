@@ -24,9 +24,11 @@ export interface SecretMetadata {
   close(): Promise<void>
 }
 
-/** After this many 403s, each within two minutes of the last, a watch that had already synced counts as forbidden. */
-const maxDenials = 4
 const maxRetryMs = 60_000
+/** After this many 403s in one series, a watch that had already synced counts as forbidden. */
+const maxDenials = 4
+/** A 403 that comes longer than this after the previous one starts a new series. */
+const maxDenialGapMs = 2 * maxRetryMs
 
 /** Starts the watch. While it is forbidden, it is restarted with exponential back-off. */
 export function watchSecretMetadata({
@@ -50,19 +52,14 @@ export function watchSecretMetadata({
     newInformer.errors$.subscribe((error) => {
       onError(error)
       if (error.status?.code !== 403) return
-      // A 403 that comes long after the previous one starts a new count.
-      if (systemClock.nowMs() - deniedAtMs > 2 * maxRetryMs) denials = 0
+      if (systemClock.nowMs() - deniedAtMs > maxDenialGapMs) denials = 0
       denials++
       deniedAtMs = systemClock.nowMs()
       // An informer that has synced retries a few 403s by itself. One that has not is replaced after its first 403.
       if (newInformer.hasSynced && denials < maxDenials) return
       void newInformer.close()
       onAccess(false)
-      retryMs = Math.min(2 * retryMs, maxRetryMs)
-      clearTimeout(timer)
-      timer = setTimeout(() => {
-        informer = start()
-      }, retryMs)
+      restartLater()
     })
     newInformer.events$.subscribe(({ object }) => onEvent(object))
     newInformer.start()
@@ -72,6 +69,13 @@ export function watchSecretMetadata({
       () => {},
     )
     return newInformer
+  }
+  const restartLater = (): void => {
+    retryMs = Math.min(2 * retryMs, maxRetryMs)
+    clearTimeout(timer)
+    timer = setTimeout(() => {
+      informer = start()
+    }, retryMs)
   }
   let informer = start()
   return {

@@ -21,18 +21,18 @@ const noLeak: Gauges = { active: 0, reading: 0, writing: 0, waiting: 0 }
 /** Creates the correction for the nginx that runs `configFile`, whose `listen` directives identify its sockets. */
 export function createLeakCorrection(configFile: string, read: (path: string) => string = readText): LeakCorrection {
   let leaked = noLeak
-  let measuredMaster: number | undefined
+  let previousMasterPid: number | undefined
   let isMeasurementDue = false
   return {
     measureAgain: () => {
       isMeasurementDue = true
     },
     apply: (gauges, masterPid) => {
-      if (isMeasurementDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
       // A new master process has fresh shared memory, so nothing has leaked.
-      else if (masterPid !== measuredMaster) leaked = noLeak
+      if (masterPid !== previousMasterPid) leaked = noLeak
+      if (isMeasurementDue) leaked = leakedShare(gauges, countConnections(read(configFile), read))
       isMeasurementDue = false
-      measuredMaster = masterPid
+      previousMasterPid = masterPid
       const corrected = (name: keyof Gauges): number => Math.max(gauges[name] - leaked[name], 0)
       return {
         active: corrected('active'),
@@ -49,14 +49,13 @@ export function createLeakCorrection(configFile: string, read: (path: string) =>
  * connection is reading, writing or waiting, so the leak is split in proportion to those gauges. The request that
  * fetched `stub_status` is itself one active, writing connection, so 1 is subtracted from those two gauges.
  */
-function leakedShare(gauges: Gauges, realConnections: number): Gauges {
+function leakedShare(gauges: Gauges, kernelConnections: number): Gauges {
   const clientConnections = gauges.active - 1
-  // The number of leaked connections: nginx counts them as active, but the kernel does not have them.
-  const active = clientConnections - realConnections
-  if (active <= 0) return noLeak
-  const shareOf = (count: number): number => Math.round((count * active) / clientConnections)
+  const leakedConnections = clientConnections - kernelConnections
+  if (leakedConnections <= 0) return noLeak
+  const shareOf = (count: number): number => Math.round((count * leakedConnections) / clientConnections)
   return {
-    active,
+    active: leakedConnections,
     reading: shareOf(gauges.reading),
     writing: shareOf(gauges.writing - 1),
     waiting: shareOf(gauges.waiting),

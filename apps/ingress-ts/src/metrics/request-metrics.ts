@@ -64,6 +64,7 @@ const valueIndex = {
   responseTime: 4,
   bytesSent: 6,
 } as const
+type ValueName = keyof typeof valueIndex
 
 const prefix = 'nginx_ingress_controller_'
 
@@ -72,52 +73,47 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
   const labelNames = [...Object.keys(options.labels), ...names, ...(options.perHost ? ['host'] : [])]
   const excluded = new Set(options.excluded.map((name) => name.replace(prefix, '')))
   const { timeBuckets, lengthBuckets, sizeBuckets } = options
-  // `indexInRow` is the position of the observed value among a request's values.
-  const histogram = (name: string, indexInRow: number, buckets: readonly number[], help: string): MetricColumn => ({
+  // The table's "row" is the values of one request, and not a row of a batch.
+  const histogram = (name: string, value: ValueName, buckets: readonly number[], help: string): MetricColumn => ({
     name,
     help,
-    histogram: { buckets, indexInRow },
+    histogram: { buckets, indexInRow: valueIndex[value] },
   })
   // The table stores the series of all metrics together. Each metric is one of its columns.
   const columns = [
     { name: 'requests', help: 'The total number of client requests' },
-    histogram(
-      'request_duration_seconds',
-      valueIndex.requestTime,
-      timeBuckets,
-      'The request processing time in seconds',
-    ),
+    histogram('request_duration_seconds', 'requestTime', timeBuckets, 'The request processing time in seconds'),
     histogram(
       'connect_duration_seconds',
-      valueIndex.connectTime,
+      'connectTime',
       timeBuckets,
       'The time spent on establishing a connection with the upstream server',
     ),
     histogram(
       'header_duration_seconds',
-      valueIndex.headerTime,
+      'headerTime',
       timeBuckets,
       'The time spent on receiving first header from the upstream server',
     ),
     histogram(
       'response_duration_seconds',
-      valueIndex.responseTime,
+      'responseTime',
       timeBuckets,
       'The time spent on receiving the response from the upstream server',
     ),
     histogram(
       'request_size',
-      valueIndex.requestLength,
+      'requestLength',
       lengthBuckets,
       'The request length (including request line, header, and request body)',
     ),
     histogram(
       'response_size',
-      valueIndex.bytesSent,
+      'bytesSent',
       lengthBuckets,
       'The response length (including request line, header, and request body)',
     ),
-    histogram('bytes_sent', valueIndex.bytesSent, sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
+    histogram('bytes_sent', 'bytesSent', sizeBuckets, 'DEPRECATED The number of bytes sent to a client'),
   ]
     .filter(({ name }) => !excluded.has(name))
     .map((column) => ({ ...column, name: prefix + column.name }))
@@ -130,8 +126,8 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
         const labels = labelsOf(row, options, hosts)
         if (labels === undefined) continue
         const observe = table.observerOf(labels)
-        for (let first = labelCount; first < row.length; first += valueCount) {
-          for (let at = 0; at < valueCount; at++) values[at] = numberOf(row[first + at])
+        for (let requestStart = labelCount; requestStart < row.length; requestStart += valueCount) {
+          for (let at = 0; at < valueCount; at++) values[at] = numberOf(row[requestStart + at])
           observe(values)
         }
       }
@@ -142,9 +138,9 @@ export function createRequestMetrics(metrics: Metrics, options: RequestMetricsOp
     sweep: (isServed) =>
       table.keep((labels) => {
         const { ingress, host } = labels
-        const hasHost = host === undefined || options.perUndefinedHost || hosts.has(host)
+        const isHostKept = host === undefined || options.perUndefinedHost || hosts.has(host)
         // Requests that matched no Ingress have an empty `ingress` label, and their series are kept.
-        return hasHost && (ingress === '' || isServed(labels))
+        return isHostKept && (ingress === '' || isServed(labels))
       }),
   }
 }

@@ -88,8 +88,11 @@ export function createSeriesTable(
 /** Adds one request's measurements to the cells of every metric. */
 function observe(sections: readonly Section[], cells: Float64Array, row: Float64Array): void {
   for (const { indexInRow, buckets, start } of sections) {
-    // A counter is treated as a histogram without buckets that observes 0, so the code below increments its first cell.
-    const value = indexInRow === undefined ? 0 : (row[indexInRow] ?? -1)
+    if (indexInRow === undefined) {
+      cells[start] = (cells[start] ?? 0) + 1
+      continue
+    }
+    const value = row[indexInRow] ?? -1
     if (value < 0 || Number.isNaN(value)) continue
     let bucket = 0
     while (bucket < buckets.length && value > (buckets[bucket] ?? 0)) bucket++
@@ -115,9 +118,9 @@ function samplesOf(
   })
   const bucketSamples: object[] = []
   let cumulativeCount = 0
-  for (const le of [...buckets, '+Inf']) {
-    cumulativeCount += cells[start + bucketSamples.length] ?? 0
-    bucketSamples.push(sample('_bucket', cumulativeCount, { le }))
+  for (let bucket = 0; bucket <= buckets.length; bucket++) {
+    cumulativeCount += cells[start + bucket] ?? 0
+    bucketSamples.push(sample('_bucket', cumulativeCount, { le: buckets[bucket] ?? '+Inf' }))
   }
   if (cumulativeCount === 0) return []
   return [...bucketSamples, sample('_sum', cells[start + buckets.length + 1]), sample('_count', cumulativeCount)]

@@ -50,6 +50,8 @@ interface NamespaceCache {
 const maxNamesPerNamespace = 1000
 const maxLookupsPerNamespace = 100
 const maxTtlSeconds = 300
+/** How long `follow` waits for the first lookups of new names. */
+const followWaitMs = 2000
 /** How long a query waits for a refresh before it is answered with the expired addresses. */
 const refreshWaitMs = 500
 /** How long an on-demand name stays in the cache after it has expired. */
@@ -117,7 +119,7 @@ export function createNameResolver(
         void keepFresh(name, entry, entry.stopRefreshing.signal)
         return entry.lookup
       })
-      if (lookups.length > 0) await waitFor(Promise.all(lookups), 2000)
+      if (lookups.length > 0) await waitFor(Promise.all(lookups), followWaitMs)
     },
     query: async ({ host, use, namespace }) => {
       const cache = caches.get(namespace) ?? { entries: new Map<string, Entry>(), inFlight: 0 }
@@ -132,11 +134,13 @@ export function createNameResolver(
           cache.inFlight++
           void refresh(entry, host, { isAbsoluteFirst }).then(() => cache.inFlight--)
         }
-        // If there is still no lookup, the namespace is at its limit, and only the expired addresses are available.
         const { lookup } = entry
         const hasAddresses = entry.addresses.length > 0
-        if (lookup === undefined && !hasAddresses) return undefined
-        if (lookup !== undefined) await (hasAddresses ? waitFor(lookup, refreshWaitMs) : lookup)
+        if (lookup === undefined) {
+          // The namespace is at its limit, so only the expired addresses are available.
+          if (!hasAddresses) return undefined
+        } else if (hasAddresses) await waitFor(lookup, refreshWaitMs)
+        else await lookup
       }
       return {
         addresses: entry.addresses,
@@ -162,7 +166,9 @@ function getOrCreateEntry(entries: Map<string, Entry>, key: string): Entry {
   const entry = entries.get(key) ?? newEntry()
   entries.delete(key)
   entries.set(key, entry)
-  const [oldest = ''] = entries.keys()
-  if (entries.size > maxNamesPerNamespace) entries.delete(oldest)
+  if (entries.size > maxNamesPerNamespace) {
+    const [leastRecentKey = ''] = entries.keys()
+    entries.delete(leastRecentKey)
+  }
   return entry
 }

@@ -23,6 +23,13 @@ export interface OldWorkerCheck {
   isStopping(pid: number): boolean
 }
 
+/** The PIDs of one nginx instance. The workers are in start order, as the kernel lists them. */
+interface NginxPids {
+  readonly master: number
+  readonly old: readonly number[]
+  readonly current: readonly number[]
+}
+
 /**
  * How long a selected worker has to stop by itself. After that, the next check sends it SIGTERM. The worker needs up to
  * a second to poll the controller, and two more to close its client connections and then its backend connections.
@@ -42,38 +49,44 @@ export function createOldWorkerCheck(
   let replacedAtMs = new Map<number, number>()
   /** When each worker was ordered to stop, by PID. */
   const stopOrderedAtMs = new Map<number, number>()
-  const check: OldWorkerCheck['check'] = (masters, timeout) => {
-    const nowMs = performance.now()
+  const followUpStopOrders = (nowMs: number): void => {
     for (const [pid, orderedMs] of stopOrderedAtMs) {
-      // No memory means that the worker has exited.
-      if (bytesOf(pid) === 0) stopOrderedAtMs.delete(pid)
+      const hasExited = bytesOf(pid) === 0
+      if (hasExited) stopOrderedAtMs.delete(pid)
       else if (nowMs - orderedMs > stopLimitMs) terminate(pid)
     }
-    const nginxInstances = masters.map((master) => {
-      const workers = workersOf(master).filter(({ pid }) => !stopOrderedAtMs.has(pid))
-      const old = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
-      const current = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
-      return { master, old, current }
-    })
-    replacedAtMs = new Map(nginxInstances.flatMap(({ old }) => old).map((pid) => [pid, replacedAtMs.get(pid) ?? nowMs]))
-    // `isLatest` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. The
-    // kernel lists workers in start order, so with four current workers these are assumed to be the last four old ones.
-    const workers = nginxInstances.flatMap(({ old, current }) =>
-      old.map(
-        (pid, at): OldWorker => ({
-          pid,
-          bytes: bytesOf(pid),
-          ageMs: nowMs - (replacedAtMs.get(pid) ?? nowMs),
-          isLatest: old.length - at <= current.length,
-        }),
-      ),
-    )
-    if (workers.length === 0) {
+  }
+  // Omits the workers that have been ordered to stop.
+  const pidsOf = (master: number): NginxPids => {
+    const workers = workersOf(master).filter(({ pid }) => !stopOrderedAtMs.has(pid))
+    const old = workers.filter(({ isExiting }) => isExiting).map(({ pid }) => pid)
+    const current = workers.filter(({ isExiting }) => !isExiting).map(({ pid }) => pid)
+    return { master, old, current }
+  }
+  const measureOldWorkers = ({ old, current }: NginxPids, nowMs: number): OldWorker[] => {
+    // `isLatest` marks the workers that the most recent reload replaced, which `workersToStop` spares for a while. With
+    // four current workers, these are assumed to be the last four old ones.
+    const firstLatest = old.length - current.length
+    return old.map((pid, at) => ({
+      pid,
+      bytes: bytesOf(pid),
+      ageMs: nowMs - (replacedAtMs.get(pid) ?? nowMs),
+      isLatest: at >= firstLatest,
+    }))
+  }
+  const check: OldWorkerCheck['check'] = (masters, timeout) => {
+    const nowMs = performance.now()
+    followUpStopOrders(nowMs)
+    const nginxInstances = masters.map(pidsOf)
+    const oldPids = nginxInstances.flatMap(({ old }) => old)
+    replacedAtMs = new Map(oldPids.map((pid) => [pid, replacedAtMs.get(pid) ?? nowMs]))
+    const oldWorkers = nginxInstances.flatMap((pids) => measureOldWorkers(pids, nowMs))
+    if (oldWorkers.length === 0) {
       controllerMetrics.oldWorkers(0, 0)
       return []
     }
     const memory = memoryUse(nginxInstances.flatMap(({ master, current }) => [master, ...current]))
-    const stopped = workersToStop(workers, memory, timeout)
+    const stopped = workersToStop(oldWorkers, memory, timeout)
     for (const { pid, bytes, ageMs } of stopped) {
       const logFields = {
         pid,
@@ -89,8 +102,8 @@ export function createOldWorkerCheck(
       stopOrderedAtMs.set(pid, nowMs)
       if (!endsOwnSessions(pid)) terminate(pid)
     }
-    controllerMetrics.oldWorkers(workers.length - stopped.length, stopped.length)
-    return workers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
+    controllerMetrics.oldWorkers(oldWorkers.length - stopped.length, stopped.length)
+    return oldWorkers.filter(({ pid }) => !stopOrderedAtMs.has(pid))
   }
   const checkIfPossible: OldWorkerCheck['check'] = (masters, timeout) => {
     try {

@@ -22,7 +22,7 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
   const pid = Number(readOrEmpty(join(runDir, 'nginx.pid')).trim())
   if (!Number.isInteger(pid) || pid < 2) return undefined
   // The PID may have been reused by another program.
-  const title = readOrEmpty(`/proc/${pid}/cmdline`)
+  const title = titleOf(pid)
   if (!title.startsWith('nginx: master') || !title.includes(runDir)) return undefined
   const workers = workersOf(pid)
   const isQuitting = workers.length > 0 && workers.every(({ isExiting }) => isExiting)
@@ -31,11 +31,12 @@ export async function findRunningNginx(runDir: string): Promise<RunningNginx | u
 
 /**
  * Polls until a process that is not a child of the controller has exited. A zombie counts as exited, because its
- * command line is empty. The real exit status is unavailable, so this resolves to a fixed text for the log.
+ * process title is empty. The real exit status is unavailable, so this resolves to a fixed text for the log.
  */
 export async function waitForExit(pid: number): Promise<string> {
-  // `undefined` means that the controller is short of file descriptors or memory, so keep polling.
-  while (undefinedOnError(() => readOrEmpty(`/proc/${pid}/cmdline`)) !== '') await systemClock.sleep(200)
+  // The title is `undefined` while the controller is short of file descriptors or memory, so polling continues.
+  const readTitle = (): string | undefined => undefinedOnError(() => titleOf(pid))
+  while (readTitle() !== '') await systemClock.sleep(200)
   return 'not there any more'
 }
 
@@ -51,7 +52,7 @@ export function killGroup(pid: number): void {
 /** Returns the workers of a master. nginx marks an exiting worker in its process title (ngx_process_cycle.c). */
 export function workersOf(master: number): readonly { readonly pid: number; readonly isExiting: boolean }[] {
   return childrenOf(master).flatMap((pid) => {
-    const title = readOrEmpty(`/proc/${pid}/cmdline`)
+    const title = titleOf(pid)
     return title.startsWith('nginx: worker') ? { pid, isExiting: title.includes('is shutting down') } : []
   })
 }
@@ -64,7 +65,7 @@ export function hasWorker(master: number): boolean | undefined {
   // Every live child counts, except the cache processes and exiting workers. A newly forked worker still has the
   // master's title.
   const isWorker = (title: string): boolean => title !== '' && !/^nginx: cache|is shutting down/.test(title)
-  return undefinedOnError(() => childrenOf(master).some((pid) => isWorker(readOrEmpty(`/proc/${pid}/cmdline`))))
+  return undefinedOnError(() => childrenOf(master).some((pid) => isWorker(titleOf(pid))))
 }
 
 /**
@@ -75,10 +76,10 @@ export function hasWorker(master: number): boolean | undefined {
  * returned function always reports false if the kernel hides `wchan`.
  */
 export function watchReload(master: number): () => boolean {
-  const before = undefinedOnError(() => childrenOf(master))
-  const hasGivenUp = (): boolean =>
-    readOrEmpty(`/proc/${master}/wchan`).includes('sigsuspend') &&
-    childrenOf(master).every((pid) => before?.includes(pid))
+  const earlierChildren = undefinedOnError(() => childrenOf(master)) ?? []
+  const isIdle = (): boolean => readOrEmpty(`/proc/${master}/wchan`).includes('sigsuspend')
+  const hasNewChild = (): boolean => childrenOf(master).some((pid) => !earlierChildren.includes(pid))
+  const hasGivenUp = (): boolean => isIdle() && !hasNewChild()
   return () => undefinedOnError(hasGivenUp) === true
 }
 
@@ -106,6 +107,11 @@ function childrenOf(pid: number): readonly number[] {
   // Fall back to scanning /proc on a kernel without CONFIG_PROC_CHILDREN.
   const isChild = (name: string): boolean => readOrEmpty(`/proc/${name}/status`).includes(`\nPPid:\t${pid}\n`)
   return readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) && isChild(name) ? Number(name) : []))
+}
+
+/** Returns the process title, such as `nginx: worker process`, or an empty string if the process has exited. */
+function titleOf(pid: number): string {
+  return readOrEmpty(`/proc/${pid}/cmdline`)
 }
 
 /**

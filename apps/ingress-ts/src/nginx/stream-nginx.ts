@@ -48,6 +48,22 @@ export function createStreamNginx(
   // The IDs of the configurations that were sent to nginx after `confirmed`. Any of them may have taken effect late.
   const unconfirmedIds = new Set<string | undefined>()
   const nginx = createNginxProcess({ ...options, runDir }, runningNginx?.pid)
+  // Looks for ports that another process uses. nginx's own ports would look busy too, so the search excludes those of
+  // the running configuration, and is skipped if that is unknown.
+  const findBusyPorts = async (failedText: string): Promise<void> => {
+    const hasExited = nginx.pid === undefined
+    const runningText = hasExited ? '' : confirmed
+    if (runningText !== undefined) await busyPorts.find(failedText, runningText)
+  }
+  // If a busy port caused the failure, nginx should still run the previous configuration, unless a worker reports a
+  // newer ID. The next configuration omits that port and may equal `loaded`, in which case the caller can skip a reload
+  // that would end the UDP sessions.
+  const restoreLoadedIfPortIsBusy = async (failedText: string): Promise<void> => {
+    const hasBusyPort = listensOf(failedText).some(({ port }) => busyPorts.has(port))
+    if (!hasBusyPort) return
+    const runsNewerConfig = unconfirmedIds.has(await runningConfigId(runDir))
+    if (!runsNewerConfig) loaded = confirmed
+  }
   return {
     files,
     get pid() {
@@ -71,15 +87,8 @@ export function createStreamNginx(
         await nginx.start(configFile)
       } else nginx.reload()
       await waitForConfig(nginx, runDir, config.id, loadLimitMs).catch(async (error: unknown) => {
-        // Look for ports that another process uses. nginx's own ports would look busy too, so the search excludes those
-        // of the running configuration: none (`''`) if nginx has exited. If it is unknown, the search is skipped.
-        const running = nginx.pid === undefined ? '' : confirmed
-        if (running !== undefined) await busyPorts.find(text, running)
-        // If a busy port caused the failure, nginx should still run the previous configuration, so restore `loaded`
-        // unless a worker reports a newer ID. The next configuration omits that port and may equal `loaded`, in which
-        // case the caller can skip a reload that would end the UDP sessions.
-        const hasBusyPort = listensOf(text).some(({ port }) => busyPorts.has(port))
-        if (hasBusyPort && !unconfirmedIds.has(await runningConfigId(runDir))) loaded = confirmed
+        await findBusyPorts(text)
+        await restoreLoadedIfPortIsBusy(text)
         throw error
       })
       loaded = text

@@ -35,24 +35,20 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
   const waiting = new Map<string, number>()
   // At most one write runs at a time for each namespace, and four in total.
   const limit = limitByNamespace(1, 4)
+  const forgetOldest = (nowMs: number): void => {
+    for (const [key, atMs] of recorded) {
+      const hasExpired = nowMs - atMs >= suppressMs
+      const isOverLimit = recorded.size > rememberedLimit
+      if (!hasExpired && !isOverLimit) return
+      recorded.delete(key)
+    }
+  }
   return {
     record: (event) => {
-      const { metadata } = event.object
-      const key = [
-        metadata?.namespace,
-        metadata?.name,
-        metadata?.uid,
-        metadata?.resourceVersion,
-        event.reason,
-        event.message,
-      ].join('\n')
+      const key = duplicateKeyOf(event)
       const nowMs = systemClock.nowMs()
-      // Forget the oldest Events while they have expired or too many are remembered.
-      for (const [old, atMs] of recorded) {
-        if (nowMs - atMs < suppressMs && recorded.size <= rememberedLimit) break
-        recorded.delete(old)
-      }
-      const { namespace = '' } = metadata ?? {}
+      forgetOldest(nowMs)
+      const { namespace = '' } = event.object.metadata ?? {}
       const count = waiting.get(namespace) ?? 0
       if (recorded.has(key) || count >= waitingLimit) return
       recorded.set(key, nowMs)
@@ -66,6 +62,11 @@ export function createEventWriter(cluster: Cluster, host: string, log: Log): Eve
         })
     },
   }
+}
+
+/** Events with the same key are duplicates. */
+function duplicateKeyOf({ object: { metadata }, reason, message }: EventInput): string {
+  return [metadata?.namespace, metadata?.name, metadata?.uid, metadata?.resourceVersion, reason, message].join('\n')
 }
 
 async function send(cluster: Cluster, { object, type, reason, message }: EventInput, host: string): Promise<void> {

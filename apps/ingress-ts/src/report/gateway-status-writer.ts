@@ -11,6 +11,7 @@ import type { StatusUpdate } from '@kubewire/kube-model/gateway'
 import { planGatewayStatuses } from '@kubewire/nginx-gen/gateway'
 import type { Pipeline } from '@kubewire/nginx-gen/internal'
 import { createWriteLoop } from './write-loop.ts'
+import type { Write } from './write-queue.ts'
 
 export interface GatewayStatusWriterParts {
   readonly cluster: Cluster
@@ -79,23 +80,22 @@ export function createGatewayStatusWriter({
     staleRoutes = new Set()
     // Kubernetes timestamps have no fractional seconds.
     const now = new Date(wallMs()).toISOString().replace(/\.\d+/, '')
-    const writes = [...planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)].flatMap((update) => {
+    const writes: Write[] = []
+    for (const update of planGatewayStatuses(state, pipeline.view.snapshot(), addresses, now)) {
       // `object` is the cached object with the status that it should have.
       const { object, kind } = update
       const text = textOf(object.status)
-      if (writtenStatuses.get(object.metadata ?? {}) === text) return []
-      return {
+      if (writtenStatuses.get(object.metadata ?? {}) === text) continue
+      writes.push({
         object: refOf(object, kind),
         content: `${object.metadata?.resourceVersion} ${text}`,
         send: () => writeStatus(update),
-      }
-    })
-    // Replace the pending writes of the objects just checked. The callback returns false for the other routes, whose
-    // pending writes are kept.
-    queue.replace(writes, (object) => {
-      if (checkedRoutes === undefined || !object.kind.endsWith('Route')) return true
-      return checkedRoutes.has(printRef(object))
-    })
+      })
+    }
+    const wasChecked = (object: Write['object']): boolean =>
+      checkedRoutes === undefined || !object.kind.endsWith('Route') || checkedRoutes.has(printRef(object))
+    // Replace the pending writes of the objects just checked. The queue keeps those of the other routes.
+    queue.replace(writes, wasChecked)
   })
   return {
     check,

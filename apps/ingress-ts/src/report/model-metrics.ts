@@ -31,9 +31,9 @@ export function servedSeriesPredicate(model: Model): (labels: SeriesLabels) => b
 export function servedCertificates(model: Model): readonly CertificateDetails[] {
   const byId = new Map(model.tls.certificates.map((item) => [item.id, item] as const))
   // Each element maps hosts to certificate IDs. The first is for the Ingresses, and the others are for Gateway ports.
-  const byHost = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
-  return byHost
-    .flatMap((hosts) => Object.entries(hosts))
+  const idsByHostMaps = [model.tls.hosts, ...(model.gateway?.ports ?? []).map(({ certificates }) => certificates)]
+  return idsByHostMaps
+    .flatMap((idsByHost) => Object.entries(idsByHost))
     .flatMap(([host, id]) => {
       const certificate = id === 'default' ? model.tls.defaultCertificate : byId.get(id)
       return certificate === undefined ? [] : certificateDetails(host, certificate)
@@ -100,14 +100,14 @@ export function orphansOf(model: Model, ingresses: Iterable<Ingress>): readonly 
 /** Looks up the backends of an Ingress by their names, `NAMESPACE-SERVICE-PORT`, and ignores those not in the model. */
 function orphanStateFromSpec({ metadata, spec }: Ingress, backends: BackendsByName): OrphanState {
   const { namespace = '', name = '' } = metadata ?? {}
-  const ingressBackends = (spec?.rules ?? [])
-    .flatMap(({ http }) => http?.paths ?? [])
-    .flatMap(({ backend }) => backend?.service ?? [])
-    .flatMap(({ name: service, port }) => backends.get(`${namespace}-${service}-${port?.number ?? port?.name}`) ?? [])
-  return {
-    namespace,
-    ingress: name,
-    noService: ingressBackends.some(({ service }) => !service),
-    noEndpoint: ingressBackends.some(({ service, endpoints }) => service !== undefined && endpoints.length === 0),
+  const state: OrphanState = { namespace, ingress: name, noService: false, noEndpoint: false }
+  for (const path of (spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? [])) {
+    const service = path.backend?.service
+    if (!service) continue
+    const backend = backends.get(`${namespace}-${service.name}-${service.port?.number ?? service.port?.name}`)
+    if (backend === undefined) continue
+    if (backend.service === undefined) state.noService = true
+    else if (backend.endpoints.length === 0) state.noEndpoint = true
   }
+  return state
 }

@@ -84,9 +84,10 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
     let addresses: readonly LoadBalancerIngress[] = []
     isFullCheckDue = true
     while (!signal.aborted) {
-      // A new interval begins with a full check, unless `wake` ended the sleep before the current interval was over.
+      // The sleep below lasts until the end of the interval, unless `wake` ends it early.
       const wasWoken = waker.signal.aborted
-      if (!wasWoken || systemClock.nowMs() >= intervalEndMs) {
+      const isNewInterval = !wasWoken || systemClock.nowMs() >= intervalEndMs
+      if (isNewInterval) {
         written.clear()
         isFullCheckDue = true
         intervalEndMs = systemClock.nowMs() + parts.intervalMs
@@ -128,17 +129,14 @@ export function createStatusWriter(parts: StatusWriterParts): StatusWriter {
       waker.abort()
     },
     close: async () => {
-      const mayClear = isLeader && parts.clearsOnShutdown
-      if (mayClear)
+      if (isLeader && parts.clearsOnShutdown)
         await clearIfAlone(parts).catch((error: unknown) =>
           parts.log.warn('failed to clear Ingress status on shutdown', { error: String(error) }),
         )
       if (isLeader && parts.onLastReplica)
-        await isAlone(parts)
-          .then((isLast) => (isLast ? parts.onLastReplica?.() : undefined))
-          .catch((error: unknown) =>
-            parts.log.warn('failed to remove the finalizer of a GatewayClass on shutdown', { error: String(error) }),
-          )
+        await notifyIfAlone(parts).catch((error: unknown) =>
+          parts.log.warn('failed to remove the finalizer of a GatewayClass on shutdown', { error: String(error) }),
+        )
       closing.abort()
       await running
     },
@@ -250,15 +248,20 @@ async function writeIngressStatus(
   const { name = '', namespace = '' } = ingress.metadata ?? {}
   const path = resourcePath(Ingresses, { namespace, name, subresource: 'status' })
   const status = { loadBalancer: { ingress: addresses } }
+  const patchIfAllowed = async (): Promise<boolean> => {
+    const contentType = 'application/merge-patch+json'
+    try {
+      await parts.cluster.request({ method: 'PATCH', path, contentType, body: { status } })
+      return true
+    } catch (error) {
+      if (error instanceof WatchError && error.status?.code === 403) return false
+      throw error
+    }
+  }
   try {
     if (!clustersWithoutPatch.has(parts.cluster)) {
-      const contentType = 'application/merge-patch+json'
-      try {
-        return await parts.cluster.request({ method: 'PATCH', path, contentType, body: { status } })
-      } catch (error) {
-        const isForbidden = error instanceof WatchError && error.status?.code === 403
-        if (!isForbidden) throw error
-      }
+      const isPatched = await patchIfAllowed()
+      if (isPatched) return
     }
     const current = await parts.cluster.request<Ingress>({
       method: 'GET',
@@ -282,6 +285,10 @@ async function clearIfAlone(parts: StatusWriterParts): Promise<void> {
   // Writing an empty list of addresses clears a status. The empty map makes sure that no write is skipped as a repeat.
   const clearingWrites = dueWrites(parts, [], new Map())
   await Promise.allSettled(clearingWrites.map(({ send }) => limit(send)))
+}
+
+async function notifyIfAlone(parts: StatusWriterParts): Promise<void> {
+  if (await isAlone(parts)) await parts.onLastReplica?.()
 }
 
 async function isAlone(parts: StatusWriterParts): Promise<boolean> {

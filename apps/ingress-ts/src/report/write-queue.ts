@@ -50,8 +50,8 @@ export function createWriteQueue(what: string, log: Log): WriteQueue {
         return queue.addRateLimited(key)
       }
     }
-    // Keep a different write that was queued for this object while the request was in flight.
-    if (pendingWrites.get(key)?.content === write?.content) pendingWrites.delete(key)
+    const wasReplacedInFlight = pendingWrites.get(key)?.content !== write?.content
+    if (!wasReplacedInFlight) pendingWrites.delete(key)
     lastErrors.delete(key)
     queue.forget(key)
   }
