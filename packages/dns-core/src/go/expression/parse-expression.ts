@@ -77,7 +77,7 @@ function lex(text: string): Token[] {
 }
 
 class TokenReader {
-  private at = 0
+  private index = 0
   private readonly tokens: readonly Token[]
 
   constructor(tokens: readonly Token[]) {
@@ -85,12 +85,12 @@ class TokenReader {
   }
 
   peek(): Token {
-    return this.tokens[Math.min(this.at, this.tokens.length - 1)] ?? { kind: 'end', text: '', at: 0 }
+    return this.tokens[Math.min(this.index, this.tokens.length - 1)] ?? { kind: 'end', text: '', at: 0 }
   }
 
   take(): Token {
     const token = this.peek()
-    this.at++
+    this.index++
     return token
   }
 
@@ -99,7 +99,7 @@ class TokenReader {
     const token = this.peek()
     const isMatch = (token.kind === 'word' || token.kind === 'sign') && texts.includes(token.text)
     if (!isMatch) return undefined
-    this.at++
+    this.index++
     return token.text
   }
 
@@ -159,17 +159,21 @@ function readBinary(reader: TokenReader, level: number): Expression {
   for (;;) {
     const operator = reader.takeIf(...operators)
     if (operator === undefined) return left
-    if (operator !== 'not') {
-      const isRightAssociative = operator === '**' || operator === '^'
-      left = { kind: 'binary', operator, left, right: readBinary(reader, isRightAssociative ? level : level + 1) }
+    if (operator === 'not') {
+      left = readNegatedOperation(reader, left, level)
       continue
     }
-    // A negated operator, as in `a not in b`.
-    const negated = reader.takeIf('in', 'matches', 'contains', 'startsWith', 'endsWith')
-    if (negated === undefined) throw unexpected(reader.peek())
-    const inner: Expression = { kind: 'binary', operator: negated, left, right: readBinary(reader, level + 1) }
-    left = { kind: 'unary', operator: 'not', operand: inner }
+    const isRightAssociative = operator === '**' || operator === '^'
+    left = { kind: 'binary', operator, left, right: readBinary(reader, isRightAssociative ? level : level + 1) }
   }
+}
+
+/** Reads what follows `left not`. For example, `a not in b` becomes `not (a in b)`. */
+function readNegatedOperation(reader: TokenReader, left: Expression, level: number): Expression {
+  const operator = reader.takeIf('in', 'matches', 'contains', 'startsWith', 'endsWith')
+  if (operator === undefined) throw unexpected(reader.peek())
+  const operand: Expression = { kind: 'binary', operator, left, right: readBinary(reader, level + 1) }
+  return { kind: 'unary', operator: 'not', operand }
 }
 
 function readUnary(reader: TokenReader): Expression {
@@ -183,13 +187,16 @@ function readPostfix(reader: TokenReader, start: Expression): Expression {
   let object = start
   for (;;) {
     const dot = reader.takeIf('.', '?.')
-    if (dot !== undefined) {
-      const token = reader.take()
-      if (token.kind !== 'word') throw unexpected(token)
-      object = { kind: 'member', object, key: { kind: 'value', value: token.text }, isOptional: dot === '?.' }
-    } else if (reader.takeIf('[') !== undefined) object = readIndex(reader, object)
+    if (dot !== undefined) object = { kind: 'member', object, key: readFieldName(reader), isOptional: dot === '?.' }
+    else if (reader.takeIf('[') !== undefined) object = readIndex(reader, object)
     else return object
   }
+}
+
+function readFieldName(reader: TokenReader): Expression {
+  const token = reader.take()
+  if (token.kind !== 'word') throw unexpected(token)
+  return { kind: 'value', value: token.text }
 }
 
 /** Reads an index `[i]` or a slice `[from:to]`, after the opening bracket. */
@@ -216,8 +223,12 @@ function readPrimary(reader: TokenReader): Expression {
     case 'end':
       throw unexpected(token)
     case 'sign':
-      break
+      return readAfterSign(reader, token)
   }
+}
+
+/** Reads a primary expression that starts with a bracket, `#` or `.`, which is the already consumed `token`. */
+function readAfterSign(reader: TokenReader, token: Token): Expression {
   switch (token.text) {
     case '(': {
       const inner = readPipe(reader)
@@ -230,13 +241,9 @@ function readPrimary(reader: TokenReader): Expression {
       return readMap(reader)
     case '#':
       return { kind: 'element' }
-    case '.': {
+    case '.':
       // A leading `.field` is short for `#.field`.
-      const field = reader.take()
-      if (field.kind !== 'word') throw unexpected(field)
-      const key: Expression = { kind: 'value', value: field.text }
-      return { kind: 'member', object: { kind: 'element' }, key, isOptional: false }
-    }
+      return { kind: 'member', object: { kind: 'element' }, key: readFieldName(reader), isOptional: false }
     default:
       throw unexpected(token)
   }

@@ -214,25 +214,30 @@ function withSignature(names: readonly string[], signature: Signature): (readonl
 }
 
 function callType(name: string, args: readonly Expression[], scope: Scope): ValueType {
-  const [first, ...others] = args
-  const firstType = first === undefined ? 'any' : typeOf(first, scope)
+  const types = argumentTypes(name, args, scope)
+  const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
+  if (parameters !== undefined) checkArguments(name, types, parameters)
+  return returns
+}
+
+function argumentTypes(name: string, [first, ...others]: readonly Expression[], scope: Scope): ValueType[] {
+  if (first === undefined) return []
+  const firstType = typeOf(first, scope)
   // `closures` names the functions that evaluate an argument for each element of a list, as in `any(list, # > 1)`.
   // There, `#` has the element type of the first argument.
-  const argumentScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
-  const types = first === undefined ? [] : [firstType, ...others.map((arg) => typeOf(arg, argumentScope))]
-  const { parameters, returns }: Signature = signatures.get(name) ?? { returns: 'any' }
-  if (parameters === undefined) return returns
-  if (types.length !== parameters.length)
-    throw new TypeCheckError(
-      `${types.length < parameters.length ? 'not enough' : 'too many'} arguments to call ${name}`,
-    )
-  const mismatchIndex = types.findIndex((type, at) => !isAssignable(type, parameters[at] ?? type))
-  if (mismatchIndex >= 0)
+  const othersScope = closures.has(name) ? { ...scope, element: elementOf(firstType) } : scope
+  return [firstType, ...others.map((arg) => typeOf(arg, othersScope))]
+}
+
+function checkArguments(name: string, types: readonly ValueType[], parameters: readonly ValueType[]): void {
+  if (types.length < parameters.length) throw new TypeCheckError(`not enough arguments to call ${name}`)
+  if (types.length > parameters.length) throw new TypeCheckError(`too many arguments to call ${name}`)
+  for (const [index, type] of types.entries()) {
+    const parameter = parameters[index] as ValueType
+    if (isAssignable(type, parameter)) continue
     // The trailing space is part of expr-lang's message.
-    throw new TypeCheckError(
-      `cannot use ${goTypeName(types[mismatchIndex] ?? 'any')} as argument (type ${parameters[mismatchIndex]}) to call ${name} `,
-    )
-  return returns
+    throw new TypeCheckError(`cannot use ${goTypeName(type)} as argument (type ${parameter}) to call ${name} `)
+  }
 }
 
 /** Formats a type as Go prints it, for error messages. */

@@ -67,21 +67,22 @@ interface SegmentReader {
 function splitActions(text: string): SourceSegment[] {
   const segments: SourceSegment[] = []
   let rest = text
-  let trimsNext = false
+  let trimsAfter = false
   for (;;) {
+    // Apply the ` -}}` of the previous action.
+    if (trimsAfter) rest = rest.trimStart()
     const open = rest.indexOf('{{')
-    const literal = open < 0 ? rest : rest.slice(0, open)
-    const afterOpen = open < 0 ? '' : rest.slice(open + 2)
+    if (open < 0) return [...segments, { isAction: false, text: rest }]
+    const literal = rest.slice(0, open)
+    const afterOpen = rest.slice(open + '{{'.length)
     const trimsBefore = /^-\s/.test(afterOpen)
-    const startTrimmed = trimsNext ? literal.trimStart() : literal
-    segments.push({ isAction: false, text: trimsBefore ? startTrimmed.trimEnd() : startTrimmed })
-    if (open < 0) return segments
+    segments.push({ isAction: false, text: trimsBefore ? literal.trimEnd() : literal })
     // Match up to the first `}}` that is not inside a string.
     const actionSource = /(?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?\}\}/s.exec(afterOpen)?.[0]
     if (actionSource === undefined) throw new Error('unclosed action')
-    trimsNext = /\s-\}\}$/.test(actionSource)
+    trimsAfter = /\s-\}\}$/.test(actionSource)
     // Remove the trim markers and the closing `}}`.
-    const body = actionSource.slice(trimsBefore ? 1 : 0, trimsNext ? -3 : -2).trim()
+    const body = actionSource.slice(trimsBefore ? 1 : 0, trimsAfter ? -3 : -2).trim()
     if (!body.startsWith('/*')) segments.push({ isAction: true, text: body })
     rest = afterOpen.slice(actionSource.length)
   }
@@ -284,15 +285,24 @@ function evaluateArguments(args: readonly Expression[], currentScope: Scope, pip
 
 function readOperand(reader: TokenReader): Expression {
   const token = reader.tokens[reader.at++] ?? ''
-  if (token === '(') {
-    const inner = readPipeline(reader)
-    if (reader.tokens[reader.at++] !== ')') throw new Error('unclosed left paren')
-    const next = reader.tokens[reader.at] ?? ''
-    if (!/^\.\w/.test(next)) return (currentScope) => inner(currentScope)
-    // A field of a parenthesized pipeline, as in `(index .List 0).Field`.
-    reader.at++
-    return (currentScope) => pathOf(next).reduce<TemplateValue>(fieldOf, inner(currentScope))
-  }
+  if (token === '(') return readParenthesized(reader)
+  const operand = compileConstant(token) ?? compileReference(token, reader.variables)
+  if (operand === undefined) throw new Error(`function ${JSON.stringify(token)} not defined`)
+  return operand
+}
+
+/** Compiles what follows a `(`: a pipeline, its `)`, and an optional field path, as in `(index .List 0).Field`. */
+function readParenthesized(reader: TokenReader): Expression {
+  const inner = readPipeline(reader)
+  if (reader.tokens[reader.at++] !== ')') throw new Error('unclosed left paren')
+  const next = reader.tokens[reader.at] ?? ''
+  const isFieldPath = /^\.\w/.test(next)
+  if (!isFieldPath) return (currentScope) => inner(currentScope)
+  reader.at++
+  return (currentScope) => followPath(inner(currentScope), pathOf(next))
+}
+
+function compileConstant(token: string): Expression | undefined {
   if (token.startsWith('"')) {
     const value = JSON.parse(token) as string
     return () => value
@@ -302,32 +312,37 @@ function readOperand(reader: TokenReader): Expression {
   if (/^'(?:[^\\]|\\.)'$/s.test(token)) return () => token.replace(/^'\\?|'$/g, '').codePointAt(0) ?? 0
   if (/^[+-]?(?:[0-9]+(?:\.[0-9]+)?|0x[0-9a-fA-F]+)$/.test(token)) return () => Number(token)
   if (token === 'true' || token === 'false') return () => token === 'true'
-  if (token === 'nil') return () => undefined
-  // A variable, a field path, or both: `$x`, `.Name`, `$x.Name`.
+  return token === 'nil' ? () => undefined : undefined
+}
+
+/** Compiles a variable, a field path, or both: `$x`, `.Name`, `$x.Name`. Returns `undefined` for any other token. */
+function compileReference(token: string, declared: ReadonlySet<string>): Expression | undefined {
   const reference = /^(\$\w*)?(\.[\w.]*)?$/.exec(token)
-  if (token !== '' && reference !== null) {
-    const variable = reference[1]
-    if (variable !== undefined && !reader.variables.has(variable)) {
-      throw new Error(`undefined variable ${JSON.stringify(variable)}`)
-    }
-    const path = pathOf(reference[2] ?? '')
-    return (currentScope) =>
-      path.reduce<TemplateValue>(
-        fieldOf,
-        variable === undefined ? currentScope.dot : currentScope.variables.get(variable)?.value,
-      )
+  if (token === '' || reference === null) return undefined
+  const [, variable, fields = ''] = reference
+  if (variable !== undefined && !declared.has(variable)) {
+    throw new Error(`undefined variable ${JSON.stringify(variable)}`)
   }
-  throw new Error(`function ${JSON.stringify(token)} not defined`)
+  const path = pathOf(fields)
+  return (currentScope) => followPath(variableOrDot(variable, currentScope), path)
+}
+
+function variableOrDot(variable: string | undefined, { dot, variables }: Scope): TemplateValue {
+  return variable === undefined ? dot : variables.get(variable)?.value
 }
 
 function pathOf(text: string): string[] {
   return text.split('.').filter((part) => part !== '')
 }
 
-/** Returns a field's value. Unlike `memberOf`, it calls a field that is a function, as Go calls a method. */
-function fieldOf(value: TemplateValue, name: string): TemplateValue {
-  const found = memberOf(value, name)
-  return typeof found === 'function' ? found() : found
+/** Reads each field of `path` in turn. A field that is a function is called, as Go calls a method. */
+function followPath(start: TemplateValue, path: readonly string[]): TemplateValue {
+  let value = start
+  for (const name of path) {
+    const found = memberOf(value, name)
+    value = typeof found === 'function' ? found() : found
+  }
+  return value
 }
 
 /** Returns a field of a map or struct. A field that is a function is returned without being called. */
@@ -345,10 +360,10 @@ function memberOf(value: TemplateValue, name: string): TemplateObject[string] {
 /** Calls the function at a field path such as `.Meta` or `$x.Meta`. */
 function callField(path: string, currentScope: Scope, args: readonly TemplateValue[]): TemplateValue {
   const names = pathOf(path)
-  const last = names.pop()
+  const methodName = names.pop()
   const variable = path.startsWith('$') ? names.shift() : undefined
-  const start = variable === undefined ? currentScope.dot : currentScope.variables.get(variable)?.value
-  const method = last === undefined ? undefined : memberOf(names.reduce<TemplateValue>(fieldOf, start), last)
+  const start = variableOrDot(variable, currentScope)
+  const method = methodName === undefined ? undefined : memberOf(followPath(start, names), methodName)
   if (typeof method !== 'function') throw new Error(`${path} has arguments but cannot be invoked as function`)
   return method(...args)
 }
