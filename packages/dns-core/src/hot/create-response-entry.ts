@@ -33,6 +33,16 @@ export interface ResponseEntryOptions
   readonly isShuffled: boolean
 }
 
+const noOffsets: readonly number[] = []
+/**
+ * The initial `patchedValue`, which is the serial or TTL last written into the stored bytes. It differs from every real
+ * one, so that the first response writes the current value.
+ */
+const notPatched = -1
+const maxTtlSeconds = 3600
+/** A record's TTL (4 bytes) and RDLENGTH (2 bytes) directly precede its data. */
+const ttlAndLengthBytes = 6
+
 /** Creates an entry and stores its bytes in `table`. */
 export function createResponseEntry(
   query: Query,
@@ -54,7 +64,7 @@ export function createResponseEntry(
   writeFlagsAndCounts(bytes, memory, at + questionLength)
   memory.set(bytes.subarray(questionEnd), at + questionLength + flagsAndCountsBytes)
   const isValidInAnyCase = isCached || !dependsOnLetterCase(query, reply)
-  const records = readRecords(bytes, questionEnd)
+  const recordOffsets = readRecordOffsets(bytes, questionEnd)
   return {
     hash: hashOfQuestion(bytes, headerBytes, questionEnd),
     group,
@@ -71,7 +81,7 @@ export function createResponseEntry(
     isExactCase: coversSubtree || condition !== undefined || !isValidInAnyCase,
     // A cached reply matches only queries with the same DO, AD and CD bits.
     dnssecBits: isCached ? dnssecBitsOf(query) : anyDnssecBits,
-    rotation: isShuffled ? rotationOf(reply, records, questionEnd) : undefined,
+    rotation: isShuffled ? rotationOf(reply, recordOffsets, questionEnd) : undefined,
     sentCount: 0,
     maxUdpBytes,
     cluster,
@@ -80,10 +90,27 @@ export function createResponseEntry(
     // A negative response ends in a SOA record, whose serial is kept up to date from `serials`.
     serials: reply.answer.length === 0 ? cluster?.index.serials : undefined,
     resendPermit,
-    // Where to write the remaining TTL of a cached reply. A record's TTL (4 bytes) and RDLENGTH (2) precede its data.
-    ttlOffsets: isCached ? records.map(({ data }) => data - questionEnd - 6) : noOffsets,
+    // Where to write the remaining TTL of a cached reply, relative to the first record.
+    ttlOffsets: isCached
+      ? recordOffsets.map(({ dataStart }) => dataStart - ttlAndLengthBytes - questionEnd)
+      : noOffsets,
     patchedValue: notPatched,
   }
+}
+
+/**
+ * Reports whether rotating the address records can stand in for the `loadbalance` plugin, which shuffles A, AAAA and MX
+ * records. Addresses in the additional section are ignored, because clients do not choose by their order.
+ */
+export function isRotatable({ answer }: Reply): boolean {
+  const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
+  const [first, ...others] = shuffled
+  if (first === undefined || others.length === 0) return true
+  // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
+  const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
+  const at = answer.indexOf(first)
+  const isContiguous = answer[at + others.length] === others.at(-1)
+  return first.type !== rrType.MX && isAlike && isContiguous
 }
 
 /** Encodes a reply of the cache plugin as the plugin chain would send it: compressed only where CoreDNS compresses. */
@@ -109,29 +136,7 @@ function canonicalQueryOf({ name, type }: Query): Query {
   return queryOf(foldName(name), type, { transport: 'tcp' })
 }
 
-/**
- * Reports whether rotating the address records can stand in for the `loadbalance` plugin, which shuffles A, AAAA and MX
- * records. Addresses in the additional section are ignored, because clients do not choose by their order.
- */
-export function isRotatable({ answer }: Reply): boolean {
-  const shuffled = answer.filter(({ type }) => type === rrType.A || type === rrType.AAAA || type === rrType.MX)
-  const [first, ...others] = shuffled
-  if (first === undefined || others.length === 0) return true
-  // Rotation needs one contiguous run of address records with the same name and type, and therefore the same length.
-  const isAlike = others.every(({ type, name }) => type === first.type && name === first.name)
-  const at = answer.indexOf(first)
-  const isContiguous = answer[at + others.length] === others.at(-1)
-  return first.type !== rrType.MX && isAlike && isContiguous
-}
-
-const noOffsets: readonly number[] = []
-/**
- * The initial `patchedValue`, which is the serial or TTL last written into the stored bytes. It differs from every real
- * one, so that the first response writes the current value.
- */
-const notPatched = -1
-const maxTtlSeconds = 3600
-
+/** Returns the lowest TTL of the answers, or of the authority section if there are none, up to `maxTtlSeconds`. */
 function minTtlSeconds({ answer, authority }: Reply): number {
   const records = answer.length > 0 ? answer : authority
   return records.reduce((lowest, { ttlSeconds }) => Math.min(lowest, ttlSeconds), maxTtlSeconds)
@@ -181,32 +186,32 @@ function foldRecord(record: DnsRecord): DnsRecord {
 
 interface RecordOffsets {
   readonly start: number
-  readonly data: number
+  readonly dataStart: number
   readonly end: number
 }
 
-/** Returns the offsets of the records in an encoded reply. `data` is the offset of the RDATA. */
-function readRecords(bytes: Uint8Array, questionEnd: number): readonly RecordOffsets[] {
-  const records: RecordOffsets[] = []
+function readRecordOffsets(bytes: Uint8Array, questionEnd: number): readonly RecordOffsets[] {
+  const offsets: RecordOffsets[] = []
   let start = questionEnd
   while (start < bytes.length) {
-    const data = skipName(bytes, start) + recordFieldsBytes
-    const dataLength = readUint16(bytes, data - 2)
-    const end = data + dataLength
-    records.push({ start, data, end })
+    const dataStart = skipName(bytes, start) + recordFieldsBytes
+    const dataLength = readUint16(bytes, dataStart - 2)
+    const end = dataStart + dataLength
+    offsets.push({ start, dataStart, end })
     start = end
   }
-  return records
+  return offsets
 }
 
 /** Locates the run of address records within the stored records. Returns `undefined` if there is nothing to rotate. */
-function rotationOf({ answer }: Reply, records: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
+function rotationOf({ answer }: Reply, offsets: readonly RecordOffsets[], questionEnd: number): Rotation | undefined {
   const isAddress = ({ type }: DnsRecord): boolean => type === rrType.A || type === rrType.AAAA
-  const first = records[answer.findIndex(isAddress)]
+  const first = offsets[answer.findIndex(isAddress)]
   const count = answer.filter(isAddress).length
   if (first === undefined || count < 2) return undefined
+  const size = first.end - first.start
   // Compression or truncation of a very large reply can leave records of different sizes.
-  const last = records[answer.findLastIndex(isAddress)]
-  if (last?.end !== first.start + count * (first.end - first.start)) return undefined
-  return { at: first.start - questionEnd, size: first.end - first.start, count }
+  const last = offsets[answer.findLastIndex(isAddress)]
+  if (last?.end !== first.start + count * size) return undefined
+  return { at: first.start - questionEnd, size, count }
 }

@@ -45,9 +45,11 @@ export class ResponseTable {
 
   /** Adds an entry, replacing one for the same query. If the list for its hash is full, the oldest is removed. */
   add(entry: ResponseEntry): void {
-    let length = 0
+    // The length of the list so far, including the new entry.
+    let chainLength = 1
     for (let other = this.first(entry.hash); other !== undefined; other = other.next) {
-      if (hasSameQuestion(other, entry) || ++length >= maxChainLength) this.delete(other)
+      if (hasSameQuestion(other, entry) || chainLength >= maxChainLength) this.delete(other)
+      else chainLength++
     }
     entry.next = this.first(entry.hash)
     this.byHash.set(entry.hash, entry)
@@ -73,28 +75,33 @@ export class ResponseTable {
 
   /** Removes an entry from `byHash` and from the memory estimate. The caller updates `byEvictionKey`. */
   private unlink(entry: ResponseEntry): void {
-    let before = this.first(entry.hash)
-    while (before !== undefined && before.next !== entry) before = before.next
-    if (before !== undefined) before.next = entry.next
+    let previous = this.first(entry.hash)
+    while (previous !== undefined && previous.next !== entry) previous = previous.next
+    // An entry without a predecessor is the first of its list.
+    if (previous !== undefined) previous.next = entry.next
     else if (entry.next !== undefined) this.byHash.set(entry.hash, entry.next)
     else this.byHash.delete(entry.hash)
     this.updateMemoryUse(entry, -1)
   }
 
-  /** Adds an entry to the memory estimate (`change` is 1), or subtracts it (-1). `memory` is the entry's block. */
-  private updateMemoryUse(
-    { memory, questionLength, ttlOffsets, logger, condition }: ResponseEntry,
-    change: 1 | -1,
-  ): void {
-    const before = this.entryCountByBlock.get(memory) ?? 0
-    const after = before + change
-    if (after === 0) this.entryCountByBlock.delete(memory)
-    else this.entryCountByBlock.set(memory, after)
-    if (before === 0 || after === 0) this.bytes += change * memory.length
-    let overheadBytes = entryBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
-    // A query logger, and a condition on the clients that may get the response, each count like one more entry.
-    if (logger !== undefined) overheadBytes += entryBytes
-    if (condition !== undefined) overheadBytes += entryBytes + questionLength
-    this.bytes += change * overheadBytes
+  /** Adds an entry to the memory estimate (`change` is 1), or subtracts it (-1). */
+  private updateMemoryUse(entry: ResponseEntry, change: 1 | -1): void {
+    const block = entry.memory
+    const oldCount = this.entryCountByBlock.get(block) ?? 0
+    const newCount = oldCount + change
+    if (newCount === 0) this.entryCountByBlock.delete(block)
+    else this.entryCountByBlock.set(block, newCount)
+    const isFirstOrLastInBlock = oldCount === 0 || newCount === 0
+    if (isFirstOrLastInBlock) this.bytes += change * block.length
+    this.bytes += change * overheadBytesOf(entry)
   }
+}
+
+/** Estimates the memory of an entry apart from its block. */
+function overheadBytesOf({ questionLength, ttlOffsets, logger, condition }: ResponseEntry): number {
+  let bytes = entryBytes + questionLength + bytesPerTtlOffset * ttlOffsets.length
+  // A query logger, and a condition on the clients that may get the response, each count like one more entry.
+  if (logger !== undefined) bytes += entryBytes
+  if (condition !== undefined) bytes += entryBytes + questionLength
+  return bytes
 }
