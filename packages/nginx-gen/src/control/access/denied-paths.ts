@@ -61,9 +61,10 @@ export function ruleDenials(
   entry: RulesEntry,
   gains: readonly (MatchChange & Pick<RouteAttachment, 'route'>)[],
 ): DenialIndex {
+  // A match's key is its route's kind, namespace and name, its rule's index and its path: `HTTPRoute,shop,web,0,/api`.
+  // A `MatchEntry` has the first four parts as its `source`.
   const deniedMatchKeys = new Set(
     gains.map(({ route: { ref }, rule, match }) =>
-      // `isDenied` builds the same key: a match's `source` is the route's kind, namespace, name and rule index.
       [ref.kind, ref.namespace, ref.name, rule.index, pathOf(match)].join(),
     ),
   )

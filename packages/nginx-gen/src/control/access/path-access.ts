@@ -41,16 +41,8 @@ export function compareAccess(before: PathAccess, after: PathAccess): AccessChan
   const kinds = kindsOf(after)
   if (kinds.length === 0) return undefined
   if (deepEqual(before.checks, after.checks) && before.satisfiesAny === after.satisfiesAny) return undefined
-  // An allow list that admits everyone counts as no check.
-  const restricts = (access: PathAccess, kind: CheckKind): boolean =>
-    access.checks[kind] !== undefined && !(kind === 'allowlist' && access.allowsAll)
-  const added = kinds.filter((kind) => restricts(after, kind) && !restricts(before, kind))
-  // With `satisfy any`, a new check can also admit more clients. So try every combination of checks that a client could
-  // pass, and look for one that was admitted before and is rejected now.
-  const rejectsMore =
-    added.some((kind) => kind !== 'certificate') &&
-    subsetsOf(checkKinds).some((passed) => admits(before, passed) && !admits(after, passed))
-  if (rejectsMore) return 'gained'
+  const added = kinds.filter((kind) => isRestrictedBy(after, kind) && !isRestrictedBy(before, kind))
+  if (added.some((kind) => kind !== 'certificate') && rejectsAdmittedClient(before, after)) return 'gained'
   // `satisfy any` does not apply to client certificates, so requiring one always adds protection.
   if (added.includes('certificate')) return after.exemptsHttp ? 'gained-on-https' : 'gained'
   return 'edited'
@@ -63,6 +55,20 @@ export function isGain(change: AccessChange | undefined): boolean {
 
 function kindsOf({ checks }: PathAccess): readonly CheckKind[] {
   return checkKinds.filter((kind) => checks[kind] !== undefined)
+}
+
+/** Reports whether a path has a check of this kind. An allow list that admits everyone counts as no check. */
+function isRestrictedBy(access: PathAccess, kind: CheckKind): boolean {
+  if (kind === 'allowlist' && access.allowsAll) return false
+  return access.checks[kind] !== undefined
+}
+
+/**
+ * Reports whether `after` rejects a client that `before` admits. With `satisfy any`, a new check can also admit more
+ * clients, so this tries every combination of checks that a client could pass.
+ */
+function rejectsAdmittedClient(before: PathAccess, after: PathAccess): boolean {
+  return subsetsOf(checkKinds).some((passed) => admits(before, passed) && !admits(after, passed))
 }
 
 function subsetsOf<T>(items: readonly T[]): readonly (readonly T[])[] {

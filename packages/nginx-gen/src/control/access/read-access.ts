@@ -51,22 +51,22 @@ export function readAccess(
     logins: authKinds,
     satisfiesAny,
   } = readAccessRequirements(features, path, settings, host.snippet)
-  const directives = [featureOf(features, snippets).location, host.snippet]
+  const accessDirectives = [featureOf(features, snippets).location, host.snippet]
     .flatMap(snippetDirectives)
     .filter(({ name, args }) => /^(?:deny|auth_basic|auth_request)$/.test(name) && args[0] !== 'off')
   const { clientAuth } = host
   // Plain HTTP requests are normally exempt from the client certificate check. They are rejected too if the subject
   // must match `auth-tls-match-cn`, or if the certificate settings are unusable (`denied`).
-  const checksSubject = clientAuth?.kind === 'denied' || clientAuth?.matchCn !== undefined
+  const rejectsPlainHttp = clientAuth?.kind === 'denied' || clientAuth?.matchCn !== undefined
   const checks = {
     allowlist: allowed.length > 0 ? allowed : undefined,
     denylist: denied.length > 0 ? denied : undefined,
     basic: authKinds.includes('basic') ? featureOf(features, basicAuth) : undefined,
     external: authKinds.includes('external') ? featureOf(features, externalAuth) : undefined,
-    snippet: directives.length > 0 ? directives.map(({ name, args }) => [name, ...args]) : undefined,
-    certificate: checksSubject || clientAuth?.verifyClient === 'on' ? clientAuth : undefined,
+    snippet: accessDirectives.length > 0 ? accessDirectives.map(({ name, args }) => [name, ...args]) : undefined,
+    certificate: rejectsPlainHttp || clientAuth?.verifyClient === 'on' ? clientAuth : undefined,
   }
-  return { checks, satisfiesAny, allowsAll: allowed.includes('0.0.0.0/0'), exemptsHttp: !checksSubject }
+  return { checks, satisfiesAny, allowsAll: allowed.includes('0.0.0.0/0'), exemptsHttp: !rejectsPlainHttp }
 }
 
 /** Creates a `HasAnnotation` test for an Ingress. `prefix` is normally `nginx.ingress.kubernetes.io`. */
@@ -99,13 +99,17 @@ export function withoutInheritedChanges(
   { running, wanted }: SettingsPair,
   isSameObject: boolean,
 ): PathAccess {
-  const inherited = checkSources.flatMap(({ kind, annotations, setting }) => {
-    if (setting === undefined || hasAnnotation(...annotations)) return []
+  const checks = { ...after.checks }
+  let { allowsAll } = after
+  for (const { kind, annotations, setting } of checkSources) {
+    const isInherited = setting !== undefined && !hasAnnotation(...annotations)
+    if (!isInherited) continue
     const isNewCheck = before.checks[kind] === undefined
     // If the ConfigMap's value is unchanged, a new check can only come from a change to the object.
     const isEnabledByObject = isSameObject && isNewCheck && deepEqual(running[setting], wanted[setting])
-    return isEnabledByObject ? [] : kind
-  })
-  const checks = { ...after.checks, ...Object.fromEntries(inherited.map((kind) => [kind, before.checks[kind]])) }
-  return { ...after, checks, allowsAll: inherited.includes('allowlist') ? before.allowsAll : after.allowsAll }
+    if (isEnabledByObject) continue
+    checks[kind] = before.checks[kind]
+    if (kind === 'allowlist') allowsAll = before.allowsAll
+  }
+  return { ...after, checks, allowsAll }
 }

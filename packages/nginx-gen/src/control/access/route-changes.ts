@@ -51,14 +51,16 @@ export function routeChanges(
   wanted: RouteAttachment,
   settings: SettingsPair,
 ): readonly MatchChange[] {
-  return wanted.route.rules.flatMap((rule) =>
-    rule.matches.flatMap((match) => {
+  const matchChanges: MatchChange[] = []
+  for (const rule of wanted.route.rules) {
+    for (const match of rule.matches) {
       const changes = targetChanges(running, wanted, { rule, match }, settings)
       // Report one change for the match. Added protection on any of its targets takes priority.
       const change = changes.find(isGain) ?? changes.find((one) => one !== undefined)
-      return change === undefined ? [] : { rule, match, change }
-    }),
-  )
+      if (change !== undefined) matchChanges.push({ rule, match, change })
+    }
+  }
+  return matchChanges
 }
 
 interface RuleMatch {
@@ -86,34 +88,34 @@ function targetChanges(
 }
 
 /**
- * Finds the rule whose checks count as those that the requests of `wanted` had so far. That is the rule with an
- * identical match, or else the one with the longest path that covers `wanted.path` and has no other condition.
+ * Finds the rule whose checks count as those that the requests of `wantedMatch` had so far. That is the rule with an
+ * identical match, or else the one with the longest path that covers the wanted path.
  */
-function findRule({ rules }: ResolvedRoute, wanted: ResolvedMatch): RuleMatch | undefined {
+function findRule({ rules }: ResolvedRoute, wantedMatch: ResolvedMatch): RuleMatch | undefined {
   const all = rules.flatMap((rule) => rule.matches.map((match) => ({ rule, match })))
-  const covers = ({ pathType, path, method, headers, queryParams }: ResolvedMatch): boolean => {
-    const matchesOnPathOnly = method === undefined && headers.length + queryParams.length === 0
-    if (!matchesOnPathOnly) return false
-    if (pathType !== 'PathPrefix') return path === wanted.path
-    // A prefix is stored without its trailing slash, so the prefix `/` is stored as the empty string.
-    return path === '' || `${wanted.path}/`.startsWith(`${path}/`)
-  }
-  const identical = all.find(({ match }) => deepEqual(match, wanted))
+  const identical = all.find(({ match }) => deepEqual(match, wantedMatch))
   if (identical !== undefined) return identical
-  const covering = all.filter(({ match }) => covers(match))
+  const covering = all.filter(({ match }) => coversPath(match, wantedMatch.path))
   return covering.sort((a, b) => b.match.path.length - a.match.path.length)[0]
 }
 
-/**
- * Returns the checks of the running target that has the same backend as `wanted`, or else of the rule's first target.
- */
+/** Reports whether a match has `wantedPath` or a prefix of it as its path, and has no other condition. */
+function coversPath({ pathType, path, method, headers, queryParams }: ResolvedMatch, wantedPath: string): boolean {
+  const matchesOnPathOnly = method === undefined && headers.length + queryParams.length === 0
+  if (!matchesOnPathOnly) return false
+  if (pathType !== 'PathPrefix') return path === wantedPath
+  // A prefix is stored without its trailing slash, so the prefix `/` is stored as the empty string.
+  return path === '' || `${wantedPath}/`.startsWith(`${path}/`)
+}
+
+/** Returns the checks of the running target with the backend of `wantedTarget`, or else of the rule's first target. */
 function runningAccess(
   running: RouteAttachment,
   { rule, match }: RuleMatch,
-  wanted: RuleTarget,
+  wantedTarget: RuleTarget,
   settings: Settings,
 ): PathAccess {
-  const target = rule.targets.find((other) => backendOf(other) === backendOf(wanted)) ?? rule.targets[0]
+  const target = rule.targets.find((other) => backendOf(other) === backendOf(wantedTarget)) ?? rule.targets[0]
   return target === undefined ? openAccess : targetAccess(running, { rule, match, target }, settings)
 }
 
@@ -134,10 +136,10 @@ function targetAccess(
   // The ExtensionRef filters of a failed target may have been meant as an access check. The placeholder `'unusable'`
   // makes them count as one: `external`, the check by an external authentication service.
   const isUnusable = served.target.failure !== undefined && extensions.length > 0
-  const external = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
+  const authFilterCheck = authFilter && { ...authFilter, backend: gatewayBackendName(authFilter.backend) }
   const checks = {
     ...access.checks,
-    external: external ?? (isUnusable ? 'unusable' : access.checks.external),
+    external: authFilterCheck ?? (isUnusable ? 'unusable' : access.checks.external),
     certificate: clientValidation?.isOptional === false ? clientValidation : undefined,
   }
   // `exemptsHttp` would mean that plain HTTP is served without the client certificate.

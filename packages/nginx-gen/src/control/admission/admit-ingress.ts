@@ -131,7 +131,7 @@ function admitTranslated(
   const configError = checkConfig(tree).find(({ object }) => isRefTo(object, ingress))
   if (configError !== undefined) return { ...rejection(messageOf(configError)), configBytes }
   // An Exact or Prefix path with special characters gets a warning. With `strict-validate-path-type`,
-  // `standaloneChecks` has already rejected it.
+  // `checkPathTypes` has already rejected it.
   const pathWarning = settings['strict-validate-path-type'] ? undefined : strictPathError(ingress)
   // The Ingress is allowed, so its remaining problems become warnings.
   const warnings = [
@@ -147,37 +147,48 @@ const newestTimestamp = '9999-12-31T23:59:59Z'
 interface CheckInput {
   readonly ingress: Ingress
   readonly options: ControllerOptions
+  /** The controller's main ConfigMap, parsed. */
   readonly settings: Settings
 }
 
-const standardPrefix = 'nginx.ingress.kubernetes.io'
-
 // The checks that need no other Ingress, in order. Each returns a rejection message, or `undefined` if it passes.
-// `settings` is the controller's main ConfigMap, parsed.
 const standaloneChecks: readonly ((checked: CheckInput) => string | undefined)[] = [
-  ({ ingress, options }) =>
-    options.disableCatchAll && ingress.spec?.defaultBackend !== undefined
-      ? 'This deployment is trying to create a catch-all ingress while DisableCatchAll flag is set to true. Remove spec.defaultBackend'
-      : undefined,
-  ({ ingress }) =>
-    /^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i.test(ingress.metadata?.uid ?? '')
-      ? undefined
-      : `expected a UUID in metadata.uid, got ${quoteFound(ingress.metadata?.uid ?? '')}: invalid uid`,
-  ({ ingress, settings }) => (settings['strict-validate-path-type'] ? strictPathError(ingress) : undefined),
-  ({ ingress, options }) => {
-    if (options.annotationsPrefix === standardPrefix) return undefined
-    const name = annotationNames(ingress).find((one) => one.startsWith(`${standardPrefix}/`))
-    return name && `this deployment has a custom annotation prefix defined but the ingress uses ${quoteFound(name)}`
-  },
-  ({ ingress, settings }) => {
-    if (settings['allow-snippet-annotations']) return undefined
-    const name = annotationNames(ingress).find((one) => one.endsWith('-snippet'))
-    return (
-      name &&
-      `${name} annotation cannot be used. Snippet directives are disabled by the Ingress administrator (allow-snippet-annotations in the ConfigMap)`
-    )
-  },
+  checkCatchAll,
+  checkUid,
+  checkPathTypes,
+  checkAnnotationPrefix,
+  checkSnippetsAllowed,
 ]
+
+function checkCatchAll({ ingress, options }: CheckInput): string | undefined {
+  if (!options.disableCatchAll || ingress.spec?.defaultBackend === undefined) return undefined
+  return 'This deployment is trying to create a catch-all ingress while DisableCatchAll flag is set to true. Remove spec.defaultBackend'
+}
+
+function checkUid({ ingress }: CheckInput): string | undefined {
+  const uid = ingress.metadata?.uid ?? ''
+  if (/^[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}$/i.test(uid)) return undefined
+  return `expected a UUID in metadata.uid, got ${quoteFound(uid)}: invalid uid`
+}
+
+function checkPathTypes({ ingress, settings }: CheckInput): string | undefined {
+  return settings['strict-validate-path-type'] ? strictPathError(ingress) : undefined
+}
+
+function checkAnnotationPrefix({ ingress, options }: CheckInput): string | undefined {
+  const standardPrefix = 'nginx.ingress.kubernetes.io'
+  if (options.annotationsPrefix === standardPrefix) return undefined
+  const name = annotationNames(ingress).find((one) => one.startsWith(`${standardPrefix}/`))
+  if (name === undefined) return undefined
+  return `this deployment has a custom annotation prefix defined but the ingress uses ${quoteFound(name)}`
+}
+
+function checkSnippetsAllowed({ ingress, settings }: CheckInput): string | undefined {
+  if (settings['allow-snippet-annotations']) return undefined
+  const name = annotationNames(ingress).find((one) => one.endsWith('-snippet'))
+  if (name === undefined) return undefined
+  return `${name} annotation cannot be used. Snippet directives are disabled by the Ingress administrator (allow-snippet-annotations in the ConfigMap)`
+}
 
 /** Returns the error for the first Exact or Prefix path that `strict-validate-path-type` forbids, if there is one. */
 export function strictPathError(ingress: Ingress): string | undefined {

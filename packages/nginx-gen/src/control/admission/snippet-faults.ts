@@ -157,10 +157,8 @@ function snippetError(
   // `snippetNode` rewrites the directives of the set-misc module to Lua, as it does when nginx.conf is rendered.
   const { value, problems } = parseConfig(snippetNode(text).text)
   // Wrap the snippet in its enclosing blocks, such as `http { server { location / { ... } } }`.
-  const tree = context.reduceRight<ConfigTree>(
-    (children, name) => [block(name, name === 'location' ? ['/'] : [], children)],
-    value,
-  )
+  let tree: ConfigTree = value
+  for (const name of context.toReversed()) tree = [block(name, name === 'location' ? ['/'] : [], tree)]
   const [problem] = [...problems, ...checkConfig(tree)]
   if (problem !== undefined) return problem.message
   for (const directive of nestedDirectives(plainTree(value))) {
@@ -214,16 +212,19 @@ const oncePerBlock =
  */
 function conflictsIn(parent: PlainNode, snippetIdentities: ReadonlySet<string>): readonly string[] {
   const seen = new Set<string>()
-  return (parent.children ?? []).flatMap((node) => {
+  const conflicts: string[] = []
+  for (const node of parent.children ?? []) {
     const identity = identityOf(node)
-    if (!snippetIdentities.has(identity)) return []
+    if (!snippetIdentities.has(identity)) continue
+    const isNestedLocation = parent.name === 'location' && node.name === 'location'
     // nginx also rejects a repeated flag, which is a directive that takes `on` or `off`.
     if (seen.has(identity) && (oncePerBlock.test(identity) || directiveRule(node.name)?.isFlag))
-      return [`${identity} appears twice in one block`]
+      conflicts.push(`${identity} appears twice in one block`)
+    else if (isNestedLocation && !canNestLocation(node, parent))
+      conflicts.push(`${identity} cannot be nested in ${plainLine(parent)}`)
     seen.add(identity)
-    if (parent.name !== 'location' || node.name !== 'location') return []
-    return canNestLocation(node, parent) ? [] : [`${identity} cannot be nested in ${plainLine(parent)}`]
-  })
+  }
+  return conflicts
 }
 
 /**
