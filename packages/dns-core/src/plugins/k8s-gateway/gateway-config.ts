@@ -140,13 +140,12 @@ function nameServerOf(input: ConfigureInput, property: 'apex' | 'secondary'): st
 /** Parses `controllerService NAMESPACE/NAME [KIND...]`. */
 function controllerOf(input: ConfigureInput): GatewayConfig['controller'] {
   const [key, ...kinds] = argumentsOf(input, 'controllerService')
-  // If the property is absent, this test fails too, but `reject` then has no line to report and does nothing.
-  if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key ?? ''))
-    reject(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
+  if (key === undefined) return undefined
+  if (!/^[a-z0-9-]+\/[a-z0-9-]+$/.test(key)) reject(input, 'controllerService', `expected NAMESPACE/NAME, got '${key}'`)
   const invalidKind = kinds.find((kind) => kind !== 'Ingress' && !routeKinds.includes(kind))
   if (invalidKind !== undefined)
     reject(input, 'controllerService', `expected Ingress or a kind of route, got '${invalidKind}'`)
-  return key === undefined ? undefined : { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds }
+  return { key, kinds: kinds.length === 0 ? ['Ingress'] : kinds }
 }
 
 function selectorsOf(input: ConfigureInput, { args }: Directive): readonly Selector[] {

@@ -74,18 +74,22 @@ function routeSource(cluster: PluginCluster, config: GatewayConfig, kind: string
   )
   const parentsOf = ({ metadata, spec }: GatewayRoute): readonly Gateway[] =>
     (spec?.parentRefs ?? [])
-      .filter(({ group = gatewayGroup, kind = 'Gateway' }) => group === gatewayGroup && kind === 'Gateway')
+      .filter(
+        ({ group = gatewayGroup, kind: parentKind = 'Gateway' }) => group === gatewayGroup && parentKind === 'Gateway',
+      )
       .flatMap(({ namespace = metadata?.namespace, name }) => findGateways(objectKey(namespace, name)))
   const controllerIps = createControllerIpLookup(cluster, config, kind)
-  const targetsOf = ({ status }: Gateway): readonly HostnameTarget[] =>
-    (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) => {
-      if (type === 'Hostname') return toTargets('hostname', [value])
-      return type === 'IPAddress' ? toTargets('address', [value]) : []
-    })
-  return (hostname) =>
-    find(hostname)
-      .flatMap(parentsOf)
-      .flatMap((gateway) => controllerIps() ?? targetsOf(gateway))
+  return (hostname) => {
+    const gateways = find(hostname).flatMap(parentsOf)
+    return gateways.flatMap((gateway) => controllerIps() ?? gatewayTargets(gateway))
+  }
+}
+
+function gatewayTargets({ status }: Gateway): readonly HostnameTarget[] {
+  return (status?.addresses ?? []).flatMap(({ type = 'IPAddress', value }) => {
+    if (type === 'Hostname') return toTargets('hostname', [value])
+    return type === 'IPAddress' ? toTargets('address', [value]) : []
+  })
 }
 
 function serviceSource(cluster: PluginCluster, config: GatewayConfig, kind: string): HostnameSource {
@@ -115,13 +119,15 @@ function dnsEndpointSource(cluster: PluginCluster, _config: GatewayConfig, kind:
   const find = indexHostnames<DnsEndpoint>(cluster, kind, ({ spec }) =>
     (spec?.endpoints ?? []).map((item) => item.dnsName),
   )
-  return (hostname) =>
-    find(hostname)
-      .flatMap(({ spec }) => spec?.endpoints ?? [])
-      .filter(
-        ({ dnsName = '', recordType = '' }) => hostKey(dnsName) === hostname && /^(?:A|AAAA|TXT)$/.test(recordType),
-      )
-      .flatMap((endpoint) => toTargets(endpoint.recordType === 'TXT' ? 'text' : 'address', endpoint.targets ?? []))
+  return (hostname) => {
+    // An object that has this hostname may list records of other names too.
+    const endpoints = find(hostname).flatMap(({ spec }) => spec?.endpoints ?? [])
+    return endpoints.flatMap(({ dnsName = '', recordType, targets }) => {
+      if (hostKey(dnsName) !== hostname) return []
+      if (recordType === 'A' || recordType === 'AAAA') return toTargets('address', targets ?? [])
+      return recordType === 'TXT' ? toTargets('text', targets ?? []) : []
+    })
+  }
 }
 
 function nodeSource(cluster: PluginCluster, { nodeAddressType }: GatewayConfig, kind: string): HostnameSource {

@@ -47,16 +47,21 @@ export function resolveTargets(
   // The distinct hostnames, in lower case. A load balancer's status may give an `ip` with a hostname. That address
   // is used if the hostname does not resolve.
   const fallbackIps = new Map(hostnameTargets.map(({ value, ip }) => [foldName(absoluteName(value)), ip]))
-  const hostnames = [...fallbackIps].slice(0, maxHostnames)
-  const lookups = hostnames.map(([name, ip]) =>
-    whenReady(resolveHostname(targetContext, name), (found) => found ?? (ip ? [ip] : undefined)),
+  const hostnames = [...fallbackIps.keys()].slice(0, maxHostnames)
+  const lookups = hostnames.map((name) =>
+    whenReady(resolveHostname(targetContext, name), (found) => {
+      if (found !== undefined) return found
+      const fallbackIp = fallbackIps.get(name)
+      return fallbackIp ? [fallbackIp] : undefined
+    }),
   )
   return whenReady(allReady(lookups), (results) => {
-    const addresses = [...literalAddresses, ...results.flatMap((found) => found ?? [])]
-    if (literalAddresses.length > 0 || results.some((found) => found !== undefined)) return { addresses }
+    const resolved = results.filter((found) => found !== undefined)
+    const addresses = [...literalAddresses, ...resolved.flat()]
+    if (literalAddresses.length > 0 || resolved.length > 0) return { addresses }
     // Nothing resolved, so offer a CNAME. A name in the plugin's own zones would only lead the client back here.
-    const [alias] = hostnames.find(([name]) => targetContext.ownTargets(name) === undefined) ?? []
-    return { addresses, ...(alias && { alias }) }
+    const alias = hostnames.find((name) => targetContext.ownTargets(name) === undefined)
+    return alias === undefined ? { addresses } : { addresses, alias }
   })
 }
 
