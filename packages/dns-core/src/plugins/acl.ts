@@ -69,6 +69,16 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
     // `fail` rejects the Corefile but does not throw, so a placeholder is needed.
     return { action: 'block', types: [], nets: [] }
   }
+  const { types, nets } = splitSections(input, line)
+  return {
+    action,
+    types: types.some(({ text }) => text === '*') ? [] : types.flatMap((token) => typeOf(input, token)),
+    nets: nets.some(({ text }) => text === '*') ? [] : nets.flatMap((token) => netOf(input, token)),
+  }
+}
+
+/** Collects the values after the `type` and `net` keywords of a line, and reports misplaced or missing values. */
+function splitSections(input: ConfigureInput, line: Directive): { types: DirectiveToken[]; nets: DirectiveToken[] } {
   const types: DirectiveToken[] = []
   const nets: DirectiveToken[] = []
   // The list that receives the arguments, as selected by the latest `type` or `net` keyword.
@@ -87,11 +97,7 @@ function policyOf(input: ConfigureInput, line: Directive): Policy {
     const isEmpty = isSectionKeyword(text) && (following === undefined || isSectionKeyword(following))
     if (isEmpty) input.fail(`no token specified in ${JSON.stringify(text.toLowerCase())} section`, line.end)
   }
-  return {
-    action,
-    types: types.some(({ text }) => text === '*') ? [] : types.flatMap((token) => typeOf(input, token)),
-    nets: nets.some(({ text }) => text === '*') ? [] : nets.flatMap((token) => netOf(input, token)),
-  }
+  return { types, nets }
 }
 
 function isSectionKeyword(text: string): boolean {

@@ -106,12 +106,12 @@ interface WalkResult {
  * Looks up `base` with each search domain in turn, until a reply is not NXDOMAIN or a plugin fails with an error
  * message. `context.next` performs a lookup by calling the later plugins.
  */
-function walk(query: Query, context: Context, base: string, path: readonly Name[]): Eventually<WalkResult> {
+function walk(query: Query, context: Context, base: string, searchPath: readonly Name[]): Eventually<WalkResult> {
   let lookups = 0
   // Tries the candidates from `index` on. `originalOutcome` is the outcome for the first candidate, which is the name
   // in the client's query. It is `undefined` until that has been looked up, and stays so if it was skipped.
   const step = (index: number, originalOutcome: Outcome | undefined): Eventually<WalkResult> => {
-    const domain = path[index]
+    const domain = searchPath[index]
     // If no candidate exists, the client gets the response for its original name.
     if (domain === undefined)
       return whenReady(originalOutcome ?? context.next(query), (outcome) => ({ outcome, isHit: false }))
@@ -198,12 +198,15 @@ class SameSearchPath implements ResendCondition {
   /** Reports whether the response may be sent to this client. */
   holdsFor(client: PeerAddress): boolean {
     const { search, name, type, firstDomain } = this
-    const path = search.searchPathOf(queryOf(name, type, { client }))
-    if (path[0] !== firstDomain) return false
+    const searchPath = search.searchPathOf(queryOf(name, type, { client }))
+    if (searchPath[0] !== firstDomain) return false
     if (this.checkedChangeCount === search.changeCount) return true
     const base = baseOf(name, firstDomain)
-    const firstPossible = path.findIndex((domain) => !isKnownAbsent(candidateOf(base, domain), type, search.server))
-    if (firstPossible !== this.skippedCount) return false
+    // The candidates that were skipped must still be known not to exist, and the next one must not be.
+    const firstPossibleIndex = searchPath.findIndex(
+      (domain) => !isKnownAbsent(candidateOf(base, domain), type, search.server),
+    )
+    if (firstPossibleIndex !== this.skippedCount) return false
     this.checkedChangeCount = search.changeCount
     return true
   }

@@ -16,7 +16,7 @@ import { rcode, typeName } from '../message/record-types.ts'
 import { durationArgument } from './shared/zone-arguments.ts'
 
 /** One `consolidate` line. */
-interface Consolidation {
+interface ConsolidateRule {
   readonly periodMs: number
   readonly pattern: GoRegexp
   /** The pattern as written in the Corefile. */
@@ -27,7 +27,7 @@ interface Consolidation {
 }
 
 interface ErrorsConfig {
-  readonly consolidations: readonly Consolidation[]
+  readonly consolidations: readonly ConsolidateRule[]
 }
 
 export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
@@ -49,25 +49,15 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
   isOnce: true,
   checksItself: true,
   configure(input) {
-    const consolidations: Consolidation[] = []
+    const consolidations: ConsolidateRule[] = []
     for (const directive of input.directives) {
       const [target] = directive.args
       if (target !== undefined && target.text !== 'stdout') {
         input.fail(`invalid log file: ${target.text}`, target)
       }
       for (const line of directive.block ?? []) {
-        if (line.name.text === 'consolidate') {
-          consolidations.push(consolidationOf(input, line))
-          continue
-        }
-        // The only other valid line is a bare `stacktrace`. For `stacktrace foo`, the unknown property is `foo`.
-        const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
-        if (unknownToken === undefined) continue
-        // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
-        input.fail(
-          `Syntax error: Unexpected token '${unknownToken.text}', expecting 'Unknown field ${unknownToken.text}'`,
-          unknownToken,
-        )
+        if (line.name.text === 'consolidate') consolidations.push(parseRule(input, line))
+        else checkOtherLine(input, line)
       }
     }
     return { consolidations }
@@ -75,9 +65,19 @@ export const errors: PluginDefinition<ErrorsConfig> = definePlugin({
   create: ({ consolidations }, ports) => createErrors(consolidations, ports),
 })
 
+/** Rejects any line but a bare `stacktrace`. For `stacktrace foo`, the unknown property is `foo`. */
+function checkOtherLine(input: ConfigureInput, line: Directive): void {
+  const unknownToken = line.name.text === 'stacktrace' ? line.args[0] : line.name
+  if (unknownToken === undefined) return
+  const { text } = unknownToken
+  // COMPAT: CoreDNS reports an unknown property in the format of a syntax error (plugin/errors/setup.go).
+  input.fail(`Syntax error: Unexpected token '${text}', expecting 'Unknown field ${text}'`, unknownToken)
+}
+
 const levels = ['warning', 'error', 'info', 'debug'] as const
 
-function consolidationOf(input: ConfigureInput, line: Directive): Consolidation {
+/** Parses `consolidate DURATION REGEX [LEVEL] [show_first]`. */
+function parseRule(input: ConfigureInput, line: Directive): ConsolidateRule {
   const [period, expression, ...options] = line.args
   if (expression === undefined || options.length > 2) {
     const { text } = line.args[line.args.length - 1] ?? line.name
@@ -85,7 +85,20 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
   }
   const pattern = compileGoRegexp(expression?.text ?? '')
   if ('error' in pattern) input.fail(pattern.error, line.end)
-  let level: Consolidation['level'] | undefined
+  const { level, showsFirst } = parseOptions(input, line, options)
+  const periodMs = durationArgument(input, period) ?? 0
+  // After a compile error, which was reported above, the pattern is only a placeholder.
+  const compiled = 'error' in pattern ? mustCompile('$^') : pattern
+  return { periodMs, pattern: compiled, text: expression?.text ?? '', level, showsFirst }
+}
+
+/** Parses the `[LEVEL] [show_first]` that end a `consolidate` line. */
+function parseOptions(
+  input: ConfigureInput,
+  line: Directive,
+  options: Directive['args'],
+): Pick<ConsolidateRule, 'level' | 'showsFirst'> {
+  let level: ConsolidateRule['level'] | undefined
   let showsFirst = false
   for (const { text } of options) {
     const matchedLevel = levels.find((levelName) => levelName === text)
@@ -96,16 +109,13 @@ function consolidationOf(input: ConfigureInput, line: Directive): Consolidation 
     } else if (text === 'show_first') showsFirst = true
     else input.fail(`unknown option in consolidate: ${text}`, line.end)
   }
-  const periodMs = durationArgument(input, period) ?? 0
-  // After a compile error, which was reported above, the pattern is only a placeholder.
-  const compiled = 'error' in pattern ? mustCompile('$^') : pattern
-  return { periodMs, pattern: compiled, text: expression?.text ?? '', level: level ?? 'error', showsFirst }
+  return { level: level ?? 'error', showsFirst }
 }
 
-function createErrors(consolidations: readonly Consolidation[], ports: Ports): Plugin {
+function createErrors(consolidations: readonly ConsolidateRule[], ports: Ports): Plugin {
   // The running period of each rule: its number of errors, and the function that cancels the timer of its summary.
-  const periods = new Map<Consolidation, { count: number; readonly cancelTimer: () => void }>()
-  const summarize = (rule: Consolidation): void => {
+  const periods = new Map<ConsolidateRule, { count: number; readonly cancelTimer: () => void }>()
+  const summarize = (rule: ConsolidateRule): void => {
     const count = periods.get(rule)?.count ?? 0
     periods.delete(rule)
     // Skip the summary if the period's only error has already been logged in full.
@@ -117,7 +127,7 @@ function createErrors(consolidations: readonly Consolidation[], ports: Ports): P
     )
   }
   /** Counts an error, and returns the level to log it at, or `undefined` if it will only appear in a summary. */
-  const countError = (error: string): Consolidation['level'] | undefined => {
+  const countError = (error: string): ConsolidateRule['level'] | undefined => {
     const rule = consolidations.find(({ pattern }) => pattern.test(error))
     if (rule === undefined) return 'error'
     const period = periods.get(rule)

@@ -61,8 +61,8 @@ export function addressesOf(tables: readonly HostsTable[], family: 'v4' | 'v6', 
   const wildcardName = first === undefined ? undefined : `*.${name.slice(first.length + 1)}`
   return tables.flatMap((table) => {
     const exact = table[family].get(name)
-    if (exact !== undefined || wildcardName === undefined) return exact ?? []
-    return table[family].get(wildcardName) ?? []
+    if (exact !== undefined) return exact
+    return wildcardName === undefined ? [] : (table[family].get(wildcardName) ?? [])
   })
 }
 
@@ -76,9 +76,10 @@ export function countEntries({ v4, v6, names }: HostsTable): number {
 export function mayHaveNamesUnder({ endings }: HostsTable, suffix: Name): boolean {
   if (endings.size === 0) return false
   const labels = labelsOf(suffix)
-  // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out. The last test
-  // covers a wildcard among those labels: `*.cluster.local` matches the suffix `svc.cluster.local`.
-  return labels.length < 3 || endings.has(endingOf(suffix)) || endings.has(`*.${labels.slice(-2).join('.')}`)
+  // Only the last three labels of each name are stored, so a shorter suffix cannot be ruled out.
+  if (labels.length < 3 || endings.has(endingOf(suffix))) return true
+  // A wildcard may be among those labels: `*.cluster.local` matches the suffix `svc.cluster.local`.
+  return endings.has(`*.${labels.slice(-2).join('.')}`)
 }
 
 function endingOf(name: Name): string {

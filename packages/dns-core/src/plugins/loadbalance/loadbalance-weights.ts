@@ -88,14 +88,15 @@ export function createWeights({ path, reloadMs }: WeightedSource, ports: Ports):
 /** Parses a weight file. `#` starts a comment. */
 function parseWeights(text: string): { readonly table: WeightTable } | { readonly error: string } {
   const table = new Map<Name, Map<string, number>>()
-  let current: Map<string, number> | undefined
+  let domainWeights: Map<string, number> | undefined
   for (const line of text.split('\n')) {
     const fields = line.replace(/#.*$/, '').trim().split(/\s+/)
     const [first = '', second] = fields
     if (first === '') continue
     if (second === undefined) {
-      current = new Map()
-      table.set(foldName(absoluteName(first)), current)
+      // A line with one field names the domain to which the following lines apply.
+      domainWeights = new Map()
+      table.set(foldName(absoluteName(first)), domainWeights)
       continue
     }
     // The address in canonical form, or `undefined` if it is invalid.
@@ -103,10 +104,10 @@ function parseWeights(text: string): { readonly table: WeightTable } | { readonl
     // Text that is not a number of up to three digits becomes 0, which the range check below rejects.
     const weight = /^[0-9]{1,3}$/.test(second) ? Number(second) : 0
     if (fields.length > 2) return { error: `could not parse weight line:"${line.trim()}"` }
-    if (current === undefined) return { error: 'missing domain name' }
+    if (domainWeights === undefined) return { error: 'missing domain name' }
     if (address === undefined) return { error: `wrong IP address:"${first}"` }
     if (weight < 1 || weight > 255) return { error: `wrong weight value:"${second}"` }
-    current.set(address, weight)
+    domainWeights.set(address, weight)
   }
   return { table }
 }
@@ -123,16 +124,27 @@ function arrangeByWeight(
   const addresses = records.filter((record) => record.type === rrType.A || record.type === rrType.AAAA)
   const weights = table.get(foldName(addresses[0]?.name ?? '.'))
   if (weights === undefined || addresses.length < 2) return records
-  const weightOf = ({ data }: DnsRecord): number =>
-    (data.kind === 'address' ? weights.get(data.address) : undefined) ?? defaultWeight
-  let remainingWeight = Math.floor(random() * addresses.reduce((sum, record) => sum + weightOf(record), 0))
-  const chosen = addresses.find((record) => {
-    remainingWeight -= weightOf(record)
-    return remainingWeight < 0
-  })
+  const chosen = pickByWeight(addresses, weights, random)
   if (chosen === undefined) return records
   const ordered = [chosen, ...addresses.filter((record) => record !== chosen)]
   const others = records.filter((record) => !addresses.includes(record))
   // The order is that of the plugin's `round_robin` policy: other records such as CNAMEs, then addresses, then MX.
   return [...others.filter((r) => r.type !== rrType.MX), ...ordered, ...others.filter((r) => r.type === rrType.MX)]
+}
+
+/** Picks a record at random, with a probability proportional to the weight of its address. */
+function pickByWeight(
+  addresses: readonly DnsRecord[],
+  weights: ReadonlyMap<string, number>,
+  random: () => number,
+): DnsRecord | undefined {
+  const weightOf = ({ data }: DnsRecord): number =>
+    data.kind === 'address' ? (weights.get(data.address) ?? defaultWeight) : defaultWeight
+  const totalWeight = addresses.reduce((sum, record) => sum + weightOf(record), 0)
+  let remainingWeight = Math.floor(random() * totalWeight)
+  for (const record of addresses) {
+    remainingWeight -= weightOf(record)
+    if (remainingWeight < 0) return record
+  }
+  return undefined
 }
