@@ -22,6 +22,9 @@ export interface ExternalEntry {
   readonly target: Name
 }
 
+/** An entry for a Service's endpoint. `label` is the endpoint's name in lower case. */
+type EndpointEntry = ExternalEntry & { readonly label: string; readonly servicePort: ClusterPort }
+
 /** The data and settings that a lookup uses. */
 export interface ExternalSource {
   /** The cluster's namespaces, Services and EndpointSlices. */
@@ -82,31 +85,26 @@ export function addressEntries(
   )
 }
 
-/**
- * Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. `label` is the
- * endpoint's name in lower case.
- */
+/** Returns an entry for each ready endpoint of a Service and each port that `matchesPort` accepts. */
 export function endpointEntries(
   { index, options }: ExternalSource,
   service: ClusterService,
   zone: Name,
   matchesPort: (port: ClusterPort) => boolean,
-): readonly (ExternalEntry & { readonly label: string; readonly servicePort: ClusterPort })[] {
-  const base = joinName(`${service.name}.${service.namespace}`, zone)
-  return [...index.slices(service.namespace, service.name)].flatMap((slice) =>
-    slice.addresses.flatMap((address) => {
-      const name = endpointName(address, options.usesPodNames)
-      const target = `${name}.${base}`
-      const ports = slice.ports.filter(matchesPort)
-      return ports.map((servicePort) => ({
-        host: address.address,
-        port: servicePort.port,
-        target,
-        label: name.toLowerCase(),
-        servicePort,
-      }))
-    }),
-  )
+): readonly EndpointEntry[] {
+  const serviceFqdn = joinName(`${service.name}.${service.namespace}`, zone)
+  const entries: EndpointEntry[] = []
+  for (const slice of index.slices(service.namespace, service.name)) {
+    const ports = slice.ports.filter(matchesPort)
+    for (const endpoint of slice.addresses) {
+      const name = endpointName(endpoint, options.usesPodNames)
+      const target = `${name}.${serviceFqdn}`
+      for (const servicePort of ports) {
+        entries.push({ host: endpoint.address, port: servicePort.port, target, label: name.toLowerCase(), servicePort })
+      }
+    }
+  }
+  return entries
 }
 
 /** Returns the A or AAAA records of the entries, without duplicates. */

@@ -41,20 +41,21 @@ function addressListing(
   zone: Name,
   seenOwners: Set<Name>,
 ): DnsRecord[] {
-  const firstSrvRecord = (entry: ExternalEntry, owner: Name): DnsRecord[] =>
-    externalSrvRecords(source, [entry], owner).answer.filter(({ name }) => {
-      const isFirst = !seenOwners.has(name)
-      seenOwners.add(name)
-      return isFirst
-    })
-  return addressEntries(service, zone).flatMap(({ servicePort, ...entry }) => {
-    const portEntry = { ...entry, host: withoutFirstTwoLabels(entry.host) }
-    return [
-      ...addressesOf(source, [entry], entry.target),
-      ...firstSrvRecord(entry, entry.target),
-      ...firstSrvRecord(portEntry, portOwnerOf(servicePort, entry.target)),
-    ]
-  })
+  const records: DnsRecord[] = []
+  const addSrvRecordIfFirst = (entry: ExternalEntry, owner: Name): void => {
+    // One entry has one SRV record, or none if the Service declares no ports.
+    const [record] = externalSrvRecords(source, [entry], owner).answer
+    if (record === undefined || seenOwners.has(owner)) return
+    seenOwners.add(owner)
+    records.push(record)
+  }
+  for (const { servicePort, ...entry } of addressEntries(service, zone)) {
+    const serviceName = entry.target
+    records.push(...addressesOf(source, [entry], serviceName))
+    addSrvRecordIfFirst(entry, serviceName)
+    addSrvRecordIfFirst({ ...entry, host: withoutFirstTwoLabels(entry.host) }, portOwnerOf(servicePort, serviceName))
+  }
+  return records
 }
 
 /**

@@ -102,17 +102,20 @@ function zonalEntries(
   target: Name,
 ): EntryLookup {
   if (service.kind !== 'headless') return missing
-  const all = slices.flatMap((slice) =>
-    slice.addresses.flatMap((address) =>
-      slice.ports.map(({ port }) => ({
-        zone: address.zone,
-        entry: endpointEntry(address, port, `${endpointName(address, options.usesPodNames)}.${target}`),
-      })),
-    ),
-  )
-  const inZone = all.filter(({ zone }) => zone !== '' && zone === zonal.topologyZone)
-  const chosen = inZone.length === 0 && zonal.directive === 'prefer' ? all : inZone
-  return { kind: 'entries', entries: chosen.map(({ entry }) => entry) }
+  const all: EndpointHostEntry[] = []
+  const inTopologyZone: EndpointHostEntry[] = []
+  for (const slice of slices) {
+    for (const address of slice.addresses) {
+      const endpointTarget = `${endpointName(address, options.usesPodNames)}.${target}`
+      for (const { port } of slice.ports) {
+        const entry = endpointEntry(address, port, endpointTarget)
+        all.push(entry)
+        if (address.zone !== '' && address.zone === zonal.topologyZone) inTopologyZone.push(entry)
+      }
+    }
+  }
+  const fallsBack = inTopologyZone.length === 0 && zonal.directive === 'prefer'
+  return { kind: 'entries', entries: fallsBack ? all : inTopologyZone }
 }
 
 function endpointEntry({ address, family }: EndpointAddress, port: number, target: Name): EndpointHostEntry {

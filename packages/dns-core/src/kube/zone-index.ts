@@ -68,7 +68,12 @@ export interface ZoneIndex {
   importedSlices(namespace: string, service: string): Iterable<ClusterSlice>
 }
 
-/** The state of an index. Each `GroupedStore` holds objects by `NAMESPACE/NAME`, and by secondary keys ("groups"). */
+/**
+ * The state of an index. Each `GroupedStore` holds objects by `NAMESPACE/NAME`, and by secondary keys ("groups"):
+ * - a Service by each cluster IP (`10.96.4.4`), and by each external address with a prefix (`external 203.0.113.7`);
+ * - a slice by its Service (`shop/tea`), and by each of its addresses;
+ * - a Pod by each of its addresses.
+ */
 interface Stores {
   readonly namespaces: Set<string>
   readonly services: GroupedStore<ClusterService>
@@ -85,20 +90,9 @@ interface Stores {
  * DNS names that select endpoints by topology zone.
  */
 export function createZoneIndex(options: { readonly keepsZones?: boolean } = {}): ZoneIndex {
-  // Each store is given a function that returns an object's groups. A slice can be found by its Service, and by each of
-  // its addresses.
-  const sliceGroups = (slice: ClusterSlice): string[] => [
-    `${slice.namespace}/${slice.service}`,
-    ...new Set(slice.addresses.map((a) => a.address)),
-  ]
   const stores: Stores = {
     namespaces: new Set(),
-    services: new GroupedStore((s) => [
-      // A Service is found by its cluster IPs. `None` marks a headless Service, and is not an address.
-      ...s.addresses.filter((a) => a !== '' && a !== 'None'),
-      // The prefix keeps external addresses apart from cluster IPs in the same store.
-      ...s.externalAddresses.map((a) => `external ${a}`),
-    ]),
+    services: new GroupedStore(serviceGroups),
     slices: new GroupedStore(sliceGroups),
     pods: new GroupedStore((pod) => pod.addresses),
     imports: new GroupedStore(() => []),
@@ -139,6 +133,16 @@ export function createZoneIndex(options: { readonly keepsZones?: boolean } = {})
     imports: () => stores.imports.all(),
     importedSlices: (namespace, service) => stores.importedSlices.group(`${namespace}/${service}`),
   }
+}
+
+function serviceGroups({ addresses, externalAddresses }: ClusterService): string[] {
+  // `None` marks a headless Service, and is not an address.
+  const clusterIps = addresses.filter((address) => address !== '' && address !== 'None')
+  return [...clusterIps, ...externalAddresses.map((address) => `external ${address}`)]
+}
+
+function sliceGroups({ namespace, service, addresses }: ClusterSlice): string[] {
+  return [`${namespace}/${service}`, ...new Set(addresses.map(({ address }) => address))]
 }
 
 /** Applies a change, and returns the names that it affects, or `undefined` if it affects none. */
@@ -186,6 +190,9 @@ function applyPod(stores: Stores, key: string, object: Pod | undefined, nowSecon
   }
   return updateStore(stores.pods, podRules, key, after, stores.serials, nowSeconds)
 }
+
+/** The Service and the addresses whose DNS names depend on one object. */
+type ObjectNames = Pick<ChangedNames, 'service' | 'addresses'>
 
 /** What a change to an object of one kind affects. */
 interface KindRules<T> {
@@ -235,7 +242,11 @@ function updateStore<T extends { readonly version: string }>(
     for (const serial of serialsAdvancedBy(before, after)) serials[serial] = nowSeconds
   } else serials.internal = nowSeconds
   store.set(key, after)
-  const affected = [before, after].filter((value) => value !== undefined).map(namesOf)
+  return mergeNames([before, after].filter((value) => value !== undefined).map(namesOf))
+}
+
+/** Combines the names of an object before and after a change. */
+function mergeNames(affected: readonly ObjectNames[]): ChangedNames {
   const services = new Set(affected.map(({ service }) => service))
   const [service] = services
   return {
@@ -245,9 +256,6 @@ function updateStore<T extends { readonly version: string }>(
     isEverything: services.size > 1,
   }
 }
-
-/** The Service and the addresses whose DNS names depend on one object. */
-type ObjectNames = Pick<ChangedNames, 'service' | 'addresses'>
 
 function serviceNames({ namespace, name, addresses, externalAddresses }: ClusterService): ObjectNames {
   return { service: `${namespace}/${name}`, addresses: [...addresses, ...externalAddresses] }
