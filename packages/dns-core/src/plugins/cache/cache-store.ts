@@ -70,23 +70,26 @@ export class CacheStore {
       const staleSeconds = -secondsLeft
       return staleSeconds < staleMs / 1000 ? item : undefined
     }
-    const positive = usable(this.queues.success.get(key))
+    const success = usable(this.queues.success.get(key))
     const denial = usable(this.queues.denial.get(key))
-    if (positive === undefined || denial === undefined) return positive ?? denial
-    if (prefersPositive && staleMs > 0) return positive
-    return denial.rcode === rcode.SERVFAIL ? positive : denial
+    if (success === undefined || denial === undefined) return success ?? denial
+    if (prefersPositive && staleMs > 0) return success
+    return denial.rcode === rcode.SERVFAIL ? success : denial
   }
 
   /** Returns the eviction keys that the answers for these names depend on. */
   evictionKeysOfNames(names: readonly (Name | undefined)[]): string[] {
     if (this.clusterZones === undefined) return []
     const { options, externalZones } = this.clusterZones
-    return names
-      .flatMap((name) => {
-        if (name === undefined) return []
-        return [evictionKeyOf(name, options), externalEvictionKeyOf(name, externalZones)]
-      })
-      .filter((evictionKey) => evictionKey !== undefined)
+    const evictionKeys: string[] = []
+    for (const name of names) {
+      if (name === undefined) continue
+      const clusterKey = evictionKeyOf(name, options)
+      const externalKey = externalEvictionKeyOf(name, externalZones)
+      if (clusterKey !== undefined) evictionKeys.push(clusterKey)
+      if (externalKey !== undefined) evictionKeys.push(externalKey)
+    }
+    return evictionKeys
   }
 
   /**
@@ -114,8 +117,8 @@ export class CacheStore {
   }
 
   /**
-   * Subscribes to the kubernetes plugin's index, and evicts the entries that each change affects. `report` receives
-   * their number.
+   * Subscribes to the kubernetes plugin's index, and evicts the items that each change affects. `report` receives the
+   * number of cache keys removed, if there are any.
    */
   follow(plugin: KubernetesPlugin, externalZones: readonly Name[], report: (dropped: number) => void): void {
     this.clusterZones = { options: plugin.config.options, externalZones }
@@ -154,8 +157,8 @@ export class CacheStore {
   }
 
   private dropChanged(changed: ChangedNames): number {
-    const hasClusterEntries = this.cacheKeysByEvictionKey.size > 0
-    if (hasClusterEntries && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
+    const hasClusterItems = this.cacheKeysByEvictionKey.size > 0
+    if (hasClusterItems && !changed.isEverything) return this.drop(evictionKeysOfChange(changed))
     // Either everything changed, or no item depends on the cluster yet, as at startup. In both cases, skip computing
     // the change's eviction keys: mark all replies in flight as outdated, and drop all cluster-dependent items.
     this.changes.addAll()
@@ -169,7 +172,8 @@ export class CacheStore {
       this.changes.add(evictionKey)
       for (const key of this.cacheKeysByEvictionKey.get(evictionKey) ?? []) {
         const removedSuccess = this.remove('success', key)
-        if (this.remove('denial', key) || removedSuccess) dropped++
+        const removedDenial = this.remove('denial', key)
+        if (removedSuccess || removedDenial) dropped++
       }
       this.cacheKeysByEvictionKey.delete(evictionKey)
     }

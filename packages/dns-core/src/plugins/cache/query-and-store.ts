@@ -33,16 +33,6 @@ import { packReply } from './packed-reply.ts'
  */
 type QueryReason = 'bypass' | 'miss' | 'verify' | 'prefetch' | 'stale'
 
-/**
- * Reports whether a new reply may be stored. When a stale entry is refreshed, a failure is not stored. With
- * `prefer_positive` it is, because the stale success is still served in preference to it.
- */
-function shouldStore({ prefersPositive }: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
-  if (reason === 'bypass') return false
-  if (reason === 'miss' || reason === 'prefetch' || prefersPositive) return true
-  return isDefinitiveAnswer(query, reply)
-}
-
 /** Queries the later plugins, stores the reply if allowed, and returns it with the cache's TTL. */
 export function queryAndStore(
   state: CacheState,
@@ -56,35 +46,53 @@ export function queryAndStore(
   // authenticatedRefreshState).
   return whenReady(context.next({ ...query, authenticData: true }), (outcome) => {
     const { config } = state
-    // A `fail` outcome is an rcode without a reply. After a miss, a SERVFAIL with an error, such as an upstream's
-    // timeout, is cached for the `servfail` duration.
-    if (outcome.kind === 'fail' && outcome.error !== undefined && outcome.rcode === rcode.SERVFAIL) {
-      if (config.failSeconds > 0 && reason === 'miss') {
-        const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
-        const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
-        storeReply(state, key, query, failure, reason, context, changeCountAtQuery)
+    switch (outcome.kind) {
+      case 'reply': {
+        const { reply } = outcome
+        const { reply: clientReply, seconds, replyClass } = withCacheTtl(state, query, reply)
+        if (seconds > 0 && shouldStore(config, reason, query, reply) && isStorable(query, replyClass, reply)) {
+          storeReply(state, key, query, { reply, replyClass, seconds }, reason, context, changeCountAtQuery)
+        }
+        return replied(clientReply)
       }
-      return failed(outcome.rcode, outcome.error)
+      // A `fail` outcome is an rcode without a reply.
+      case 'fail': {
+        if (outcome.error === undefined || outcome.rcode !== rcode.SERVFAIL) return withoutRdOverride(outcome)
+        // After a miss, a SERVFAIL with an error, such as an upstream's timeout, is cached for the `servfail` duration.
+        if (config.failSeconds > 0 && reason === 'miss') {
+          const reply: Reply = { ...emptyReply, rcode: rcode.SERVFAIL }
+          const failure: ClassifiedReply = { reply, replyClass: 'failure', seconds: config.failSeconds }
+          storeReply(state, key, query, failure, reason, context, changeCountAtQuery)
+        }
+        return failed(outcome.rcode, outcome.error)
+      }
+      // The messages of a zone transfer get the cache's TTL, but are not stored.
+      case 'stream':
+        return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
+      default:
+        return outcome
     }
-    // The messages of a zone transfer get the cache's TTL, but are not stored.
-    if (outcome.kind === 'stream') {
-      return { kind: 'stream', replies: outcome.replies.map((reply) => withCacheTtl(state, query, reply).reply) }
-    }
-    if (outcome.kind === 'fail') {
-      // A later `header` plugin may have overridden the RD flag. Remove that override, so that the error response
-      // copies RD from the query as the cache received it.
-      if (outcome.recursionDesired === undefined) return outcome
-      const { recursionDesired: _rd, ...failure } = outcome
-      return failure
-    }
-    if (outcome.kind !== 'reply') return outcome
-    const { reply, seconds, replyClass } = withCacheTtl(state, query, outcome.reply)
-    const mayStore = shouldStore(config, reason, query, outcome.reply)
-    if (seconds > 0 && mayStore && isStorable(query, replyClass, outcome.reply)) {
-      storeReply(state, key, query, { reply: outcome.reply, replyClass, seconds }, reason, context, changeCountAtQuery)
-    }
-    return replied(reply)
   })
+}
+
+/**
+ * Removes the RD flag that a later `header` plugin may have set on a failure, so that the error response copies RD from
+ * the query as the cache received it.
+ */
+function withoutRdOverride(failure: Extract<Outcome, { kind: 'fail' }>): Outcome {
+  if (failure.recursionDesired === undefined) return failure
+  const { recursionDesired: _rd, ...rest } = failure
+  return rest
+}
+
+/**
+ * Reports whether a new reply may be stored. When a stale entry is refreshed, a failure is not stored. With
+ * `prefer_positive` it is, because the stale success is still served in preference to it.
+ */
+function shouldStore({ prefersPositive }: CacheConfig, reason: QueryReason, query: Query, reply: Reply): boolean {
+  if (reason === 'bypass') return false
+  if (reason === 'miss' || reason === 'prefetch' || prefersPositive) return true
+  return isDefinitiveAnswer(query, reply)
 }
 
 /**
