@@ -228,14 +228,17 @@ export function parseUpstream(text: string): Upstream | undefined {
   const [, scheme = 'dns', hostAndPort = '', serverName] =
     /^(?:([a-z0-9]+):\/\/)?(.*?)(?:%([^%]+))?$/s.exec(reordered) ?? []
   if (scheme !== 'dns' && scheme !== 'tls' && scheme !== 'https') return undefined
-  const bracketed = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(hostAndPort)
-  const ipv4 = /^([0-9.]+)(?::([0-9]+))?$/.exec(hostAndPort)
-  // An IPv6 address without brackets matches neither pattern, and cannot have a port.
-  const [, host = hostAndPort, portText] = bracketed ?? ipv4 ?? []
+  const { host, portText } = splitHostAndPort(hostAndPort)
   const address = parseGoIp(host)
   if (address === undefined) return undefined
   const port = portText === undefined ? defaultPorts[scheme] : Number(portText)
   return { transport: scheme, address, port, ...(serverName === undefined ? {} : { serverName }) }
+}
+
+/** Splits `[IPV6]:PORT` or `IPV4:PORT`. The port is optional, and an IPv6 address without brackets cannot have one. */
+function splitHostAndPort(text: string): { host: string; portText: string | undefined } {
+  const match = /^\[([0-9a-fA-F:.]+)\](?::([0-9]+))?$/.exec(text) ?? /^([0-9.]+)(?::([0-9]+))?$/.exec(text)
+  return { host: match?.[1] ?? text, portText: match?.[2] }
 }
 
 /** Returns the host name in a TO argument, or `undefined` for an IP address or other text, such as an absolute path. */
@@ -259,17 +262,15 @@ export function upstreamAt(to: string, host: string, address: string, serverName
  * use.
  */
 export function forwardHosts({ to, resolvers }: ForwardConfig): { host: string; resolvers: readonly string[] }[] {
-  return to.flatMap(upstreamHost).flatMap((host) => (host === undefined ? [] : [{ host, resolvers }]))
+  const hosts = to.map(upstreamHost).filter((host) => host !== undefined)
+  return hosts.map((host) => ({ host, resolvers }))
 }
 
+/** Names the arguments of `tls`, which are none, `CA`, `CERT KEY` or `CERT KEY CA` (CoreDNS plugin/pkg/tls). */
 function tlsFiles([first, second, third]: readonly string[]): NonNullable<ForwardConfig['tls']> {
-  // One argument is a CA, two a certificate and its key, three all of them (CoreDNS plugin/pkg/tls).
-  if (first !== undefined && second === undefined) return { ca: first }
-  return {
-    ...(first === undefined ? {} : { cert: first }),
-    ...(second === undefined ? {} : { key: second }),
-    ...(third === undefined ? {} : { ca: third }),
-  }
+  if (first === undefined) return {}
+  if (second === undefined) return { ca: first }
+  return third === undefined ? { cert: first, key: second } : { cert: first, key: second, ca: third }
 }
 
 function failoverOf(input: ConfigureInput, codes: readonly number[]): readonly number[] {
@@ -299,16 +300,17 @@ function policyOf(input: ConfigureInput, token: DirectiveToken | undefined): For
 }
 
 /** Parses `health_check DURATION [no_rec] [domain NAME]`. */
-function healthCheckOf(input: ConfigureInput, line: Directive | undefined): ForwardConfig['healthCheck'] {
+function healthCheckOf(inputWithPosition: ConfigureInput, line: Directive | undefined): ForwardConfig['healthCheck'] {
+  const input = withoutPositions(inputWithPosition)
   const [interval, ...options] = line?.args ?? []
   let recursionDesired = true
   let domain: Name = '.'
   for (let option = options.shift(); option !== undefined; option = options.shift()) {
     if (option.text === 'no_rec') recursionDesired = false
-    else if (option.text === 'domain') domain = domainOf(input, option, options.shift())
+    else if (option.text === 'domain') domain = domainOf(inputWithPosition, option, options.shift())
     else input.failPlain(`health_check: unknown option ${option.text}`)
   }
-  const intervalMs = nonNegativeDuration(withoutPositions(input), interval, 'health_check') ?? 500
+  const intervalMs = nonNegativeDuration(input, interval, 'health_check') ?? 500
   return { intervalMs, recursionDesired, domain }
 }
 

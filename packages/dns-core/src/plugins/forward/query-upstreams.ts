@@ -30,7 +30,7 @@ export interface Attempt {
 /** The time after which no further attempt starts. An attempt that has started still gets its full `read_timeout`. */
 export const queryDeadlineMs = 5000
 /** The number of retries after a reused connection turns out to be closed. These do not count as attempts. */
-const maxStaleConnections = 3
+const maxStaleRetries = 3
 
 /** The estimated fixed memory of a query that waits for an upstream, including its socket. */
 const pendingQueryBytes = 8192
@@ -66,7 +66,7 @@ export async function queryUpstreams(
   const { config, ports } = group
   const upstreams = orderOf(group)
   const deadlineMs = ports.nowMs() + queryDeadlineMs
-  const maxAttempts = maxAttemptsOf(group)
+  const maxFailedAttempts = maxFailedAttemptsOf(group)
   let useTcp = config.forceTcp || (query.transport !== 'udp' && !config.preferUdp)
   let failedAttempts = 0
   let failovers = 0
@@ -76,15 +76,16 @@ export async function queryUpstreams(
   // The amount that the query takes from the memory budget while it waits.
   const reservedBytes = pendingQueryBytes + 2 * query.sizeBytes + optionBytes * (query.edns?.options.length ?? 0)
   let lastAttempt = noAttempt
-  for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxAttempts; i++) {
-    if (i % upstreams.length === 0) {
+  for (let i = 0; ports.nowMs() < deadlineMs && failedAttempts < maxFailedAttempts; i++) {
+    const positionInRound = i % upstreams.length
+    if (positionInRound === 0) {
       // Give up after a whole round in which no upstream could take the query, and at least one lacked memory.
-      if (outOfMemoryCount > 0 && outOfMemoryCount + downCount >= upstreams.length)
-        return lastAttempt === noAttempt ? outOfMemory : lastAttempt
+      const noneTookQuery = outOfMemoryCount + downCount >= upstreams.length
+      if (noneTookQuery && outOfMemoryCount > 0) return lastAttempt === noAttempt ? outOfMemory : lastAttempt
       downCount = 0
       outOfMemoryCount = 0
     }
-    let upstream = upstreams[i % upstreams.length]
+    let upstream = upstreams[positionInRound]
     if (upstream === undefined) break
     if (upstream.isDown()) {
       // Skip an unhealthy upstream. If all are unhealthy, try a random one anyway, unless the directive has
@@ -99,8 +100,8 @@ export async function queryUpstreams(
     // `undefined` means that the memory budget had no room for the query at this upstream.
     let result: ExchangeResult | undefined
     // Repeat with the same upstream after a truncated reply under `prefer_udp` (now over TCP), or after a reused
-    // connection turned out to be closed (`wasCached`).
-    let staleConnections = 0
+    // connection turned out to be closed ("stale").
+    let staleRetries = 0
     for (;;) {
       const startMs = ports.nowMs()
       result = await upstream.exchange(query, useTcp, acceptsEncoded, reservedBytes)
@@ -111,8 +112,9 @@ export async function queryUpstreams(
         if (!retriesOverTcp) break
         useTcp = true
       } else {
-        staleConnections++
-        if (!result.wasCached || staleConnections > maxStaleConnections) break
+        const isStaleConnection = result.wasCached
+        if (!isStaleConnection || staleRetries >= maxStaleRetries) break
+        staleRetries++
       }
     }
     if (result === undefined) {
@@ -136,7 +138,7 @@ export async function queryUpstreams(
 }
 
 /** Returns the number of failed exchanges after which a query gives up. `max_connect_attempts 0` means no limit. */
-function maxAttemptsOf({ config, upstreams }: UpstreamGroup): number {
+function maxFailedAttemptsOf({ config, upstreams }: UpstreamGroup): number {
   if (config.maxConnectAttempts === 0) return Number.POSITIVE_INFINITY
   return config.maxConnectAttempts ?? 2 * upstreams.length
 }

@@ -62,22 +62,25 @@ export function createUpstreamHealth(
   const probeOnce = async (): Promise<void> => {
     const result = await ports.exchange(target, probeQuery, { ...options, useTcp: config.forceTcp, timeoutMs: 1000 })
     // Any reply counts as healthy, whatever its code.
-    if (result.kind === 'reply' || isClosed) {
-      if (memory !== undefined) memory.isFailing = false
-      if (failedProbes >= outageThreshold && !isClosed)
-        ports.log('info', `plugin/forward: upstream ${label} answers again`)
-      failedProbes = 0
-      isProbing = false
-      return
-    }
+    if (result.kind === 'reply' || isClosed) return stopProbing()
+    countFailedProbe(result.error)
+    cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
+  }
+  const stopProbing = (): void => {
+    if (memory !== undefined) memory.isFailing = false
+    const wasOutageLogged = failedProbes >= outageThreshold
+    if (wasOutageLogged && !isClosed) ports.log('info', `plugin/forward: upstream ${label} answers again`)
+    failedProbes = 0
+    isProbing = false
+  }
+  const countFailedProbe = (error: string): void => {
     failedProbes++
     if (failedProbes === outageThreshold)
       ports.log(
         'warning',
-        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${result.error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
+        `plugin/forward: upstream ${label} of zone "${config.from}" fails its health checks: ${error}; check its address in forward or resolv.conf, and that no firewall or NetworkPolicy blocks it`,
       )
     ports.metrics.add('coredns_proxy_healthcheck_failures_total', ['forward', label])
-    cancelNextProbe = ports.schedule(healthCheck.intervalMs, () => void probeOnce())
   }
   // Runs an exchange while holding a reservation of `bytes` in the upstream's account.
   const exchangeWithinBudget = (account: FairHolder, bytes: number, query: Query, exchangeOptions: ExchangeOptions) =>
@@ -91,11 +94,13 @@ export function createUpstreamHealth(
       const replyCountBefore = replyCount
       const onResult = (result: ExchangeResult): void => {
         reservation.release()
-        // A timeout marks the account as failing only if the upstream answered no other query while this one waited.
         if (result.kind === 'reply') {
           replyCount++
           account.isFailing = false
-        } else if (result.isTimeout) account.isFailing = replyCount === replyCountBefore
+        } else if (result.isTimeout) {
+          const hasAnsweredOthersMeanwhile = replyCount !== replyCountBefore
+          account.isFailing = !hasAnsweredOthersMeanwhile
+        }
         resolve(result)
       }
       const onException = (cause: unknown): void => {
