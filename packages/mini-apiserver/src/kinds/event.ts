@@ -73,18 +73,23 @@ function validateCoreV1(event: ApiObject, _context: unknown, old?: ApiObject): F
 function validateEventsV1(event: ApiObject, _context: unknown, old?: ApiObject): FieldError[] {
   if (old) return []
   const causes = namespaceErrors(event, 'regarding')
-  // The reporter, action and reason are checked only if `eventTime` is set.
   if (event['eventTime'] === undefined || event['eventTime'] === null) causes.push(required('eventTime'))
-  else {
-    const controller = textAt(event, 'reportingController')
-    const problem = controller === '' ? undefined : qualifiedNameProblem(controller)
-    if (controller === '') causes.push(required('reportingController'))
-    else if (problem !== undefined) causes.push(invalidValue('reportingController', controller, problem))
-    for (const key of ['reportingInstance', 'action', 'reason'])
-      if (textAt(event, key) === '') causes.push(required(key))
-  }
+  else causes.push(...reporterErrors(event))
   const type = textAt(event, 'type')
   if (type !== 'Normal' && type !== 'Warning') causes.push(invalidValue('type', '', `has invalid value: ${type}`))
+  return causes
+}
+
+/** Checks the fields of an events.k8s.io/v1 Event that say who reported it, what was done and why. */
+function reporterErrors(event: ApiObject): FieldError[] {
+  const causes: FieldError[] = []
+  const controller = textAt(event, 'reportingController')
+  if (controller === '') causes.push(required('reportingController'))
+  else {
+    const problem = qualifiedNameProblem(controller)
+    if (problem !== undefined) causes.push(invalidValue('reportingController', controller, problem))
+  }
+  for (const key of ['reportingInstance', 'action', 'reason']) if (textAt(event, key) === '') causes.push(required(key))
   return causes
 }
 

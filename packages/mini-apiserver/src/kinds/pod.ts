@@ -208,15 +208,9 @@ const immutableSpecMessage =
  * Rejects an update that changes an immutable field of the spec. The mutable fields may change freely: the conditions
  * in parentheses in kube-apiserver's message above are not enforced.
  */
-function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
-  const immutablePart = (value: JsonObject): JsonObject => {
-    const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(value)
-    for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
-      for (const container of objectsAt(rest, list)) delete container['image']
-    }
-    return rest
-  }
-  const [before, after] = [immutablePart(old), immutablePart(spec)]
+function changedSpecCauses(spec: JsonObject, oldSpec: JsonObject): FieldError[] {
+  const before = withoutMutableFields(oldSpec)
+  const after = withoutMutableFields(spec)
   if (deepEqual(before, after)) return []
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].filter(
     (key) => !deepEqual(before[key], after[key]),
@@ -227,15 +221,23 @@ function changedSpecCauses(spec: JsonObject, old: JsonObject): FieldError[] {
   return [forbiddenField('spec', `${immutableSpecMessage}\n${diff.join('\n')}\n`)]
 }
 
-const status = (pod: ApiObject) => objectAt(pod, 'status')
-const spec = (pod: ApiObject) => objectAt(pod, 'spec')
+function withoutMutableFields(spec: JsonObject): JsonObject {
+  const { activeDeadlineSeconds: _a, tolerations: _t, terminationGracePeriodSeconds: _g, ...rest } = copyJson(spec)
+  for (const list of ['containers', 'initContainers', 'ephemeralContainers']) {
+    for (const container of objectsAt(rest, list)) delete container['image']
+  }
+  return rest
+}
+
+const statusOf = (pod: ApiObject): JsonObject => objectAt(pod, 'status')
+const specOf = (pod: ApiObject): JsonObject => objectAt(pod, 'spec')
 
 function readyCell(pod: ApiObject): string {
-  const statuses = objectsAt(status(pod), 'containerStatuses')
-  const total = objectsAt(spec(pod), 'containers').length
+  const statuses = objectsAt(statusOf(pod), 'containerStatuses')
+  const total = objectsAt(specOf(pod), 'containers').length
   if (statuses.length > 0) return `${statuses.filter((container) => container['ready'] === true).length}/${total}`
   // Without container statuses, the Pod's Ready condition counts for all of its containers.
-  const isReady = objectsAt(status(pod), 'conditions').some(
+  const isReady = objectsAt(statusOf(pod), 'conditions').some(
     (condition) => condition['type'] === 'Ready' && condition['status'] === 'True',
   )
   return `${isReady ? total : 0}/${total}`
@@ -243,15 +245,15 @@ function readyCell(pod: ApiObject): string {
 
 function statusCell(pod: ApiObject): string {
   if (pod.metadata.deletionTimestamp !== undefined) return 'Terminating'
-  for (const container of objectsAt(status(pod), 'containerStatuses')) {
+  for (const container of objectsAt(statusOf(pod), 'containerStatuses')) {
     const waiting = textAt(objectAt(objectAt(container, 'state'), 'waiting'), 'reason')
     if (waiting !== '') return waiting
   }
-  return textAt(status(pod), 'reason') || textAt(status(pod), 'phase')
+  return textAt(statusOf(pod), 'reason') || textAt(statusOf(pod), 'phase')
 }
 
 function restartsCell(pod: ApiObject, nowMs: number): string {
-  const statuses = objectsAt(status(pod), 'containerStatuses')
+  const statuses = objectsAt(statusOf(pod), 'containerStatuses')
   const count = statuses.reduce((sum, container) => sum + (numberAt(container, 'restartCount') ?? 0), 0)
   const finishTimes = statuses
     .map((container) => textAt(objectAt(objectAt(container, 'lastState'), 'terminated'), 'finishedAt'))
@@ -274,9 +276,9 @@ const columns: readonly TableColumn[] = [
   { name: 'Status', type: 'string', cell: statusCell },
   { name: 'Restarts', type: 'string', cell: restartsCell },
   ageColumn,
-  wideColumn('IP', (pod) => textAt(status(pod), 'podIP')),
-  wideColumn('Node', (pod) => textAt(spec(pod), 'nodeName')),
-  wideColumn('Nominated Node', (pod) => textAt(status(pod), 'nominatedNodeName')),
+  wideColumn('IP', (pod) => textAt(statusOf(pod), 'podIP')),
+  wideColumn('Node', (pod) => textAt(specOf(pod), 'nodeName')),
+  wideColumn('Nominated Node', (pod) => textAt(statusOf(pod), 'nominatedNodeName')),
   wideColumn('Readiness Gates', () => ''),
 ]
 
@@ -299,15 +301,15 @@ export const pod: ApiKind = defineKind({
   ],
   // The fields that a field selector can use.
   selectable: {
-    'spec.nodeName': (object) => textAt(spec(object), 'nodeName'),
-    'spec.restartPolicy': (object) => textAt(spec(object), 'restartPolicy'),
-    'spec.schedulerName': (object) => textAt(spec(object), 'schedulerName'),
-    'spec.serviceAccountName': (object) => textAt(spec(object), 'serviceAccountName'),
-    'spec.hostNetwork': (object) => String(spec(object)['hostNetwork'] === true),
-    'status.phase': (object) => textAt(status(object), 'phase'),
-    'status.podIP': (object) => textAt(status(object), 'podIP'),
-    'status.podIPs': (object) => textAt(objectsAt(status(object), 'podIPs')[0], 'ip'),
-    'status.nominatedNodeName': (object) => textAt(status(object), 'nominatedNodeName'),
+    'spec.nodeName': (object) => textAt(specOf(object), 'nodeName'),
+    'spec.restartPolicy': (object) => textAt(specOf(object), 'restartPolicy'),
+    'spec.schedulerName': (object) => textAt(specOf(object), 'schedulerName'),
+    'spec.serviceAccountName': (object) => textAt(specOf(object), 'serviceAccountName'),
+    'spec.hostNetwork': (object) => String(specOf(object)['hostNetwork'] === true),
+    'status.phase': (object) => textAt(statusOf(object), 'phase'),
+    'status.podIP': (object) => textAt(statusOf(object), 'podIP'),
+    'status.podIPs': (object) => textAt(objectsAt(statusOf(object), 'podIPs')[0], 'ip'),
+    'status.nominatedNodeName': (object) => textAt(statusOf(object), 'nominatedNodeName'),
   },
   columns,
   rules: {

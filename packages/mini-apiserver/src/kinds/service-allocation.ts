@@ -37,13 +37,10 @@ export function prepareServiceUpdate(service: ApiObject, old: ApiObject): void {
   if (type === 'ExternalName')
     dropUnchanged(spec, oldSpec, ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'])
   else if (!wasExternalName) keepClusterIps(spec, oldSpec)
-  const isExternal = type === 'NodePort' || type === 'LoadBalancer'
-  if (isExternal) keepNodePorts(spec, oldSpec)
+  const hasNodePorts = type === 'NodePort' || type === 'LoadBalancer'
+  if (hasNodePorts) keepNodePorts(spec, oldSpec)
   else {
-    // The new type has no node ports. Drop those that the Service already had; a newly requested one is rejected later.
-    const oldNodePorts = nodePortsOf(oldSpec)
-    for (const port of objectsAt(spec, 'ports'))
-      if (typeof port['nodePort'] === 'number' && oldNodePorts.has(port['nodePort'])) delete port['nodePort']
+    dropOldNodePorts(spec, oldSpec)
     // `externalTrafficPolicy` still applies to a Service with external IPs.
     if (textsAt(spec, 'externalIPs').length === 0) dropUnchanged(spec, oldSpec, ['externalTrafficPolicy'])
   }
@@ -103,6 +100,13 @@ function keepNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
   }
 }
 
+// Drops the node ports that the Service already had. A newly requested one stays, and is rejected later.
+function dropOldNodePorts(spec: JsonObject, oldSpec: JsonObject): void {
+  const oldNodePorts = nodePortsOf(oldSpec)
+  for (const port of objectsAt(spec, 'ports'))
+    if (typeof port['nodePort'] === 'number' && oldNodePorts.has(port['nodePort'])) delete port['nodePort']
+}
+
 /**
  * Allocates the missing IP families, cluster IPs and node ports. Returns errors if a requested value is invalid or
  * unavailable, or no cluster IP is free. Throws if no node port is free.
@@ -124,40 +128,28 @@ export function allocateService(service: ApiObject, context: WriteContext, old?:
  * they conflict.
  */
 function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
-  const requested = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
+  const requestedIps = textsAt(spec, 'clusterIPs').filter((address) => address !== 'None' && address !== '')
   // Such a Service has neither a cluster IP nor Pods, so it may use IP families that the cluster lacks.
   const isHeadlessWithoutSelector = spec['clusterIP'] === 'None' && Object.keys(objectAt(spec, 'selector')).length === 0
   const families = textsAt(spec, 'ipFamilies') as Family[]
   const requestedPolicy = textAt(spec, 'ipFamilyPolicy')
   const defaultPolicy = isHeadlessWithoutSelector && pools.families.length > 1 ? 'RequireDualStack' : 'SingleStack'
   const policy = requestedPolicy === '' ? defaultPolicy : requestedPolicy
-  const isDualStack = families.length > 1 || requested.length > 1
+  const isDualStack = families.length > 1 || requestedIps.length > 1
   // An explicit SingleStack with two families and two cluster IPs is taken as the downgrade of a dual-stack Service. It
   // is allowed: the second family is dropped below, and `allocateAddresses` then drops the second cluster IP.
-  const isDowngrade = requestedPolicy === 'SingleStack' && families.length > 1 && requested.length === families.length
+  const isDowngrade =
+    requestedPolicy === 'SingleStack' && families.length > 1 && requestedIps.length === families.length
   if (policy === 'SingleStack' && isDualStack && !isDowngrade) {
     const subject = families.length > 1 ? 'IP families' : 'cluster IPs'
     const detail = `must be 'RequireDualStack' or 'PreferDualStack' when multiple ${subject} are specified`
     return [invalidValue('spec.ipFamilyPolicy', policy, detail)]
   }
-  // Each requested cluster IP supplies the family at its position, or must match the one that is given.
-  for (const [i, address] of requested.entries()) {
-    const family: Family = familyOf(address) === 4 ? 'IPv4' : 'IPv6'
-    const expectedFamily = families[i]
-    if (expectedFamily === undefined) families.push(family)
-    else if (expectedFamily !== family) {
-      const detail = `expected an ${expectedFamily} value as indicated by \`ipFamilies[${i}]\``
-      return [invalidValue(`spec.clusterIPs[${i}]`, address, detail)]
-    }
-  }
-  const unconfiguredAt = families.findIndex((family) => !pools.families.includes(family))
-  if (unconfiguredAt >= 0 && !isHeadlessWithoutSelector) {
-    return [
-      invalidValue(`spec.ipFamilies[${unconfiguredAt}]`, families[unconfiguredAt], 'not configured on this cluster'),
-    ]
-  }
-  if (policy === 'RequireDualStack' && pools.families.length < 2 && !isHeadlessWithoutSelector) {
-    return [invalidValue('spec.ipFamilyPolicy', policy, 'this cluster is not configured for dual-stack services')]
+  const mismatchErrors = addFamiliesOfIps(families, requestedIps)
+  if (mismatchErrors.length > 0) return mismatchErrors
+  if (!isHeadlessWithoutSelector) {
+    const supportErrors = unsupportedFamilyErrors(families, policy, pools)
+    if (supportErrors.length > 0) return supportErrors
   }
   // Default to the cluster's primary family, and add the other one for a dual-stack policy.
   if (families.length === 0) families.push(pools.families[0] ?? 'IPv4')
@@ -167,6 +159,33 @@ function setFamilies(spec: JsonObject, pools: ServicePools): FieldError[] {
   }
   spec['ipFamilyPolicy'] = policy
   spec['ipFamilies'] = policy === 'SingleStack' ? families.slice(0, 1) : families
+  return []
+}
+
+/**
+ * Adds the family of each cluster IP to `families`, at the same position. Returns an error if another family is already
+ * there.
+ */
+function addFamiliesOfIps(families: Family[], clusterIps: readonly string[]): FieldError[] {
+  for (const [i, address] of clusterIps.entries()) {
+    const family: Family = familyOf(address) === 4 ? 'IPv4' : 'IPv6'
+    const expectedFamily = families[i]
+    if (expectedFamily === undefined) families.push(family)
+    else if (expectedFamily !== family) {
+      const detail = `expected an ${expectedFamily} value as indicated by \`ipFamilies[${i}]\``
+      return [invalidValue(`spec.clusterIPs[${i}]`, address, detail)]
+    }
+  }
+  return []
+}
+
+/** Returns an error if the Service needs an IP family for which the cluster has no Service CIDR. */
+function unsupportedFamilyErrors(families: readonly Family[], policy: string, pools: ServicePools): FieldError[] {
+  const at = families.findIndex((family) => !pools.families.includes(family))
+  if (at >= 0) return [invalidValue(`spec.ipFamilies[${at}]`, families[at], 'not configured on this cluster')]
+  if (policy === 'RequireDualStack' && pools.families.length < 2) {
+    return [invalidValue('spec.ipFamilyPolicy', policy, 'this cluster is not configured for dual-stack services')]
+  }
   return []
 }
 

@@ -87,7 +87,7 @@ function freeAddress(range: Cidr, random: () => number, isTaken: (text: string) 
   const hostBits = familyBits(range.family) - range.bits
   // An IPv6 range can have more addresses than a JavaScript number counts exactly, so at most the first 2³⁰ are used.
   const size = hostBits > 30 ? 2 ** 30 : 2 ** hostBits
-  // The first and last addresses are skipped, unless the range has no others.
+  // The first and last addresses are skipped. If the range has no others, only the address after the first is tried.
   const usable = Math.max(1, size - 2)
   const start = Math.floor(random() * usable)
   for (let i = 0; i < usable; i++) {

@@ -68,15 +68,15 @@ export function createFileReader(): (files: readonly ScannedFile[]) => ReadonlyM
   return (files) => {
     const previousCache = cache
     cache = new Map()
-    return new Map(
-      files.map((file) => {
-        const cached = previousCache.get(file.name)
-        const isUnchanged = file.kind === 'text' && cached?.text === file.text
-        const parsed = isUnchanged ? cached.parsed : readManifestFile(file)
-        if (file.kind === 'text') cache.set(file.name, { text: file.text, parsed })
-        return [file.name, parsed]
-      }),
-    )
+    const parsedFiles = new Map<string, ParsedFile>()
+    for (const file of files) {
+      const cached = previousCache.get(file.name)
+      const isUnchanged = file.kind === 'text' && cached?.text === file.text
+      const parsed = isUnchanged ? cached.parsed : readManifestFile(file)
+      if (file.kind === 'text') cache.set(file.name, { text: file.text, parsed })
+      parsedFiles.set(file.name, parsed)
+    }
+    return parsedFiles
   }
 }
 
@@ -97,24 +97,34 @@ export function createFollower(
   let reportedProblems = new Set<string>()
   return {
     update: (files) => {
-      // A file that fails to parse (`isWhole` is false) may be half-written, so it keeps its previous objects. Its
-      // problems are still reported.
-      contents = new Map(
-        [...files].map(([name, file]) => {
-          const before = contents.get(name)
-          return [name, file.isWhole || !before ? file : { declared: before.declared, problems: file.problems }]
-        }),
-      )
+      contents = contentsAfterScan(files, contents)
       // This drops duplicates, and sorts the objects so that those that others need, such as Namespaces, come first.
       const { declared, problems } = joinManifests([...contents.values()])
       const wanted = new Map(declared.map((declaration) => [declaration.key, declaration]))
       const allProblems = [...problems, ...writeDifference(state, previous, wanted)]
       previous = wanted
-      const texts = new Set(allProblems.map((problem) => JSON.stringify(problem)))
+      const currentProblems = new Set(allProblems.map((problem) => JSON.stringify(problem)))
       for (const problem of allProblems) if (!reportedProblems.has(JSON.stringify(problem))) onProblem(problem)
-      reportedProblems = texts
+      reportedProblems = currentProblems
     },
   }
+}
+
+/**
+ * Returns the objects and problems of each file. A file that fails to parse (`isWhole` is false) may be half-written,
+ * so it keeps its previous objects. Its problems are still reported.
+ */
+function contentsAfterScan(
+  files: ReadonlyMap<string, ParsedFile>,
+  previousContents: ReadonlyMap<string, FileContent>,
+): Map<string, FileContent> {
+  const contents = new Map<string, FileContent>()
+  for (const [name, file] of files) {
+    const before = previousContents.get(name)
+    if (before && !file.isWhole) contents.set(name, { declared: before.declared, problems: file.problems })
+    else contents.set(name, file)
+  }
+  return contents
 }
 
 /**

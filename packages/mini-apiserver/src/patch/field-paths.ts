@@ -119,9 +119,14 @@ export function ownership(
 
 /** Returns the path element for an item of a keyed list, such as `k:{"port":80,"protocol":"TCP"}`. */
 export function keyElement(item: JsonObject, keys: readonly string[]): string {
-  // An omitted key takes its default from the schema. The only known case is the `protocol` of a port.
-  const pairs = [...keys].sort().map((key) => [key, item[key] ?? (key === 'protocol' ? 'TCP' : undefined)])
-  return `k:${JSON.stringify(Object.fromEntries(pairs.filter(([, value]) => value !== undefined)))}`
+  const pairs: [string, Json][] = []
+  for (const key of [...keys].sort()) {
+    // An omitted key takes its default from the schema. The only known case is the `protocol` of a port.
+    const defaultValue = key === 'protocol' ? 'TCP' : undefined
+    const value = item[key] ?? defaultValue
+    if (value !== undefined) pairs.push([key, value])
+  }
+  return `k:${JSON.stringify(Object.fromEntries(pairs))}`
 }
 
 /** The option and the result of one call of `fieldPaths`. */
@@ -159,17 +164,24 @@ function walk(
   }
   if (withContainers) paths.set(path, '')
   if (owned === 'object') walkChildren(value as JsonObject, type, path, collector)
-  else if (owned === 'set') {
-    for (const item of value as Json[]) paths.set(childPath(path, `v:${JSON.stringify(item)}`), JSON.stringify(item))
-  } else {
-    // A keyed list. Each item gets a path even without `withContainers`.
-    const itemType = type.kind === 'list' ? type.of : untyped
-    for (const item of (value as Json[]).filter(isObject)) {
-      const itemPath = childPath(path, keyElement(item, field?.listKeys ?? []))
-      const isWhole = ownership(item, itemType, undefined) === 'leaf'
-      paths.set(itemPath, isWhole ? JSON.stringify(item) : '')
-      if (!isWhole) walkChildren(item, itemType, itemPath, collector)
-    }
+  else if (owned === 'keyed') walkKeyedItems(value as Json[], type, field?.listKeys ?? [], path, collector)
+  else for (const item of value as Json[]) paths.set(childPath(path, `v:${JSON.stringify(item)}`), JSON.stringify(item))
+}
+
+/** Records the items of a keyed list. Each item gets a path even without `withContainers`. */
+function walkKeyedItems(
+  items: readonly Json[],
+  listType: FieldType,
+  listKeys: readonly string[],
+  path: ManagedFieldPath,
+  collector: Collector,
+): void {
+  const itemType = listType.kind === 'list' ? listType.of : untyped
+  for (const item of items.filter(isObject)) {
+    const itemPath = childPath(path, keyElement(item, listKeys))
+    const isLeaf = ownership(item, itemType, undefined) === 'leaf'
+    collector.paths.set(itemPath, isLeaf ? JSON.stringify(item) : '')
+    if (!isLeaf) walkChildren(item, itemType, itemPath, collector)
   }
 }
 

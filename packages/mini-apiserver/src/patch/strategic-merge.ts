@@ -2,6 +2,9 @@
 // kube-model package has a field table for each built-in Go struct (a `message`), which gives each field's type and
 // `mergeKey`. Source: apimachinery `pkg/util/strategicpatch` and its design document.
 //
+// A list is replaced if its field has no `mergeKey`. With a key such as `name`, it is merged element by element. The
+// key `''` marks a list of primitive values, which is merged as a set.
+//
 // A key of the patch that starts with `$` is a directive:
 //
 // - `$patch: replace` or `$patch: delete` replaces or empties the object that has it, instead of merging. In a list
@@ -76,8 +79,6 @@ function mergeField(
   const field = fieldOf(type, key)
   const valueType = field?.type ?? (type?.kind === 'map' ? type.of : undefined)
   if (isObject(value)) return mergeObject(isObject(old) ? old : {}, value, valueType)
-  // A scalar, or a list without a merge key, is replaced. A `mergeKey` of `''` marks a list of primitive values, which
-  // is merged as a set.
   if (!Array.isArray(value) || field?.mergeKey === undefined) return copyJson(value)
   const list = asList(old)
   if (field.mergeKey === '') return mergeSet(list, value)
@@ -98,14 +99,14 @@ function mergeKeyed(
   type: FieldType | undefined,
   hasOrder: boolean,
 ): Json[] {
-  const items = patches.filter(isObject)
+  const elementPatches = patches.filter(isObject)
   // An element `{ $patch: 'replace' }` means that the other elements replace the whole list.
-  if (items.some((item) => item['$patch'] === 'replace')) {
-    return items.filter((item) => item['$patch'] === undefined).map(withoutDirectives)
+  if (elementPatches.some((patch) => patch['$patch'] === 'replace')) {
+    return elementPatches.filter((patch) => patch['$patch'] === undefined).map(withoutDirectives)
   }
   let result = [...old]
   const added: Json[] = []
-  for (const patch of items) {
+  for (const patch of elementPatches) {
     const key = patch[mergeKey]
     if (key === undefined)
       throw new StrategicPatchError(`map: ${printGoValue(patch)} does not contain declared merge key: ${mergeKey}`)
@@ -119,17 +120,17 @@ function mergeKeyed(
 }
 
 // Applies `$setElementOrder`. The elements that it names are put in that order, and the others keep their position
-// relative to `live`, the list before the patch. `mergeKey` is empty for a list of primitive values.
-function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: string, live: Json | undefined): Json[] {
+// relative to `old`, the list before the patch.
+function setOrder(list: readonly Json[], order: readonly Json[], mergeKey: string, old: Json | undefined): Json[] {
   const keyOf = (item: Json): Json | undefined => (mergeKey === '' || !isObject(item) ? item : item[mergeKey])
-  const rank = (item: Json) => order.findIndex((wanted) => deepEqual(keyOf(wanted), keyOf(item)))
-  const liveRank = (item: Json) => asList(live).findIndex((known) => deepEqual(keyOf(known), keyOf(item)))
-  const ordered = list.filter((item) => rank(item) >= 0).sort((a, b) => rank(a) - rank(b))
-  const others = list.filter((item) => rank(item) < 0)
-  // Interleave the two lists: before each ordered element go the others that preceded it in the live list.
+  const wantedIndex = (item: Json) => order.findIndex((wanted) => deepEqual(keyOf(wanted), keyOf(item)))
+  const oldIndex = (item: Json) => asList(old).findIndex((known) => deepEqual(keyOf(known), keyOf(item)))
+  const ordered = list.filter((item) => wantedIndex(item) >= 0).sort((a, b) => wantedIndex(a) - wantedIndex(b))
+  const others = list.filter((item) => wantedIndex(item) < 0)
+  // Interleave the two lists: before each ordered element go the others that preceded it in the old list.
   const result: Json[] = []
   for (const item of ordered) {
-    while (others[0] !== undefined && liveRank(others[0]) < liveRank(item)) result.push(others.shift() as Json)
+    while (others[0] !== undefined && oldIndex(others[0]) < oldIndex(item)) result.push(others.shift() as Json)
     result.push(item)
   }
   return [...result, ...others]

@@ -104,17 +104,17 @@ export function decodeText(body: Uint8Array): string {
 /** Throws if the body's `kind` or `apiVersion` is not the expected one. Only a built-in object may omit them. */
 function checkKind(raw: JsonObject, kind: ApiKind): void {
   const foundKind = textAt(raw, 'kind')
-  const foundVersion = textAt(raw, 'apiVersion')
-  const version = kind.group === '' ? kind.version : `${kind.group}/${kind.version}`
+  const foundApiVersion = textAt(raw, 'apiVersion')
+  const apiVersion = kind.group === '' ? kind.version : `${kind.group}/${kind.version}`
   if (kind.isCustom) {
     const json = JSON.stringify(raw)
     if (foundKind === '') throw badRequest(`Object 'Kind' is missing in '${json}'`)
-    if (foundVersion === '') throw badRequest(`Object 'apiVersion' is missing in '${json}'`)
+    if (foundApiVersion === '') throw badRequest(`Object 'apiVersion' is missing in '${json}'`)
   }
   const isKindRight = foundKind === '' || foundKind === kind.kind
-  const isVersionRight = foundVersion === '' || foundVersion === version
+  const isVersionRight = foundApiVersion === '' || foundApiVersion === apiVersion
   if (isKindRight && isVersionRight) return
-  const found = { kind: foundKind || kind.kind, apiVersion: foundVersion || version }
+  const found = { kind: foundKind || kind.kind, apiVersion: foundApiVersion || apiVersion }
   const reason = `no kind "${found.kind}" is registered for version "${found.apiVersion}" in scheme "mini-apiserver"`
   throw cannotHandle(kind, reason, found)
 }
@@ -125,6 +125,7 @@ function cannotHandle(
   reason: string,
   found = { kind: kind.kind, apiVersion: kind.version },
 ): ApiStatusError {
+  // The message omits the group: `apps/v1` becomes `v1`.
   const version = found.apiVersion.slice(found.apiVersion.indexOf('/') + 1)
   return badRequest(`${found.kind} in version "${version}" cannot be handled as a ${kind.kind}: ${reason}`)
 }

@@ -1,4 +1,7 @@
 // The `scale` subresource, which presents the replica count of a workload as an autoscaling/v1 Scale.
+//
+// A built-in workload has its counts at `.spec.replicas` and `.status.replicas`, and its selector at `.spec.selector`.
+// For a custom resource, `paths` is the `subresources.scale` of its CRD, which gives a JSON path for each of the three.
 
 import { type LabelSelector, printSelector, selectorOf } from '@kubewire/kube-model'
 import {
@@ -35,10 +38,7 @@ export const scaleWorkload: SubresourceHandler = async (state, request, route, k
       : patchScale(scaleOf(object, paths), decodeText(await request.body()))
   // A Scale omits `spec.replicas` when it is 0.
   const replicas = numberAt(objectAt(requestedScale, 'spec'), 'replicas') ?? 0
-  // `.spec.replicas` becomes the patch `{ spec: { replicas } }`.
-  const keys = specReplicasPath(paths).split('.').slice(1)
-  const patch = keys.reduceRight<Json>((value, key) => ({ [key]: value }), replicas)
-  const next = mergePatch(copyJson(object), patch) as ApiObject
+  const next = withReplicas(object, replicas, paths)
   // Pass on the client's resourceVersion, so that the update fails with a conflict if the workload has changed since.
   const version = objectAt(requestedScale, 'metadata')['resourceVersion']
   if (typeof version === 'string') next.metadata.resourceVersion = version
@@ -59,6 +59,15 @@ function patchScale(scale: JsonObject, text: string): JsonObject {
   }
   const result = Array.isArray(patch) ? applyJsonPatch(scale, patch) : mergePatch(scale, patch)
   return isObject(result) ? result : scale
+}
+
+/** Returns a copy of the workload with a new replica count. */
+function withReplicas(object: ApiObject, replicas: number, paths: JsonObject | undefined): ApiObject {
+  // `.spec.replicas` gives the keys `spec` and `replicas`, and from them the patch `{ spec: { replicas } }`.
+  const keys = specReplicasPath(paths).split('.').slice(1)
+  let patch: Json = replicas
+  for (const key of keys.reverse()) patch = { [key]: patch }
+  return mergePatch(copyJson(object), patch) as ApiObject
 }
 
 function specReplicasPath(paths: JsonObject | undefined): string {

@@ -64,9 +64,9 @@ export function applyObject(
   const isApplierEntry = (owner: FieldOwner) =>
     owner.manager === options.manager && owner.operation === 'Apply' && owner.subresource === options.subresource
   const previousEntry = owners.find(isApplierEntry)
-  const others = owners.filter((owner) => !isApplierEntry(owner))
+  const otherEntries = owners.filter((owner) => !isApplierEntry(owner))
   const pruned = live
-    ? prune(mergeConfiguration(live, config, type), kind, previousEntry, others, appliedFields)
+    ? prune(mergeConfiguration(live, config, type), kind, previousEntry, otherEntries, appliedFields)
     : config
   // For kubectl, keep the last-applied-configuration annotation up to date, so that client-side apply still works.
   const merged = options.manager === 'kubectl' ? withLastApplied(pruned, config) : pruned
@@ -89,11 +89,12 @@ export function applyObject(
     return { object, isCreated: true, warnings: decoded.warnings }
   }
   const difference = fieldDifference(live, decoded.object, kind)
-  const conflicts = conflictsOf(others, difference.changed, appliedFields)
+  const conflicts = conflictsOf(otherEntries, difference.changed, appliedFields)
   if (conflicts.length > 0 && !options.isForced) throw applyConflict(conflicts)
   // The other managers lose ownership of the fields that this apply removes, and of those that a forced apply changes.
-  const lostPaths = [...[...difference.changed].filter((path) => appliedFields.has(path)), ...difference.removed]
-  const managedFields = printOwners([...others.map((owner) => without(owner, lostPaths)), applierEntry])
+  const overwrittenPaths = [...difference.changed].filter((path) => appliedFields.has(path))
+  const lostPaths = [...overwrittenPaths, ...difference.removed]
+  const managedFields = printOwners([...otherEntries.map((owner) => without(owner, lostPaths)), applierEntry])
   const updateOptions = { subresource: options.subresource, isPatch: true, managedFields }
   const object = updateObject(state, kind, live, decoded.object, request, updateOptions)
   return { object, isCreated: false, warnings: decoded.warnings }
@@ -132,11 +133,11 @@ function prune(
   merged: JsonObject,
   kind: ApiKind,
   previousEntry: FieldOwner | undefined,
-  others: readonly FieldOwner[],
+  otherEntries: readonly FieldOwner[],
   appliedFields: ReadonlySet<ManagedFieldPath>,
 ): JsonObject {
   if (!previousEntry) return merged
-  const kept = [...appliedFields, ...others.flatMap((owner) => [...owner.fields])]
+  const kept = [...appliedFields, ...otherEntries.flatMap((owner) => [...owner.fields])]
   // A parent of a field that is kept must be kept too.
   const dropped = [...previousEntry.fields].filter(
     (path) => !kept.some((keptPath) => keptPath === path || isBelow(keptPath, path)),
@@ -150,11 +151,11 @@ interface FieldConflict {
 }
 
 function conflictsOf(
-  others: readonly FieldOwner[],
+  otherEntries: readonly FieldOwner[],
   changed: ReadonlySet<ManagedFieldPath>,
   appliedFields: ReadonlySet<ManagedFieldPath>,
 ): FieldConflict[] {
-  return others.flatMap((owner) =>
+  return otherEntries.flatMap((owner) =>
     [...owner.fields].filter((path) => changed.has(path) && appliedFields.has(path)).map((path) => ({ owner, path })),
   )
 }
@@ -165,7 +166,7 @@ function applyConflict(conflicts: readonly FieldConflict[]): ApiStatusError {
     message: `conflict with ${printOwner(owner)}`,
     field: printPath(path),
   }))
-  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? '' : 's'}: ${printConflicts(causes)}`
+  const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? '' : 's'}: ${printConflicts(conflicts)}`
   return new ApiStatusError({
     code: 409,
     reason: 'Conflict',
@@ -174,14 +175,16 @@ function applyConflict(conflicts: readonly FieldConflict[]): ApiStatusError {
   })
 }
 
-function printConflicts(causes: readonly { readonly message: string; readonly field: string }[]): string {
-  if (causes.length === 1) return `${causes[0]?.message}: ${causes[0]?.field}`
-  const byOwner = new Map<string, string[]>()
-  for (const { message, field } of causes) {
-    const owner = message.replace('conflict with', 'conflicts with')
-    byOwner.set(owner, [...(byOwner.get(owner) ?? []), field])
+/** Prints a single conflict on one line, and several as a list of fields for each owner. */
+function printConflicts(conflicts: readonly FieldConflict[]): string {
+  const [first] = conflicts
+  if (first && conflicts.length === 1) return `conflict with ${printOwner(first.owner)}: ${printPath(first.path)}`
+  const fieldsByOwner = new Map<string, string[]>()
+  for (const { owner, path } of conflicts) {
+    const ownerText = printOwner(owner)
+    fieldsByOwner.set(ownerText, [...(fieldsByOwner.get(ownerText) ?? []), printPath(path)])
   }
-  return [...byOwner].map(([owner, fields]) => `${owner}:\n- ${fields.join('\n- ')}`).join('\n')
+  return [...fieldsByOwner].map(([owner, fields]) => `conflicts with ${owner}:\n- ${fields.join('\n- ')}`).join('\n')
 }
 
 function printOwner({ manager, operation, apiVersion, subresource }: FieldOwner): string {

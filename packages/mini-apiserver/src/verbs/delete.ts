@@ -22,14 +22,10 @@ export function deleteObject(state: ServerState, kind: ApiKind, object: ApiObjec
   const graceSeconds = graceSecondsOf(kind, object, options)
   const finalizers = finalizersFor(object, options.propagationPolicy)
   if (graceSeconds > 0 || finalizers.length > 0) {
-    // A repeated delete writes again only if it shortens the grace period or changes the finalizers.
-    const isAlreadyMarked =
-      object.metadata.deletionTimestamp !== undefined &&
-      (object.metadata.deletionGracePeriodSeconds ?? 0) <= graceSeconds &&
-      deepEqual(finalizers, object.metadata.finalizers ?? [])
+    if (isAlreadyMarked(object, graceSeconds, finalizers)) return object
     const withFinalizers =
       finalizers.length === 0 ? object : { ...object, metadata: { ...object.metadata, finalizers } }
-    return isAlreadyMarked ? object : markTerminating(state, kind, withFinalizers, graceSeconds, options)
+    return markTerminating(state, kind, withFinalizers, graceSeconds, options)
   }
   if (options.isDryRun) return responseBody(kind, object)
   // COMPAT: when a scheduled Pod is deleted immediately, watchers first see it marked with a grace period of 0.
@@ -65,6 +61,15 @@ function finalizersFor({ metadata }: ApiObject, policy: string | undefined): str
   const others = present.filter((finalizer) => finalizer !== orphanFinalizer && finalizer !== foregroundFinalizer)
   if (policy === 'Background') return others
   return [...others, policy === 'Orphan' ? orphanFinalizer : foregroundFinalizer]
+}
+
+/** Reports whether a delete is a repeated one that neither shortens the grace period nor changes the finalizers. */
+function isAlreadyMarked({ metadata }: ApiObject, graceSeconds: number, finalizers: readonly string[]): boolean {
+  return (
+    metadata.deletionTimestamp !== undefined &&
+    (metadata.deletionGracePeriodSeconds ?? 0) <= graceSeconds &&
+    deepEqual(finalizers, metadata.finalizers ?? [])
+  )
 }
 
 function responseBody(kind: ApiKind, object: ApiObject): JsonObject {

@@ -84,8 +84,8 @@ export function updateObject(
 // Returns the managed fields to start from. A client can transfer ownership by sending its own entries; if it sends
 // none, the stored ones apply.
 function sentOrStoredOwners(body: JsonObject, old: ApiObject): readonly FieldOwner[] {
-  const sent = (body['metadata'] as ApiObject['metadata'] | undefined)?.managedFields
-  return parseOwners(sent !== undefined && sent.length > 0 ? sent : old.metadata.managedFields)
+  const sentEntries = (body['metadata'] as ApiObject['metadata'] | undefined)?.managedFields
+  return parseOwners(sentEntries !== undefined && sentEntries.length > 0 ? sentEntries : old.metadata.managedFields)
 }
 
 /**
@@ -111,13 +111,13 @@ function store(state: ServerState, kind: ApiKind, next: ApiObject, old: ApiObjec
  * omitted, except that some kinds require the resourceVersion in a PUT.
  */
 function checkIdentity(
-  object: ApiObject,
+  sent: ApiObject,
   old: ApiObject,
   kind: ApiKind,
   { namespace }: WriteRequest,
   { isPatch }: UpdateOptions,
 ): void {
-  const { metadata } = object
+  const { metadata } = sent
   const name = old.metadata.name ?? ''
   if (kind.isNamespaced && (metadata.namespace ?? '') !== '' && metadata.namespace !== namespace) {
     throw namespaceMismatch()
@@ -139,12 +139,12 @@ function checkIdentity(
  * Returns the metadata after an update. The client sets the labels, annotations, owner references and finalizers, and
  * the other fields come from the old object. `managedFields` is left out, because the caller computes it.
  */
-function mergedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['metadata'] {
+function mergedMetadata(sent: ApiObject, old: ApiObject): ApiObject['metadata'] {
   const { name, generateName, namespace, uid, generation, creationTimestamp, deletionTimestamp } = old.metadata
   const { deletionGracePeriodSeconds } = old.metadata
-  const { labels, annotations, ownerReferences, finalizers } = metadata
+  const { labels, annotations, ownerReferences, finalizers } = sent.metadata
   // Only an object without a stored generation takes the client's.
-  const keptGeneration = generation ?? metadata.generation
+  const keptGeneration = generation ?? sent.metadata.generation
   return {
     ...(name ? { name } : {}),
     ...(generateName ? { generateName } : {}),
@@ -162,13 +162,13 @@ function mergedMetadata({ metadata }: ApiObject, old: ApiObject): ApiObject['met
   }
 }
 
-// Returns a copy of `old` with the status of `object`, which the client sent. A built-in kind also takes the metadata
-// of `object`, so a status write can change its labels, for example. A custom kind takes only the status.
-function withStatusOf(old: ApiObject, object: ApiObject, kind: ApiKind): ApiObject {
+// Returns a copy of `old` with the status that the client sent. A built-in kind also takes the sent metadata, so a
+// status write can change its labels, for example. A custom kind takes only the status.
+function withStatusOf(old: ApiObject, sent: ApiObject, kind: ApiKind): ApiObject {
   const next = copyJson(old)
-  if (object['status'] === undefined) delete next['status']
-  else next['status'] = object['status']
-  next.metadata = kind.isCustom ? { ...next.metadata } : object.metadata
+  if (sent['status'] === undefined) delete next['status']
+  else next['status'] = sent['status']
+  next.metadata = kind.isCustom ? { ...next.metadata } : sent.metadata
   return next
 }
 
@@ -193,15 +193,13 @@ function nextGeneration(next: ApiObject, old: ApiObject, { generationAlsoTracks 
 }
 
 function isUnchanged(next: ApiObject, old: ApiObject): boolean {
-  const withoutBookkeeping = ({
-    metadata: { managedFields: _f, resourceVersion: _v, ...metadata },
-    ...rest
-  }: ApiObject) => ({
-    ...rest,
-    metadata,
-  })
   if (!deepEqual(withoutBookkeeping(next), withoutBookkeeping(old))) return false
   return deepEqual(managedFieldsWithoutTimes(next), managedFieldsWithoutTimes(old))
+}
+
+function withoutBookkeeping(object: ApiObject): ApiObject {
+  const { managedFields: _managedFields, resourceVersion: _resourceVersion, ...metadata } = object.metadata
+  return { ...object, metadata }
 }
 
 // Returns the managed fields without their timestamps, which do not count as a change.

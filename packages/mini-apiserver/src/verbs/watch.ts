@@ -48,15 +48,16 @@ export function watchObjects(
     stop()
     sink.end()
   }
-  const timeoutMs = timeoutOf(state, options) * 1000
+  const timeoutMs = timeoutSecondsOf(state, options) * 1000
   const watch: Watch = { kind, selection, options, sink, stops, timeoutMs, end }
   const run = (): void => startEvents(state, watch)
   stops.push(state.clock.after(timeoutMs, end))
   const requested = Number(options.resourceVersion || '0')
   // The requested version may be ahead of the server's. A watch that sets `sendInitialEvents`, even to false, then
   // waits for that version, and fails if it does not come. Any other watch starts at once and skips changes up to it.
-  if (options.sendsInitialEvents === undefined || requested <= state.storage.version()) run()
-  else stops.push(waitThen(state, requested, run, (error) => fail(watch, error)))
+  const mustWait = options.sendsInitialEvents !== undefined && requested > state.storage.version()
+  if (mustWait) stops.push(runAtVersion(state, requested, run, (error) => fail(watch, error)))
+  else run()
   return stop
 }
 
@@ -164,7 +165,7 @@ function fail({ sink, end }: Watch, error: ApiStatusError): void {
  * Calls `run` once the server has reached `version`, or `failed` after `futureWaitMs`. Returns a function that cancels
  * the wait.
  */
-function waitThen(
+function runAtVersion(
   state: ServerState,
   version: number,
   run: () => void,
@@ -181,8 +182,8 @@ function waitThen(
   return () => cancelPoll()
 }
 
-// Returns the timeout in seconds. Like kube-apiserver, it defaults to a random time between 30 and 60 minutes.
-function timeoutOf({ random }: ServerState, { timeoutSeconds }: ListQuery): number {
+// As in kube-apiserver, the timeout defaults to a random time between 30 and 60 minutes.
+function timeoutSecondsOf({ random }: ServerState, { timeoutSeconds }: ListQuery): number {
   return timeoutSeconds ? timeoutSeconds : 1800 * (1 + random())
 }
 
