@@ -160,22 +160,22 @@ function configMapOf(data: { readonly [key: string]: string }): KubeObject {
 /** Returns the objects after the deletions and updates of a step. Updated objects keep their uid and creation time. */
 function changeObjects(objects: readonly KubeObject[], step: StepSpec): readonly KubeObject[] {
   const applied = [...(step.apply ?? []), ...(step.configMap === undefined ? [] : [configMapOf(step.configMap)])]
-  const isSame = (a: KubeObject, b: KubeObject): boolean => a.kind === b.kind && keyOf(a) === keyOf(b)
-  const isDeleted = (object: KubeObject): boolean =>
-    (step.delete ?? []).some((gone) =>
-      isSame(object, { kind: gone.kind, metadata: { name: gone.name, namespace: gone.namespace ?? '' } } as KubeObject),
-    )
-  const kept = objects.filter((object) => !isDeleted(object))
-  const existingVersionOf = (object: KubeObject): KubeObject | undefined =>
-    kept.find((candidate) => isSame(candidate, object))
-  return [
-    ...kept.map((object) => {
-      const next = applied.find((candidate) => isSame(candidate, object))
-      return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
-    }),
-    // With `objects.length`, the uids and creation times of new objects continue after those of the existing ones.
-    ...applied.filter((object) => existingVersionOf(object) === undefined).map(createObjectCompleter(objects.length)),
-  ]
+  const deleted = (step.delete ?? []).map(
+    ({ kind, name, namespace }) => ({ kind, metadata: { name, namespace: namespace ?? '' } }) as KubeObject,
+  )
+  const kept = objects.filter((object) => findSameObject(deleted, object) === undefined)
+  const updated = kept.map((object) => {
+    const next = findSameObject(applied, object)
+    return next === undefined ? object : { ...next, metadata: { ...object.metadata, ...next.metadata } }
+  })
+  const created = applied.filter((object) => findSameObject(kept, object) === undefined)
+  // With `objects.length`, the uids and creation times of new objects continue after those of the existing ones.
+  return [...updated, ...created.map(createObjectCompleter(objects.length))]
+}
+
+/** Finds the candidate that has the kind, namespace and name of `object`. */
+function findSameObject(candidates: readonly KubeObject[], object: KubeObject): KubeObject | undefined {
+  return candidates.find((candidate) => candidate.kind === object.kind && keyOf(candidate) === keyOf(object))
 }
 
 // Checks one admission decision with `admitIngress`. A request given as a raw body needs the webhook server and is

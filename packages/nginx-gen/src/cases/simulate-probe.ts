@@ -67,11 +67,10 @@ export function checkRequest(
   const { gateway, branches } = simulateController(model, { ...request, port }, /* gateway */ undefined, () =>
     traceIngresses(request),
   )
-  const skipReason = gateway?.isUncertain
-    ? 'a regex cannot be simulated'
-    : branches
-        .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, environment))
-        .find(Boolean)
+  if (gateway?.isUncertain) return { probe, outcome: 'skipped', detail: 'a regex cannot be simulated' }
+  const skipReason = branches
+    .map(({ trace, decision }) => whyUndecided(decision, trace) ?? whyRuntimeDependent(trace, spec, environment))
+    .find((branchReason) => branchReason !== undefined)
   if (skipReason !== undefined) return { probe, outcome: 'skipped', detail: skipReason }
   return checkBranches(probe, spec, branches, environment)
 }
@@ -178,10 +177,10 @@ function checkDistribution(
   for (const [name, [min, max]] of Object.entries(expect.distribution ?? {})) {
     const matching = servingBackends.filter(({ backend }) => namesOf(backend.name, environment).includes(name))
     const count = Math.round(repeat * matching.reduce((sum, { probability }) => sum + probability, 0))
-    const isEndpoint = environment.backends.some((backend) => backend.name === name)
+    const isTestBackend = environment.backends.some((backend) => backend.name === name)
     // The simulator picks a Service, but not an endpoint within it. If `name` is a test backend whose Service has
     // several endpoints, its share of the requests is therefore unknown.
-    if (isEndpoint && matching.some(({ backend }) => backend.endpoints.length > 1))
+    if (isTestBackend && matching.some(({ backend }) => backend.endpoints.length > 1))
       unevaluated.push(`distribution of ${name}`)
     else if (count < min || count > max)
       failures.push(`distribution of ${name}: expected ${min} to ${max}, found ${count}`)
@@ -248,29 +247,40 @@ function whyRuntimeDependent(trace: Trace, spec: RequestSpec, { model }: ProbeEn
 
 /** Returns a message for each assertion on status, redirect, backend or upstream path that `outcome` contradicts. */
 function outcomeMismatches(expect: ExpectSpec, outcome: RequestOutcome, environment: ProbeEnvironment): string[] {
+  return [...responseMismatches(expect, outcome, environment), ...backendMismatches(expect, outcome, environment)]
+}
+
+/** Checks what the client receives: the status and the redirect. */
+function responseMismatches(expect: ExpectSpec, outcome: RequestOutcome, environment: ProbeEnvironment): string[] {
   const mismatches: string[] = []
-  const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, environment)
+  const { location } = expect
+  // `status: null` allows any status, like a missing `status`.
   const expectedStatus = expect.status ?? undefined
-  if (expectedStatus !== undefined && status !== undefined) {
-    const isAsExpected =
-      typeof expectedStatus === 'string'
-        ? equalsOrMatches(expectedStatus, String(status))
-        : [expectedStatus].flat().includes(status)
-    if (!isAsExpected) mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found ${status}`)
+  if (outcome.kind === 'refused') {
+    if (location !== undefined) mismatches.push(`location: expected ${location}, found no response`)
+    if (expectedStatus !== undefined)
+      mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found no response`)
+    return mismatches
   }
-  if (expect.location !== undefined && outcome.kind === 'refused')
-    mismatches.push(`location: expected ${expect.location}, found no response`)
-  if (expectedStatus !== undefined && outcome.kind === 'refused')
-    mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found no response`)
-  if (status !== undefined && [expect.notStatus].flat().includes(status))
-    mismatches.push(`status: must not be ${status}`)
-  if (
-    expect.location !== undefined &&
-    outcome.kind === 'answer' &&
-    !equalsOrMatches(expect.location, outcome.location)
-  ) {
-    mismatches.push(`location: expected ${expect.location}, found ${outcome.location}`)
+  const status = outcome.kind === 'answer' ? outcome.status : echoStatus(outcome, environment)
+  if (status !== undefined) {
+    if (expectedStatus !== undefined && !matchesStatus(expectedStatus, status))
+      mismatches.push(`status: expected ${JSON.stringify(expectedStatus)}, found ${status}`)
+    if ([expect.notStatus].flat().includes(status)) mismatches.push(`status: must not be ${status}`)
   }
+  if (location !== undefined && outcome.kind === 'answer' && !equalsOrMatches(location, outcome.location))
+    mismatches.push(`location: expected ${location}, found ${outcome.location}`)
+  return mismatches
+}
+
+/** `expected` is a status code, a list of them, or text such as `/regex/`. */
+function matchesStatus(expected: NonNullable<ExpectSpec['status']>, status: number): boolean {
+  return typeof expected === 'string' ? equalsOrMatches(expected, String(status)) : [expected].flat().includes(status)
+}
+
+/** Checks which backend receives the request, and with which path. */
+function backendMismatches(expect: ExpectSpec, outcome: RequestOutcome, environment: ProbeEnvironment): string[] {
+  const mismatches: string[] = []
   if (outcome.kind !== 'proxy') {
     if (expect.backend !== undefined) mismatches.push(`backend: expected ${expect.backend}, found none`)
     if (expect.upstream !== undefined) mismatches.push('upstream: no backend gets the request')
