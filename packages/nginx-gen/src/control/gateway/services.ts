@@ -87,9 +87,8 @@ export interface ExposedPort {
 export function exposedPorts({ ports, streams = [], passthrough = [] }: GatewayModel): readonly ExposedPort[] {
   // Maps a local HTTPS port to the passthrough port in front of it. `own` has these two ports, and is set only for a
   // Gateway with its own address.
-  const passthroughPorts = new Map(
-    passthrough.flatMap(({ own }) => (own === undefined ? [] : [[own.httpsPort, own.localPort]])),
-  )
+  const passthroughPorts = new Map<number, number>()
+  for (const { own } of passthrough) if (own !== undefined) passthroughPorts.set(own.httpsPort, own.localPort)
   const exposed = ports.map((httpPort) => ({
     ...httpPort,
     protocol: httpPort.scheme.toUpperCase(),
@@ -107,11 +106,11 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
   const gatewayModel = model.gateway
   const options = model.options.gateway
   if (gatewayModel === undefined || options?.serviceType === undefined) return []
-  const existing = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
+  const existingServices = [...snapshot.services].filter((service) => isGatewayService(service, options, snapshot))
   // `resolution` has the GatewayClasses and Gateways of this controller, each with its API `object`.
   const gateways = gatewayModel.resolution.gateways.filter(({ object }) => !sharesAddress(options, object))
   const portsOf = groupBy(exposedPorts(gatewayModel), (port) => printRef(port.gateway))
-  const wanted = gateways.flatMap(({ ref, object }) => {
+  const wantedServices = gateways.flatMap(({ ref, object }) => {
     const ports = portsOf.get(printRef(ref))
     const current = snapshot.gateways?.get(ref.name, ref.namespace)
     const isDeleted = current === undefined || current.metadata?.deletionTimestamp
@@ -129,9 +128,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
     .filter(({ ref }) => gateways.some(({ object }) => object.spec?.gatewayClassName === ref.name))
     .flatMap(({ object }) => lastGoodEntry(snapshot, options, object))
   return [
-    ...planPorts(gateways, existing, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
-    ...wanted.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
-    ...existing
+    ...planPorts(gateways, existingServices, model, portsConfigMapOf(snapshot, options), Object.fromEntries(lastGood)),
+    ...wantedServices.filter(needsApply).map((object): InfrastructureWrite => ({ verb: 'apply', object })),
+    ...existingServices
       .filter((service) => isObsolete(service, options, snapshot))
       .map((service): InfrastructureWrite => ({ verb: 'delete', object: { ...service, kind: 'Service' } })),
   ]
@@ -144,9 +143,9 @@ export function planGatewayServices(model: Model, snapshot: GatewaySnapshot): re
  */
 function isObsolete({ metadata }: Service, options: GatewayOptions, snapshot: GatewaySnapshot): boolean {
   const owner = snapshot.gateways?.get(metadata?.ownerReferences?.[0]?.name ?? '', metadata?.namespace)
-  const controller =
-    snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')?.spec?.controllerName ?? options.controllerName
+  const gatewayClass = snapshot.gatewayClasses?.get(owner?.spec?.gatewayClassName ?? '')
   if (owner === undefined || metadata?.deletionTimestamp) return false
+  const controller = gatewayClass?.spec?.controllerName ?? options.controllerName
   return sharesAddress(options, owner) || controller !== options.controllerName
 }
 
@@ -205,9 +204,10 @@ function portsInUse(
   sockets: ReadonlySet<string>,
 ): readonly unknown[] {
   // A Gateway's owner could reserve ports by adding them to its Service, so only the `targetPort` of a listener counts.
-  const targetPorts = services.flatMap((service) =>
-    (service.spec?.ports ?? []).flatMap((port) => (sockets.has(socketOf(service, port)) ? [port.targetPort] : [])),
-  )
+  const targetPorts: unknown[] = []
+  for (const service of services)
+    for (const port of service.spec?.ports ?? [])
+      if (sockets.has(socketOf(service, port))) targetPorts.push(port.targetPort)
   const tcpAndUdpServicePorts = stream.map(({ port }) => port)
   // The options that are ports, such as `httpPort`.
   const controllerPorts = Object.entries(options).flatMap(([name, value]) => (name.endsWith('Port') ? [value] : []))
@@ -241,10 +241,10 @@ function serviceOf(
   const parameters: GatewayParameters = ports[0]?.parameters ?? {}
   const { serviceType = defaultServiceType, ipFamilies, sourceRanges } = parameters
   const requestedAddresses = (spec?.addresses ?? []).flatMap(({ value }) => value || [])
-  const families = new Set(requestedAddresses.map((address) => (address.includes(':') ? 'IPv6' : 'IPv4')))
+  const requestedFamilies = new Set(requestedAddresses.map((address) => (address.includes(':') ? 'IPv6' : 'IPv4')))
   // The policy `Local` preserves the client's address, which source ranges and rate limits need.
   const { externalTrafficPolicy = serviceType === 'LoadBalancer' ? 'Local' : undefined } = parameters
-  const { ipFamilyPolicy = families.size > 1 ? 'PreferDualStack' : undefined } = parameters
+  const { ipFamilyPolicy = requestedFamilies.size > 1 ? 'PreferDualStack' : undefined } = parameters
   const { name = '', namespace = '', uid = '' } = metadata ?? {}
   // Never set `externalIPs`: a Gateway's owner could use them to capture traffic to any address (CVE-2020-8554).
   const loadBalancerIP = serviceType === 'LoadBalancer' ? requestedAddresses[0] : undefined
@@ -358,13 +358,10 @@ function sliceOf(
       const socket = socketOf(service, servicePort)
       // Use the TLS passthrough port only once the Service targets it, which shows that nginx has opened it.
       const passthroughPort = recorded.get(passthroughSocket(socket))
-      const port =
-        passthroughPort !== undefined && passthroughPort === servicePort.targetPort
-          ? passthroughPort
-          : recorded.get(socket)
-      return port === undefined
-        ? []
-        : { name: servicePort.name ?? '', protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }
+      const targetsPassthrough = passthroughPort !== undefined && passthroughPort === servicePort.targetPort
+      const port = targetsPassthrough ? passthroughPort : recorded.get(socket)
+      if (port === undefined) return []
+      return [{ name: servicePort.name ?? '', protocol: servicePort.protocol === 'UDP' ? 'UDP' : 'TCP', port }]
     }),
   }
 }

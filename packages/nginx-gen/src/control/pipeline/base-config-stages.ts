@@ -68,7 +68,7 @@ export function addBaseConfigStages(
   },
 ): BaseConfigStages {
   const { graph, outputs, settings } = parts
-  const { flagStage, streams } = addBackendStages(parts)
+  const { flagStage, streams: configMapStreams } = addBackendStages(parts)
   const baseConfigs = graph.table<WantedBaseConfig>({ hasJournal: true })
   const staticRenderer = createRenderer()
 
@@ -86,7 +86,7 @@ export function addBaseConfigStages(
   // Fills in the TCP and UDP ports: `stream` has those of the ConfigMaps, and `gateway.streams` those of Gateways.
   const withStreams = (model: Model): Model => ({
     ...model,
-    stream: streams.get('') ?? [],
+    stream: configMapStreams.get('') ?? [],
     ...(model.gateway && { gateway: { ...model.gateway, streams: gatewayStages.streams.get('') ?? [] } }),
   })
   // TCP and UDP ports go to a separate nginx. If an extension transforms the configuration tree, they stay in the main
@@ -109,9 +109,12 @@ export function addBaseConfigStages(
   // Assembles the model of what nginx.conf contains.
   const baseConfigModel = (): Model => {
     const { form, extension } = settings()
-    const withoutRoutes = gatewayStages.gateways.get('')
+    const gatewaysWithoutRoutes = gatewayStages.gateways.get('')
     // `challenges` are the ACME challenges that routes answer on the hosts of Ingresses.
-    const gatewayModel = withoutRoutes && { ...withoutRoutes, challenges: gatewayStages.challenges.values() }
+    const gatewayModel = gatewaysWithoutRoutes && {
+      ...gatewaysWithoutRoutes,
+      challenges: gatewayStages.challenges.values(),
+    }
     // Endpoints normally reach nginx through shared memory. They belong in this model only without Lua, or for an
     // extension's `transform`.
     const hasBackends = form === 'without-lua' || extension?.transform !== undefined
@@ -130,7 +133,7 @@ export function addBaseConfigStages(
     }
   }
   // Renders nginx.conf, and publishes the routing table entries of the hosts in `model`.
-  const render = (model: Model, paths: ConfigPaths): WantedBaseConfig => {
+  const renderAndPutRoutes = (model: Model, paths: ConfigPaths): WantedBaseConfig => {
     const { form, extension, model: settingsModel } = settings()
     const baseConfig = hasRoutingTable(form)
       ? renderBaseConfig(routingOf(model, paths, settings().routingOf(settingsModel)))
@@ -160,10 +163,11 @@ export function addBaseConfigStages(
       sharedDicts: options.sharedDicts(),
       defaultCertificate: `${filesDir}/${certificate.name}`,
     }
-    const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...putScript(model) }
+    const scriptPaths = putScript(model)
+    const paths = { ...defaultConfigPaths, ...options.paths, ...controllerPaths, ...scriptPaths }
     outputs.putResources(model)
     outputs.files.put(certificate.name, certificate)
-    baseConfigs.put('', render(model, paths))
+    baseConfigs.put('', renderAndPutRoutes(model, paths))
   })
   // The model for the separate TCP/UDP nginx. It has no ports if they stay in the main nginx.conf.
   const streamNginxModel = (): Model => {

@@ -54,11 +54,10 @@ export function diagnoseClass(ingress: Ingress, { snapshot, options }: Context):
   const annotation = ingress.metadata?.annotations?.[classAnnotation]
   if (annotation !== undefined) {
     // An annotation that names no IngressClass is not known to belong to another controller, so it gets a warning.
-    const belongsToOtherController = (controllerOf(annotation) ?? options.controllerClass) !== options.controllerClass
+    const controller = controllerOf(annotation) ?? options.controllerClass
+    if (controller !== options.controllerClass) return []
     const message = `expected the class ${quoteFound(options.ingressClass)}, got ${quoteFound(annotation)}`
-    return belongsToOtherController
-      ? []
-      : ignored(`metadata.annotations["${classAnnotation}"]`, message, 'OtherAnnotation')
+    return ignored(`metadata.annotations["${classAnnotation}"]`, message, 'OtherAnnotation')
   }
   if (name === undefined) return ignored(field, 'it has no class', 'NoClass')
   // Here the Ingress names a class, but IngressClasses cannot be read.
@@ -71,11 +70,11 @@ export function diagnosePorts(
   { snapshot }: Context,
 ): readonly Problem[] {
   return backendRefs.flatMap(({ backend, path }) => {
-    const name = backend.service?.name ?? ''
-    const service = snapshot.services.get(name, namespace)
+    const serviceName = backend.service?.name ?? ''
+    const service = snapshot.services.get(serviceName, namespace)
     if (service === undefined || hasPort(service, portText(backend))) return []
     const ports = (service.spec?.ports ?? []).map(({ port, name }) => (name ? `${port} (${name})` : port))
-    const message = `Service ${namespace}/${name} has no port ${quoteFound(portText(backend))}, only ${ports.join(', ') || 'none'}`
+    const message = `Service ${namespace}/${serviceName} has no port ${quoteFound(portText(backend))}, only ${ports.join(', ') || 'none'}`
     return { ...warning('NGX_BACKEND', ref, path, message, 'its requests fail'), reason: 'UnknownPort' }
   })
 }
@@ -96,23 +95,23 @@ export function diagnoseEndpoints(
   const { service: ref, port, endpoints } = backend
   const service = ref && context.snapshot.services.get(ref.name, ref.namespace)
   if (ref === undefined || service === undefined) return []
-  const isExternal = service.spec?.type === 'ExternalName'
-  if (endpoints.length > 0 && !isExternal) return []
+  const isExternalName = service.spec?.type === 'ExternalName'
+  if (endpoints.length > 0 && !isExternalName) return []
   if (ingress !== undefined && !hasPort(service, port)) return []
   const fallback = `${ingress === undefined ? 'its requests' : `requests to Ingress ${ingress}`} are answered 503`
-  const noEndpointsWarning = (path: string, message: string, reason: string): readonly Problem[] => [
+  if (!isExternalName) return [noReadyEndpoint(ref, port, fallback)]
+  const externalNameWarning = (path: string, message: string, reason: string): readonly Problem[] => [
     { ...warning('NGX_NO_ENDPOINTS', ref, path, message, fallback), reason },
   ]
-  if (!isExternal) return [noReadyEndpoint(ref, port, fallback)]
   if (context.options.disableExternalName)
-    return noEndpointsWarning('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
+    return externalNameWarning('spec.type', 'ExternalName Services are disabled', 'ExternalNameDisabled')
   // `externalTargets` returns the Service's target even if the controller forbids that destination. A forbidden
   // destination is reported elsewhere, so it counts as an address here.
   const hasAddress = externalTargets(backend, context).some(
     ({ address }) => parseIp(address) !== undefined || resolve(address).length > 0,
   )
   const message = `${quoteFound(service.spec?.externalName ?? '')} does not resolve`
-  return hasAddress ? [] : noEndpointsWarning('spec.externalName', message, 'Unresolved')
+  return hasAddress ? [] : externalNameWarning('spec.externalName', message, 'Unresolved')
 }
 
 /**

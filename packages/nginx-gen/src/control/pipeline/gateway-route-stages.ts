@@ -73,8 +73,8 @@ export function addRouteStages(parts: GatewayStageParts): PipelineStage {
  */
 function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners | undefined {
   const { view, outputs, settings, tables } = parts
-  const [kind, name] = key.split(' ') as [(typeof routeKinds)[number], string]
-  const found = objectOf(view.snapshot()[gatewayKinds[kind]], name)
+  const [kind, namespacedName] = key.split(' ') as [(typeof routeKinds)[number], string]
+  const found = objectOf(view.snapshot()[gatewayKinds[kind]], namespacedName)
   const [object] = wellFormed<GatewayRoute>(kind, found ? [found] : [])
   if (!object) return undefined
   // The scope has the options and indexes for resolving routes. It is absent if Gateway API is not served.
@@ -86,14 +86,11 @@ function attachRoute(parts: GatewayStageParts, key: string): RouteWithListeners 
   const options = resolveOptions(settings().context, settings().reader, extensions)
   const attached = resolveRoute({ ...scope, options }, kind, object, (parent) => tables.parents.get(parent))
   claimHostnames(parts, key, attached)
-  // Record the listeners that lose their hostname to another object, and the regexes that nginx must compile. A
-  // regex's value names the Ingress that uses it, so it is empty for a route.
+  // The listeners that lose their hostname to another object.
   for (const listener of takenListeners(attached)) outputs.takenListeners.put(listener.id, listener)
+  // The regexes that nginx must compile. A regex's value names the Ingress that uses it, so it is empty for a route.
   for (const pattern of regexesOf(attached.route.rules)) outputs.patterns.put(pattern, {})
-  // The status of a BackendTLSPolicy lists the Gateways whose routes use its Service.
-  if (scope.policies.all.length > 0)
-    for (const { namespace, name } of routeServices(object))
-      for (const { gateway } of attached.listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
+  if (scope.policies.all.length > 0) putPolicyUsers(parts, object, attached)
   return { ...attached, extensions }
 }
 
@@ -113,6 +110,12 @@ function claimHostnames({ outputs, tables }: GatewayStageParts, key: string, att
   for (const attachment of attachmentKeys(claimant)) tables.crossNamespaceAttachments.put(attachment, true)
 }
 
+/** Records which Gateways use each Service of a route, because the status of a BackendTLSPolicy lists them. */
+function putPolicyUsers({ tables }: GatewayStageParts, route: GatewayRoute, { listeners }: AttachedRoute): void {
+  for (const { namespace, name } of routeServices(route))
+    for (const { gateway } of listeners) tables.policyUsers.put(`${namespace}/${name}`, gateway)
+}
+
 /**
  * Removes the host names that a route may not use, completes its status, and publishes what nginx needs to serve it.
  */
@@ -122,7 +125,7 @@ function serveRoute(
   key: string,
   attached: RouteWithListeners,
 ): void {
-  const { outputs, settings, tables } = parts
+  const { settings, tables } = parts
   const { context, model, reader } = settings()
   const listeners = attached.listeners.flatMap(({ id }) => tables.servedListeners.get(id) ?? [])
   const route = withAllowedHosts(parts, attached.route, listeners)
@@ -145,9 +148,15 @@ function serveRoute(
   if (listeners.length === 0) return
   const served = { route, listeners, features }
   putRouteResources(parts, key, served, resources)
+  putInRoutingTable(parts, consumers, served)
+}
+
+/** Adds a route to the routing table. If there is none, the stage `base-config` renders the route into nginx.conf. */
+function putInRoutingTable(parts: GatewayStageParts, consumers: RouteConsumers, served: ServedRoute): void {
+  const { outputs } = parts
+  const { route, listeners } = served
   // The layout has the cluster-wide properties that decide whether a host can be served from the routing table.
   const layout = parts.layout.get('')
-  // Without a routing table, the stage `base-config` renders the route into nginx.conf.
   if (!layout?.usesRoutingTable) return
   consumers.putEntries(served)
   // Where a wildcard or regex server block would capture one of the route's host names, list that name in the

@@ -27,9 +27,9 @@ export class IngressGroups {
   /** The keys of each group's Ingresses. */
   readonly #members = new Map<string, readonly string[]>()
   /** The keys of the Ingresses that use each host name. An Ingress is listed once for each use. */
-  readonly #hosts = new Map<string, string[]>()
+  readonly #ingressesByHost = new Map<string, string[]>()
   /** For each backend name, the Services that map to it, each with the Ingresses that use it. */
-  readonly #backends = new Map<string, Map<string, string[]>>()
+  readonly #ingressesByBackend = new Map<string, Map<string, string[]>>()
   /** For each backend name, the group that modifies that backend. */
   readonly #modifiedBy = new Map<string, string>()
   /**
@@ -46,7 +46,7 @@ export class IngressGroups {
 
   /** Returns the keys of the other Ingresses that share a host with this one. */
   neighboursOf(parsed: ParsedIngress): readonly string[] {
-    const keys = new Set([...new Set(this.hostsOf(parsed))].flatMap((host) => this.#hosts.get(host) ?? []))
+    const keys = new Set([...new Set(this.hostsOf(parsed))].flatMap((host) => this.#ingressesByHost.get(host) ?? []))
     return [...keys].filter((key) => key !== keyOf(parsed.ingress))
   }
 
@@ -60,7 +60,7 @@ export class IngressGroups {
 
   /** Returns the key of any one Ingress that uses a host. All such Ingresses are in the same group. */
   firstOnHost(host: string): string | undefined {
-    return this.#hosts.get(host)?.[0]
+    return this.#ingressesByHost.get(host)?.[0]
   }
 
   /** Returns the keys of all Ingresses in the groups that use these hosts. */
@@ -75,21 +75,15 @@ export class IngressGroups {
    * gone. The groups of the changed Ingresses are broken up, and their members are grouped again.
    */
   update(changes: ReadonlyMap<string, ParsedIngress | undefined>): ReadonlySet<string> {
-    const changed = new Set<string>()
+    const changedGroups = new Set<string>()
     const ungrouped = new Set(changes.keys())
     // Breaks up the group of an Ingress, and queues its members to be grouped again.
     const dissolve = (key: string): void => {
       const group = this.#groupOf.get(key)
       if (group === undefined) return
-      for (const parsed of this.members(group))
-        for (const { name } of backendsOf(parsed))
-          if (this.#modifiedBy.get(name) === group) this.#modifiedBy.delete(name)
-      for (const member of this.#members.get(group) ?? []) {
-        this.#groupOf.delete(member)
-        ungrouped.add(member)
-      }
-      this.#members.delete(group)
-      changed.add(group)
+      for (const member of this.#members.get(group) ?? []) ungrouped.add(member)
+      this.#removeGroup(group)
+      changedGroups.add(group)
     }
     for (const key of changes.keys()) dissolve(key)
     for (const [key, parsed] of changes) this.#replace(key, parsed)
@@ -97,15 +91,22 @@ export class IngressGroups {
     for (const key of ungrouped) {
       ungrouped.delete(key)
       if (!this.#parsedIngresses.has(key) || this.#groupOf.has(key)) continue
-      this.#collect(key, dissolve)
-      changed.add(key)
+      this.#buildGroup(key, dissolve)
+      changedGroups.add(key)
     }
-    return changed
+    return changedGroups
+  }
+
+  #removeGroup(group: string): void {
+    for (const parsed of this.members(group))
+      for (const { name } of backendsOf(parsed)) if (this.#modifiedBy.get(name) === group) this.#modifiedBy.delete(name)
+    for (const member of this.#members.get(group) ?? []) this.#groupOf.delete(member)
+    this.#members.delete(group)
   }
 
   // Builds a group by following shared hosts and backends, and dissolves each group that it absorbs. `group` is the key
   // of the first Ingress, and becomes the group's name.
-  #collect(group: string, dissolve: (key: string) => void): void {
+  #buildGroup(group: string, dissolve: (key: string) => void): void {
     const members = new Set([group])
     // To "follow" a host or backend is to add all Ingresses that use it to the group.
     const followedHosts = new Set<string>()
@@ -125,14 +126,15 @@ export class IngressGroups {
       for (const host of this.hostsOf(parsed)) {
         if (followedHosts.has(host)) continue
         followedHosts.add(host)
-        absorb(this.#hosts.get(host))
+        absorb(this.#ingressesByHost.get(host))
       }
       const newBackends = backendsOf(parsed).flatMap(({ name }) => (followedBackends.has(name) ? [] : name))
       for (const name of newBackends) unfollowedBackends.add(name)
       modifiesBackends ||= modifiesItsBackends(parsed)
       // If one member modifies its backends, all backends of the group count as modified, those of earlier members too.
-      for (const name of modifiesBackends ? unfollowedBackends : newBackends) {
-        const byService = this.#backends.get(name) ?? new Map<string, string[]>()
+      const candidates = modifiesBackends ? unfollowedBackends : newBackends
+      for (const name of candidates) {
+        const byService = this.#ingressesByBackend.get(name) ?? new Map<string, string[]>()
         const isModified = modifiesBackends || this.#modifiedBy.has(name)
         const isAmbiguous = byService.size > 1
         if (!isModified && !isAmbiguous) continue
@@ -148,23 +150,21 @@ export class IngressGroups {
 
   #replace(key: string, parsed: ParsedIngress | undefined): void {
     const before = this.#parsedIngresses.get(key)
-    if (before !== undefined) this.#index(before, (lists, name) => removeKey(lists, name, key))
+    if (before !== undefined) this.#updateIndexes(before, (lists, name) => removeKey(lists, name, key))
     this.#parsedIngresses.delete(key)
     if (parsed === undefined) return
     this.#parsedIngresses.set(key, parsed)
-    this.#index(parsed, (lists, name) => addKey(lists, name, key))
+    this.#updateIndexes(parsed, (lists, name) => addKey(lists, name, key))
   }
 
-  /**
-   * Applies `change` (adding or removing the Ingress's key) to each list in `#hosts` and `#backends` where it belongs.
-   */
-  #index(parsed: ParsedIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
-    for (const host of this.hostsOf(parsed)) change(this.#hosts, host)
+  /** Calls `change`, which adds or removes the Ingress's key, for the list of each host and backend that it uses. */
+  #updateIndexes(parsed: ParsedIngress, change: (lists: Map<string, string[]>, name: string) => void): void {
+    for (const host of this.hostsOf(parsed)) change(this.#ingressesByHost, host)
     for (const { name, service } of backendsOf(parsed)) {
-      const byService = this.#backends.get(name) ?? new Map<string, string[]>()
+      const byService = this.#ingressesByBackend.get(name) ?? new Map<string, string[]>()
       change(byService, service)
-      if (byService.size === 0) this.#backends.delete(name)
-      else this.#backends.set(name, byService)
+      if (byService.size === 0) this.#ingressesByBackend.delete(name)
+      else this.#ingressesByBackend.set(name, byService)
     }
   }
 }

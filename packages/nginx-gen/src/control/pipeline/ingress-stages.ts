@@ -92,24 +92,24 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const { graph, outputs, settings } = parts
   const groups = new IngressGroups(() => settings().context.options.annotationsPrefix)
   // The Ingresses that have changed since `regroup` last ran. `undefined` means removed.
-  const changed = new Map<string, ParsedIngress | undefined>()
+  const changedIngresses = new Map<string, ParsedIngress | undefined>()
   // All groups, by group name.
-  const translated = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
+  const translatedGroups = graph.table<Group>({ onChange: (key) => placementStage.dirty.add(key) })
   // The groups that influence the layout. They have their own table, so that other groups do not rerun `layout`.
   const layoutGroups = graph.table<Group>()
   const layout = graph.table<HostLayout>({ isEqual: deepEqual })
   // The groups that go into nginx.conf.
-  const inBaseConfig = graph.table<Group>()
+  const baseConfigGroups = graph.table<Group>()
 
   // Called when an Ingress to translate is added, changed or removed.
   outputs.onTranslated = (key, chosen) => {
-    changed.set(key, chosen?.parsed)
+    changedIngresses.set(key, chosen?.parsed)
     regroupStage.dirty.add('')
   }
   // Assigns the changed Ingresses to groups, and schedules the translation of each affected group.
   const regroupStage = graph.stage('regroup', () => {
-    for (const group of groups.update(changed)) groupStage.dirty.add(group)
-    changed.clear()
+    for (const group of groups.update(changedIngresses)) groupStage.dirty.add(group)
+    changedIngresses.clear()
   })
   const groupStage = graph.stage('groups', (key) => {
     const members = groups.members(key)
@@ -117,7 +117,7 @@ export function addIngressStages(parts: StageParts): IngressStages {
     // `catchAllHost` is the host of rules that name none.
     const hasCatchAll = members.some((member) => groups.hostsOf(member).includes(catchAllHost))
     const group = translateGroup(members, hasCatchAll, parts)
-    translated.put(key, group)
+    translatedGroups.put(key, group)
     if (group.serversNeedingBlocks.length > 0 || hasWildcardPassthrough(group)) layoutGroups.put(key, group)
   })
   // Computes the `HostLayout` from the settings and from all servers that need a server block.
@@ -137,13 +137,13 @@ export function addIngressStages(parts: StageParts): IngressStages {
   })
   // Puts each group either into the base configuration or into the routing table.
   const placementStage = graph.stage('placement', (key) => {
-    const [group] = translated.peek(key)
+    const [group] = translatedGroups.peek(key)
     if (group === undefined) return
     const currentLayout = layout.get('')
     if (currentLayout === undefined) return
     const isEveryGroupInBaseConfig = !currentLayout.usesRoutingTable || currentLayout.hasWildcardPassthrough
     if (isEveryGroupInBaseConfig || group.routes === undefined) {
-      inBaseConfig.put(key, group)
+      baseConfigGroups.put(key, group)
       return
     }
     outputs.putRoutes(group.routes.table, group.routes.used.values())
@@ -158,17 +158,17 @@ export function addIngressStages(parts: StageParts): IngressStages {
   const builtInHosts = (): TranslatedHosts =>
     translateHosts([], settings(), { fallback: placeholderBackend, slicesOf: () => [] }, /* problems */ [])
   const hosts = (which: 'all' | 'base-config'): TranslatedHosts => {
-    const all = (which === 'all' ? translated : inBaseConfig).values()
-    const servers = all.flatMap((group) => group.servers)
+    const selected = (which === 'all' ? translatedGroups : baseConfigGroups).values()
+    const servers = selected.flatMap((group) => group.servers)
     if (!servers.some(({ server }) => server.host === catchAllHost)) servers.push(...builtInHosts().servers)
     return {
-      ingresses: all.flatMap((group) => group.ingresses).sort(byAge),
+      ingresses: selected.flatMap((group) => group.ingresses).sort(byAge),
       servers: servers.sort((a, b) => compareText(a.server.host, b.server.host)),
-      redirects: all.flatMap((group) => group.redirects).sort((a, b) => compareText(a.redirect.to, b.redirect.to)),
+      redirects: selected.flatMap((group) => group.redirects).sort((a, b) => compareText(a.redirect.to, b.redirect.to)),
     }
   }
   const hostsOfGroup = (ingress: string): TranslatedHosts | undefined =>
-    translated.peek(groups.groupOf(ingress) ?? '')[0]
+    translatedGroups.peek(groups.groupOf(ingress) ?? '')[0]
   return { layoutStage, groups, layout, hosts, hostsOfGroup }
 }
 
@@ -217,7 +217,8 @@ function translateGroup(
       outputs.backendDefinitions.put(name, { backend: finishBackend(draft), origin, hasEndpoints })
   }
   putHosts(model, outputs)
-  if (!hasRoutingTable(base.form)) return { ingresses, servers, redirects, serversNeedingBlocks: [], routes: undefined }
+  const groupHosts = { ingresses, servers, redirects }
+  if (!hasRoutingTable(base.form)) return { ...groupHosts, serversNeedingBlocks: [], routes: undefined }
   const routing = base.routingOf(model)
   // `reason` says why a server cannot be served from the routing table.
   const serversNeedingBlocks = model.servers.filter((server) => routing.inspectServer(server).reason !== undefined)
@@ -225,13 +226,8 @@ function translateGroup(
     hasCatchAll || serversNeedingBlocks.length > 0 || (wwwRedirectsNeedBlocks(model) && redirects.length > 0)
   const needsStreamBlock = model.streamSnippets.length > 0 || model.servers.some(({ passthrough }) => passthrough)
   const isInBaseConfig = needsServerBlock || needsStreamBlock
-  return {
-    ingresses,
-    servers,
-    redirects,
-    serversNeedingBlocks,
-    routes: isInBaseConfig ? undefined : routesOf(model.servers, model.wwwRedirects, routing),
-  }
+  const routes = isInBaseConfig ? undefined : routesOf(model.servers, model.wwwRedirects, routing)
+  return { ...groupHosts, serversNeedingBlocks, routes }
 }
 
 /** Publishes a group's servers, the Ingress that serves each host, and the path regexes that nginx must compile. */

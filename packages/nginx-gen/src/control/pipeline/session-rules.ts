@@ -49,14 +49,7 @@ export function createSessionRules(
       const server = (group && serversOfGroup(group).get(name)) ?? serversOfBaseConfig(baseModel).get(name)
       return server && toSessionServer(server)
     },
-    serversAliasing: (host) =>
-      patternAliases(baseModel).flatMap(({ pattern, server }) => {
-        // A regex that JavaScript cannot compile may still match in nginx, so its server is returned as uncertain.
-        // `slice(1)` drops the `~`.
-        const isCertain =
-          pattern.match !== 'regex' || compilePattern(pattern.name.slice(1), /* ignoresCase */ true) !== undefined
-        return !isCertain || matchesHost(pattern, host) ? { server: toSessionServer(server), isCertain } : []
-      }),
+    serversAliasing: (host) => serversAliasing(baseModel, host),
     canaryOf: (backend) => {
       // `alternatives` names the canary backends of a backend, of which only the first is used.
       const [main] = outputs.backends.peek(backend)
@@ -114,6 +107,24 @@ const serversOfGroup = oncePerObject(({ servers }: TranslatedHosts) =>
   indexServers(servers.map(({ server }) => server)),
 )
 const serversOfBaseConfig = oncePerObject(({ servers }: Model) => indexServers(servers))
+
+/**
+ * Returns the servers with a wildcard or regex alias that matches a host. A regex that JavaScript cannot compile may
+ * still match in nginx, so its server is returned as uncertain.
+ */
+function serversAliasing(baseModel: Model, host: string): ReturnType<SessionRules['serversAliasing']> {
+  const found: { server: SessionServer; isCertain: boolean }[] = []
+  for (const { pattern, server } of patternAliases(baseModel)) {
+    if (isUncompilableRegex(pattern)) found.push({ server: toSessionServer(server), isCertain: false })
+    else if (matchesHost(pattern, host)) found.push({ server: toSessionServer(server), isCertain: true })
+  }
+  return found
+}
+
+function isUncompilableRegex({ match, name }: NamePattern): boolean {
+  // `slice(1)` drops the `~` that marks a regex in `server_name`.
+  return match === 'regex' && compilePattern(name.slice(1), /* ignoresCase */ true) === undefined
+}
 
 /**
  * Lists the wildcard and regex aliases in nginx's order: the longest wildcard first, and regexes last. A server with
