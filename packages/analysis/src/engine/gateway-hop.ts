@@ -97,25 +97,26 @@ function entryPointOf(
   const className = gatewayObject?.spec?.gatewayClassName ?? ''
   const isTraefik = /traefik/.test(snapshot.gatewayClasses?.get(className)?.spec?.controllerName ?? className)
   const withListenerPort = (sent: WebRequest): WebRequest => (isTraefik ? withTraefikPort(parent, sent) : sent)
-  const port = portUse(parent, withListenerPort(request))
+  const use = portUse(parent, withListenerPort(request))
+  const { trafficKind } = use
   const hasOwnAddress = services.length > 0 || Boolean(gatewayObject?.spec?.addresses?.length)
   return {
     name: `the controller of ${printRef(gateway.ref)}`,
     hasOtherController: model === undefined && !isAssumed,
     // Without an address of its own, a Gateway of ingress-ts serves HTTP at the controller's address, as Ingresses do.
-    sharesAddress: model !== undefined && !hasOwnAddress && port.trafficKind === 'requests',
-    rank: rankOf(parent, port, request),
+    sharesAddress: model !== undefined && !hasOwnAddress && trafficKind === 'requests',
+    rank: rankOf(parent, use, request),
     pods: controllerPods(context, parent, { isTraefik }),
     addresses: addressesOf(gatewayObject, parent.routes),
     gateway: { ref: gateway.ref, services },
     // `privacy` says whether the Gateway's load balancer is internal.
     privacy: { ...gatewayAccess(snapshot, gatewayObject ?? { metadata: gateway.ref }), object: gateway.ref },
-    trafficKind: port.trafficKind,
+    trafficKind,
     // `currentRequest` differs from `request` after a redirect.
     route: (from, currentRequest) => {
       // A request with credentials is simulated later, and that simulation applies nginx's source ranges. For such a
       // request, omit the model here, so that the ranges are not applied twice.
-      const isSimulated = currentRequest.credentials !== undefined && port.trafficKind === 'requests'
+      const isSimulated = currentRequest.credentials !== undefined && trafficKind === 'requests'
       const access = sourceRangeHops(
         context,
         isSimulated ? { ...parent, model: undefined } : parent,
@@ -199,36 +200,55 @@ interface PortUse {
 
 /** Finds the listener for a connection, and whether its port serves HTTP requests or TLS, TCP or UDP streams. */
 function portUse({ gateway, isAssumed }: ParentGateway, request: WebRequest): PortUse {
-  // `protocol` is the transport protocol, such as TCP. For `a.b.c`, `names` is `a.b.c`, `*.b.c`, `*.c` and `*`.
-  const { host, port, protocol, scheme, lacksUrl } = request
-  const names = coveringHostnames(host)
-  const hasRouteForHost = ({ routes }: ResolvedListener): boolean =>
-    routes.some(({ hostnames }) => hostnames.some((name) => name !== anyHostname && names.includes(name)))
-  const protocols = protocol === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [protocol]
-  const usable = gateway.listeners.filter(({ object }) => protocols.includes(object.protocol))
-  if (isAssumed) {
-    // The Gateway is not in the input, so its listeners can only be inferred from the routes.
-    const takesStream = (one: ResolvedListener): boolean => {
-      if (one.object.protocol === 'TLS') return hasRouteForHost(one) && (lacksUrl || scheme === 'https')
-      if (!isStreamListener(one.object)) return false
-      return one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port))
-    }
-    const listener = usable.find(takesStream)
-    if (listener) return { listener, trafficKind: 'streams' }
-    return { listener, trafficKind: isHttp(request) ? 'requests' : undefined }
-  }
+  const { host, port, protocol: transport } = request
+  // For `a.b.c`, the covering hostnames are `a.b.c`, `*.b.c`, `*.c` and `*`, in this order.
+  const hostnames = coveringHostnames(host)
+  const listenerProtocols = transport === 'TCP' ? ['HTTP', 'HTTPS', 'TLS', 'TCP'] : [transport]
+  const usable = gateway.listeners.filter(({ object }) => listenerProtocols.includes(object.protocol))
+  if (isAssumed) return assumedPortUse(usable, hostnames, request)
   const onPort = usable.filter(({ object }) => object.port === port)
   if (onPort.length === 0) return { listener: undefined, trafficKind: undefined }
-  // Try the hostnames from most to least specific. A TCP or UDP listener matches any host. On a tie, prefer a listener
-  // with a route that names the host.
-  const [listener] = names.flatMap((name) =>
-    onPort
-      .filter(({ object, hostname }) => (object.protocol === protocol ? anyHostname : hostname) === name)
-      .sort((a, b) => Number(hasRouteForHost(b)) - Number(hasRouteForHost(a))),
-  )
-  const isStream = (listener ? [listener] : onPort).every(({ object }) => isStreamListener(object))
-
+  const listener = mostSpecificListener(onPort, hostnames, transport)
+  const isStream = listener ? isStreamListener(listener.object) : onPort.every(({ object }) => isStreamListener(object))
   return { listener, trafficKind: isStream ? 'streams' : 'requests' }
+}
+
+/** For a Gateway that is not in the input, infers the use of the port from the routes of its placeholder listeners. */
+function assumedPortUse(
+  listeners: readonly ResolvedListener[],
+  hostnames: readonly string[],
+  request: WebRequest,
+): PortUse {
+  const { port, scheme, lacksUrl } = request
+  const takesStream = (one: ResolvedListener): boolean => {
+    if (one.object.protocol === 'TLS') return hasRouteNaming(one, hostnames) && (lacksUrl || scheme === 'https')
+    if (!isStreamListener(one.object)) return false
+    return one.routes.some(({ object }) => object.spec?.parentRefs?.some((ref) => ref.port === port))
+  }
+  const listener = listeners.find(takesStream)
+  if (listener) return { listener, trafficKind: 'streams' }
+  return { listener: undefined, trafficKind: isHttp(request) ? 'requests' : undefined }
+}
+
+/** Returns the listener whose hostname matches best. On a tie, prefers one with a route that names the host. */
+function mostSpecificListener(
+  listeners: readonly ResolvedListener[],
+  hostnames: readonly string[],
+  transport: string,
+): ResolvedListener | undefined {
+  // A TCP or UDP listener matches any host.
+  const hostnameOf = ({ object, hostname }: ResolvedListener): string =>
+    object.protocol === transport ? anyHostname : hostname
+  for (const name of hostnames) {
+    const tied = listeners.filter((one) => hostnameOf(one) === name)
+    if (tied.length > 0) return tied.find((one) => hasRouteNaming(one, hostnames)) ?? tied[0]
+  }
+  return undefined
+}
+
+/** Reports whether one of the listener's routes lists one of these hostnames, other than `*`. */
+function hasRouteNaming({ routes }: ResolvedListener, hostnames: readonly string[]): boolean {
+  return routes.some((route) => route.hostnames.some((name) => name !== anyHostname && hostnames.includes(name)))
 }
 
 /**
@@ -253,7 +273,7 @@ function routesForHost(
 /** Returns the lowest rank that one of the Gateway's routes or listeners has for the host. */
 function rankOf(parent: ParentGateway, { trafficKind, listener }: PortUse, request: WebRequest): number {
   if (trafficKind === undefined && !isHttp(request)) return unmatchedRank
-  const { host, protocol } = request
+  const { host, protocol: transport } = request
   const names = coveringHostnames(host)
   const listenerHostnames = parent.gateway.listeners
     .map(({ hostname }) => hostname)
@@ -271,10 +291,11 @@ function rankOf(parent: ParentGateway, { trafficKind, listener }: PortUse, reque
     const all = named.includes(anyHostname) ? [...named, ...listenerHostnames] : named
     return Math.min(...all.map(rankOfHostname))
   }
-  const [web, tls] = [rankBy('HTTPRoute', 'GRPCRoute'), rankBy('TLSRoute')]
-  const byListener = listenerHostnames.includes(host) ? listenerOnlyRank : unmatchedRank
+  const httpRank = rankBy('HTTPRoute', 'GRPCRoute')
+  const tlsRank = rankBy('TLSRoute')
+  const listenerRank = listenerHostnames.includes(host) ? listenerOnlyRank : unmatchedRank
   // A TCP or UDP listener accepts any name that resolves to the Gateway.
-  if (listener?.object.protocol === protocol) return Math.min(web, tls, byListener, anyHostRank)
-  const [fitting, other] = trafficKind === 'streams' ? [tls, web] : [web, tls]
-  return Math.min(fitting, other + wrongKindPenalty, byListener)
+  if (listener?.object.protocol === transport) return Math.min(httpRank, tlsRank, listenerRank, anyHostRank)
+  if (trafficKind === 'streams') return Math.min(tlsRank, httpRank + wrongKindPenalty, listenerRank)
+  return Math.min(httpRank, tlsRank + wrongKindPenalty, listenerRank)
 }

@@ -44,41 +44,33 @@ export function throughHttpRoutes(
   request: WebRequest,
 ): RouteResult {
   const { gateway, model } = parent
-  const object = gateway.ref
   const listeners = listenersFor(parent, request)
   const [listener] = listeners
   if (listener === undefined) return { hops: [noListener(context, parent, request, request.scheme.toUpperCase())] }
   const listenerProblems = listenerHops(context, parent, listener)
   if (listenerProblems[0]?.verdict === 'fails') return { hops: listenerProblems }
-  const chosen = chooseRule(listeners, request, model, object)
+  const chosen = chooseRule(listeners, request, model, gateway.ref)
   if (chosen === undefined) return { hops: [...listenerProblems, noRuleHop(context, parent, listeners, request)] }
-  // `isRegex` means that the choice depends on a regular expression, so another rule may be the one that applies.
   // `rule` has its backends and filters resolved, whereas `declaredRule` is the same rule as written in the manifest.
-  const { route, rule, isRegex } = chosen
+  const { route, rule, isRegex: isChoiceUncertain } = chosen
   const field = `spec.rules[${rule.index}]`
+  const origin = { object: route.ref, field }
   const declaredRoute = writtenRoute(context.snapshot, route.ref)
   const declaredRule = declaredRoute?.spec?.rules?.[rule.index] ?? {}
   // The hops of the access checks, such as authentication: empty if the client is admitted, and undefined if the checks
   // cannot be evaluated. In that case, any filter or authentication that may deny the client is reported as unknown.
-  const accessChecks = isRegex
-    ? undefined
-    : accessCheckHops(context, parent, request, { object: route.ref, field }, declaredRule)
-  const unknownHops = [
-    ...(isRegex ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
-    ...(accessChecks ? [] : unevaluatedFilters(declaredRule)),
-  ].map((what) =>
-    unknown('route', {
-      what: `not evaluated: ${what}`,
-      object: route.ref,
-      field,
-      fix: "see the implementation's documentation, or try the request",
-    }),
-  )
+  const accessChecks = isChoiceUncertain ? undefined : accessCheckHops(context, parent, request, origin, declaredRule)
+  const unevaluated = [
+    ...(isChoiceUncertain ? ['a regular expression, whose dialect and precedence the implementation chooses'] : []),
+    ...(accessChecks === undefined ? unevaluatedFilters(declaredRule) : []),
+  ]
+  const fix = "see the implementation's documentation, or try the request"
+  const unknownHops = unevaluated.map((what) => unknown('route', { what: `not evaluated: ${what}`, ...origin, fix }))
   const checks = [
     ...listenerProblems,
-    ...routeStatusHops(declaredRoute, object),
+    ...routeStatusHops(declaredRoute, gateway.ref),
     ...unknownHops,
-    ...vendorPolicies(context, [route.ref, object]),
+    ...vendorPolicies(context, [route.ref, gateway.ref]),
   ]
   // A resolved rule has at least one target (destination), even without backends. The filters are stored on targets.
   const redirect = rule.targets[0]?.filters.redirect
@@ -90,17 +82,16 @@ export function throughHttpRoutes(
       location,
     }
   }
-  const activeRefs = weighted(declaredRule.backendRefs)
+  // Missing backends are not reported if a filter that is not evaluated may answer the request itself.
+  const mayNeedNoBackend = weighted(declaredRule.backendRefs).length === 0 && unknownHops.length > 0
   const matched = passes(
     'route',
-    `${printRef(route.ref)} ${field} on ${printRef(object)} leads to ${printBackendRefs(declaredRule.backendRefs)}`,
-    [object, route.ref],
+    `${printRef(route.ref)} ${field} on ${printRef(gateway.ref)} leads to ${printBackendRefs(declaredRule.backendRefs)}`,
+    [gateway.ref, route.ref],
   )
   return {
     hops: andThen([matched, ...checks, ...(accessChecks ?? authenticationHops(context, parent))], () =>
-      // `andThen` runs this only if no hop has failed. Missing backends are not reported if there are `unknownHops`,
-      // because a filter that is not evaluated may answer the request itself.
-      activeRefs.length === 0 && unknownHops.length > 0 ? [] : toRouteBackends(context, parent, from, route, [rule]),
+      mayNeedNoBackend ? [] : toRouteBackends(context, parent, from, route, [rule]),
     ),
     // Returns the request as the given backend Service receives it.
     sends: (service) => sentByRule(rule, declaredRule, service, request),

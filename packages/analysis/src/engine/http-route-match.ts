@@ -13,53 +13,59 @@ import type { Model } from '@kubewire/nginx-gen'
 import { simulateGateway } from '@kubewire/nginx-gen/gateway'
 import type { WebRequest } from './web-request.ts'
 
+/** The rule that receives a request, and its route. */
+interface ChosenRule {
+  readonly route: ResolvedRoute
+  readonly rule: ResolvedRule
+  /** True if the choice is uncertain, because it depends on a regular expression that was not evaluated. */
+  readonly isRegex: boolean
+}
+
 /**
  * Returns the rule that receives the request, or `undefined` if none matches. `model` is the nginx configuration of
  * ingress-ts, Kubewire's own controller. If it is given, the request is simulated in it. Otherwise the precedence in
- * the Gateway API specification applies. `isRegex` means that the choice is uncertain, because it depends on a regular
- * expression that was not evaluated.
+ * the Gateway API specification applies.
  */
 export function chooseRule(
   listeners: readonly ResolvedListener[],
   request: WebRequest,
   model: Model | undefined,
   gateway: ObjectRef,
-): { readonly route: ResolvedRoute; readonly rule: ResolvedRule; readonly isRegex: boolean } | undefined {
+): ChosenRule | undefined {
   const routes = listeners.flatMap((listener) => listener.routes)
-  if (model !== undefined) {
-    const trace = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
-    const [first] = trace?.rules ?? []
-    const route = routes.find(({ ref }) => first !== undefined && printRef(ref) === printRef(first.route))
-    return route && first && { route, rule: first.rule, isRegex: trace?.isUncertain === true }
-  }
+  if (model === undefined) return chooseBySpecification(routes, request)
+  const trace = simulateGateway(model, request, `${gateway.namespace}/${gateway.name}`)
+  const simulated = trace?.rules[0]
+  if (simulated === undefined) return undefined
+  const route = routes.find(({ ref }) => printRef(ref) === printRef(simulated.route))
+  return route && { route, rule: simulated.rule, isRegex: trace?.isUncertain === true }
+}
+
+function chooseBySpecification(routes: readonly ResolvedRoute[], request: WebRequest): ChosenRule | undefined {
   // Try the hostnames from most to least specific. The first with a matching rule wins.
   for (const name of coveringHostnames(request.host)) {
-    const [best] = routes
-      .filter(({ hostnames }) => hostnames.includes(name))
-      .flatMap((route) =>
-        route.rules.flatMap((rule) =>
-          rule.matches.filter((match) => mayMatch(match, request)).map((match) => ({ route, rule, match })),
-        ),
-      )
-      .sort((a, b) => compareMatches(a.match, b.match))
-    if (best === undefined) continue
-    const { pathType, headers, queryParams } = best.match
-    const hasRegexValue = [...headers, ...queryParams].some(({ type }) => type === 'RegularExpression')
-    return { ...best, isRegex: pathType === 'RegularExpression' || hasRegexValue }
+    const routesOfHost = routes.filter(({ hostnames }) => hostnames.includes(name))
+    const [best] = candidatesIn(routesOfHost, request).sort((a, b) => compareMatches(a.match, b.match))
+    if (best !== undefined) return { ...best, isRegex: hasRegex(best.match) }
   }
   return undefined
 }
 
-/** Reports whether a request path may match. For a regular expression, only its literal prefix is checked. */
-function matchesPath(pathType: ResolvedMatch['pathType'], path: string, requestPath: string): boolean {
-  if (pathType === 'Exact') return requestPath === path
-  // A prefix is stored without its trailing slash. The added slashes keep `/api` from matching `/apis`.
-  if (pathType === 'PathPrefix') return `${requestPath}/`.startsWith(`${path}/`)
-  // Alternatives may start differently, so an expression that has any counts as matching.
-  if (path.includes('|')) return true
-  // The literal prefix of `^/apis?/.*` is `/api`, because the `s` is optional.
-  const literalPrefix = /^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? ''
-  return requestPath.startsWith(literalPrefix)
+/** A match that the request may satisfy, with its rule and route. */
+interface Candidate {
+  readonly route: ResolvedRoute
+  readonly rule: ResolvedRule
+  readonly match: ResolvedMatch
+}
+
+function candidatesIn(routes: readonly ResolvedRoute[], request: WebRequest): Candidate[] {
+  const candidates: Candidate[] = []
+  for (const route of routes) {
+    for (const rule of route.rules) {
+      for (const match of rule.matches) if (mayMatch(match, request)) candidates.push({ route, rule, match })
+    }
+  }
+  return candidates
 }
 
 /**
@@ -86,4 +92,21 @@ function mayMatch(
     headers.every((one) => matchesValue(one, requestHeaders.get(one.name))) &&
     queryParams.every((one) => matchesValue(one, new URLSearchParams(query).get(one.name)))
   )
+}
+
+/** Reports whether a request path may match. For a regular expression, only its literal prefix is checked. */
+function matchesPath(pathType: ResolvedMatch['pathType'], path: string, requestPath: string): boolean {
+  if (pathType === 'Exact') return requestPath === path
+  // A prefix is stored without its trailing slash. The added slashes keep `/api` from matching `/apis`.
+  if (pathType === 'PathPrefix') return `${requestPath}/`.startsWith(`${path}/`)
+  // Alternatives may start differently, so an expression that has any counts as matching.
+  if (path.includes('|')) return true
+  // The literal prefix of `^/apis?/.*` is `/api`, because the `s` is optional.
+  const literalPrefix = /^\^?([\w/-]*)(?![?*{])/.exec(path)?.[1] ?? ''
+  return requestPath.startsWith(literalPrefix)
+}
+
+function hasRegex({ pathType, headers, queryParams }: ResolvedMatch): boolean {
+  const hasRegexValue = [...headers, ...queryParams].some(({ type }) => type === 'RegularExpression')
+  return pathType === 'RegularExpression' || hasRegexValue
 }

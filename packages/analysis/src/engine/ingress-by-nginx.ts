@@ -8,7 +8,7 @@
 
 import { type Ingress, type ObjectRef, printRef, refOf } from '@kubewire/kube-model'
 import { type Backend, defaultBackendName, type Model, type SimulatedRequest } from '@kubewire/nginx-gen'
-import { simulateIngresses } from '@kubewire/nginx-gen/internal'
+import { type Decision, simulateIngresses } from '@kubewire/nginx-gen/internal'
 import { oncePer } from '../input/completeness.ts'
 import type { InferredController } from '../input/find-controller.ts'
 import { translateInput } from '../input/ingress-input.ts'
@@ -58,13 +58,9 @@ export function throughNginx(
       hops: [passes('route', `answers ${decision.status} to ${decision.url}`, [object], steps)],
       location: decision.url,
     }
-  // A request that matches no rule goes to the default backend or is denied. Unless the simulation is uncertain,
-  // report the first cause that applies: a rejected Ingress, a host of another namespace, or no matching path.
-  const hasNoRule =
-    targets.length > 0
-      ? targets.every(({ backend }) => backend.name === defaultBackendName)
-      : decision.kind === 'denied' && decision.by === 'no-rule'
+  const hasNoRule = matchesNoRule(decision)
   if (hasNoRule && decision.kind !== 'unknown') {
+    // Report the first cause that applies: a rejected Ingress, a host of another namespace, or no matching path.
     const hop =
       rejectedHop(context, controller, ingresses) ??
       hostOwnershipHop(controller, simulatedRequest) ??
@@ -76,13 +72,11 @@ export function throughNginx(
   // The request goes no further. The simulation's steps are attached to the first hop.
   if (verdictOf(access) === 'fails' || hasNoRule || targets.length === 0) {
     const fix = 'see the steps of this hop with -v'
-    const [hop = unknown('route', { what: 'the location has no backend', object, fix }), ...more] = access
-    return { hops: [{ ...hop, steps }, ...more] }
+    const firstHop = access[0] ?? unknown('route', { what: 'the location has no backend', object, fix })
+    return { hops: [{ ...firstHop, steps }, ...access.slice(1)] }
   }
   const isPassthrough = decision.kind === 'proxied' && decision.isPassthrough
-  const secretProblem = request.scheme === 'https' && !isPassthrough && missingTlsSecret(context, ingress, request.host)
-  if (secretProblem)
-    context.notes.add(`clients get the default certificate and must skip verification: ${secretProblem.what}`)
+  if (request.scheme === 'https' && !isPassthrough) noteMissingCertificate(context, ingress, request.host)
   const weightedTargets = targets.map((target) => ({
     ...target,
     rule: ruleForBackend(target.backend, ingresses, ingress, location?.route.rulePath, request.host),
@@ -106,6 +100,17 @@ export function throughNginx(
     sends: () => sentByNginx(ingress, outcome, request),
     limits: isPassthrough ? undefined : limitsOf(model, trace),
   }
+}
+
+/** Reports whether the request matches no Ingress rule, so that it goes to the default backend or is denied. */
+function matchesNoRule(decision: Decision): boolean {
+  if (decision.targets.length > 0) return decision.targets.every(({ backend }) => backend.name === defaultBackendName)
+  return decision.kind === 'denied' && decision.by === 'no-rule'
+}
+
+function noteMissingCertificate(context: ExplainContext, ingress: Ingress, host: string): void {
+  const problem = missingTlsSecret(context, ingress, host)
+  if (problem) context.notes.add(`clients get the default certificate and must skip verification: ${problem.what}`)
 }
 
 /** A backend that may get the request, with its share of the requests and the Ingress rule that refers to it. */
@@ -135,14 +140,13 @@ function ruleForBackend(
   path: string | undefined,
   host: string,
 ): IngressPathRule | undefined {
+  // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
+  const upstream = name.replace(/~.*/, '')
+  const candidates = rulesIn(ingresses).filter((rule) => upstreamOf(rule) === upstream)
+  // Several rules may refer to the backend. Each gets a point for the same Ingress, the same path and a matching host.
   const similarity = (rule: IngressPathRule): number =>
     Number(rule.ingress === owner) + Number(rule.path === path) + Number(hostRank(rule.host, host) !== undefined)
-  return (
-    rulesIn(ingresses)
-      // If two backends would have the same name, the model appends `~NAMESPACE~SERVICE`. Strip that suffix.
-      .filter((rule) => upstreamOf(rule) === name.replace(/~.*/, ''))
-      .sort((a, b) => similarity(b) - similarity(a))[0]
-  )
+  return candidates.sort((a, b) => similarity(b) - similarity(a))[0]
 }
 
 /** Returns the step with which `explain` continues from the controller to one backend's Service. */

@@ -31,12 +31,7 @@ export function ingressEntryPoints(
   main: InferredController,
   host: string,
 ): readonly EntryPoint[] {
-  const index = ingressesByName(context.snapshot.ingresses)
-  // The key `undefined` has the Ingresses whose hosts are patterns.
-  const candidates = [host, undefined].flatMap((key) => index.get(key) ?? []).sort((a, b) => a.order - b.order)
-  const matching = [...new Set(candidates.map(({ ingress }) => ingress))].filter(
-    (one) => rankOf(one, host) !== undefined,
-  )
+  const matching = ingressesForHost(context, host)
   // Throughout this file, the class name `''` stands for Ingresses without a class.
   return [...groupBy(matching, (ingress) => classOf(ingress) ?? '')].map(([className, ingresses]) => {
     const controller = nginxController(context, main, className, ingresses)
@@ -61,11 +56,7 @@ export function ingressEntryPoints(
         (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []),
       ),
       route: (from, request) => {
-        // Report at most one reason why no controller may serve the Ingress.
-        const unserved = [
-          ...classHop(context, className, closestIngress, main),
-          ...statusHop(context, className, closestIngress, pods),
-        ].slice(0, 1)
+        const unserved = unservedHop(context, className, closestIngress, main, pods)
         if (unserved[0]?.verdict === 'fails') return { hops: unserved }
         const result = controller
           ? throughNginx(
@@ -83,14 +74,22 @@ export function ingressEntryPoints(
   })
 }
 
-/**
- * Indexes Ingresses by exact host name. Wildcards, regular expressions and rules without a host are under the key
- * `undefined`. `claimsOf` lists the host names that an Ingress uses, each with how it is matched.
- */
-const ingressesByName = oncePer((ingresses: ExplainContext['snapshot']['ingresses']) =>
+/** Returns the Ingresses that match the host, in the order of `sortedObjects`. */
+function ingressesForHost({ snapshot }: ExplainContext, host: string): readonly Ingress[] {
+  const index = ingressesByHost(snapshot.ingresses)
+  const entries = [...(index.get(host) ?? []), ...(index.get(patternKey) ?? [])].sort((a, b) => a.order - b.order)
+  const candidates = new Set(entries.map(({ ingress }) => ingress))
+  return [...candidates].filter((one) => rankOf(one, host) !== undefined)
+}
+
+/** The key in `ingressesByHost` for wildcards, regular expressions and rules without a host. */
+const patternKey = Symbol('pattern')
+
+/** Indexes Ingresses by exact host name. `claimsOf` lists an Ingress's host names, each with how it is matched. */
+const ingressesByHost = oncePer((ingresses: ExplainContext['snapshot']['ingresses']) =>
   groupBy(
     sortedObjects(ingresses).flatMap((ingress, order) => claimsOf(ingress).map((claim) => ({ ingress, order, claim }))),
-    ({ claim }) => (claim.match === 'exact' ? claim.name : undefined),
+    ({ claim }) => (claim.match === 'exact' ? claim.name : patternKey),
   ),
 )
 
@@ -129,33 +128,15 @@ function nginxController(
     : undefined
 }
 
-/** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
-function statusHop(
+/** Returns at most one reason why no controller may serve the Ingress: its class, or else its status. */
+function unservedHop(
   context: ExplainContext,
   className: string,
   ingress: Ingress,
+  main: InferredController,
   pods: readonly KnownPod[],
 ): readonly Hop[] {
-  const hasController = pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length
-  if (hasController || !context.input.isCluster) return []
-  const mentionsClass = (pod: KnownPod): boolean =>
-    [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(className))
-  const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
-  // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
-  const mayHaveController = (): boolean =>
-    context.snapshot.ingressClasses.get(className) !== undefined ||
-    className.startsWith('gce') ||
-    context.pods.all.some(mentionsClass)
-  const isCertain = isInputComplete && !mayHaveController()
-  const object = refOf(ingress)
-  return [
-    (isCertain ? fails : unknown)('route', {
-      what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
-      object,
-      field: 'status.loadBalancer',
-      fix: "check the class and the controller's logs, or install a controller",
-    }),
-  ]
+  return [...classHop(context, className, ingress, main), ...statusHop(context, className, ingress, pods)].slice(0, 1)
 }
 
 /**
@@ -202,16 +183,46 @@ function classHop(
       }),
     ]
   // The Ingress has no class. By default, ingress-nginx ignores such an Ingress, but other controllers may serve it.
-  const isOnlyNginx = [...context.snapshot.ingressClasses].every(
+  const hasNoOtherController = [...context.snapshot.ingressClasses].every(
     ({ spec }) => spec?.controller === 'k8s.io/ingress-nginx',
   )
   // The failure is certain if there is no IngressClass, or if all belong to ingress-nginx and its Pods are known.
   const isNginx = true
-  const isIgnored = isOnlyNginx && (classes.length === 0 || controllerPods(context, 'nginx', isNginx).length > 0)
+  const isIgnored =
+    hasNoOtherController && (classes.length === 0 || controllerPods(context, 'nginx', isNginx).length > 0)
   return [
     (isIgnored ? fails : unknown)('route', {
       ...problem,
       what: 'the Ingress has no class, and only some controllers serve such Ingresses',
+    }),
+  ]
+}
+
+/** Returns a hop if, in a live cluster, the Ingress has no address in its status and no controller Pod was found. */
+function statusHop(
+  context: ExplainContext,
+  className: string,
+  ingress: Ingress,
+  pods: readonly KnownPod[],
+): readonly Hop[] {
+  const hasController = pods.length > 0 || ingress.status?.loadBalancer?.ingress?.length
+  if (hasController || !context.input.isCluster) return []
+  const mentionsClass = (pod: KnownPod): boolean =>
+    [pod.name, ...commandArgsOf(pod)].some((arg) => arg.includes(className))
+  const isInputComplete = context.hasAll('Pod') && context.hasAll('IngressClass')
+  // GKE's controllers (classes `gce*`) run outside the cluster and have no IngressClass.
+  const mayHaveController = (): boolean =>
+    context.snapshot.ingressClasses.get(className) !== undefined ||
+    className.startsWith('gce') ||
+    context.pods.all.some(mentionsClass)
+  const isCertain = isInputComplete && !mayHaveController()
+  const object = refOf(ingress)
+  return [
+    (isCertain ? fails : unknown)('route', {
+      what: `${printRef(object)} has no address in its status, and no controller for ${className ? `class ${className}` : 'it'} was found`,
+      object,
+      field: 'status.loadBalancer',
+      fix: "check the class and the controller's logs, or install a controller",
     }),
   ]
 }

@@ -28,37 +28,28 @@ export interface IngressPathRule {
  * undefined for no match.
  */
 export function hostRank(pattern: string, host: string): number | undefined {
-  const wildcardHost = host.replace(/^[^.]+/, '*')
-  const rank = [host, wildcardHost, ''].indexOf(pattern)
-  return rank < 0 ? undefined : rank
+  if (pattern === host) return 0
+  if (pattern === host.replace(/^[^.]+/, '*')) return 1
+  return pattern === '' ? 2 : undefined
 }
 
 /** Returns every path and default backend of the Ingresses. */
 export function rulesIn(ingresses: readonly Ingress[]): readonly IngressPathRule[] {
-  return ingresses.flatMap((ingress) => [
-    ...(ingress.spec?.rules ?? []).flatMap(({ host = '', http }, ruleIndex) =>
-      (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, pathIndex) => ({
-        ingress,
-        host,
-        path,
-        pathType,
-        backend,
-        field: `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`,
-      })),
-    ),
-    ...(ingress.spec?.defaultBackend
-      ? [
-          {
-            ingress,
-            host: '',
-            path: '',
-            pathType: 'default',
-            backend: ingress.spec.defaultBackend,
-            field: 'spec.defaultBackend',
-          },
-        ]
-      : []),
-  ])
+  return ingresses.flatMap((ingress) => [...pathRules(ingress), ...defaultBackendRules(ingress)])
+}
+
+function pathRules(ingress: Ingress): readonly IngressPathRule[] {
+  return (ingress.spec?.rules ?? []).flatMap(({ host = '', http }, ruleIndex) =>
+    (http?.paths ?? []).map(({ path = '/', pathType = 'ImplementationSpecific', backend }, pathIndex) => {
+      const field = `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`
+      return { ingress, host, path, pathType, backend, field }
+    }),
+  )
+}
+
+function defaultBackendRules(ingress: Ingress): readonly IngressPathRule[] {
+  const backend = ingress.spec?.defaultBackend
+  return backend ? [{ ingress, host: '', path: '', pathType: 'default', backend, field: 'spec.defaultBackend' }] : []
 }
 
 /**

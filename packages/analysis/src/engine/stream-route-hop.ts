@@ -116,11 +116,13 @@ function noRoute(
   const kind = `${listener.protocol}Route`
   // A route was probably meant for this listener if its hostnames cover the host, and one of its parentRefs either
   // names the listener (by section name or port), or names no existing listener while the route is of the right kind.
-  const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean =>
-    (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
+  const isMeant = ({ ref, hostnames, object: route }: ResolvedRoute): boolean => {
+    const refersToListener = (route.spec?.parentRefs ?? []).some(({ sectionName, port }) => {
       const named = listeners.find((one) => one.object.name === sectionName || one.object.port === port)
       return named === undefined ? ref.kind === kind : named.object.name === listener.name
-    }) && hostnames.some((name) => coveringHostnames(host).includes(name))
+    })
+    return refersToListener && hostnames.some((name) => coveringHostnames(host).includes(name))
+  }
   const unattached = parent.routes
     .filter(isMeant)
     .map((route) => notAttached(context, parent, route))

@@ -158,20 +158,10 @@ const maxRedirects = 10
 export function routeHop(context: ExplainContext, step: StepInputs['route']): Plan {
   const { entryPoint, controller, request, visited = [] } = step
   noteServerName(context, request)
-  const { hops, location = '' } = entryPoint.route(controller, request)
-  // `location` is the URL of a redirect. Without a redirect it is empty, so `host` is undefined.
-  const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
-  if (host !== request.host) return hops
+  const { hops, location } = entryPoint.route(controller, request)
+  const redirected = location === undefined ? undefined : redirectWithinHost(request, location)
+  if (redirected === undefined) return hops
   context.notes.add('redirects within the host are followed')
-  const isSecure = scheme === 'https'
-  const redirected: WebRequest = {
-    ...request,
-    lacksUrl: false,
-    serverName: undefined,
-    scheme: isSecure ? 'https' : 'http',
-    port: Number(port ?? (isSecure ? 443 : 80)),
-    path,
-  }
   const requestKeyOf = (one: WebRequest): string => `${one.scheme} ${one.port} ${one.path}`
   const seen = [...visited, requestKeyOf(request)]
   if (seen.length < maxRedirects && !seen.includes(requestKeyOf(redirected)))
@@ -183,6 +173,21 @@ export function routeHop(context: ExplainContext, step: StepInputs['route']): Pl
       fails('route', { what: 'the redirects never end', object: routeHops[0]?.objects[0], fix }),
     ]),
   ]
+}
+
+/** Returns the request that follows a redirect to `location`, or undefined unless that is a URL on the same host. */
+function redirectWithinHost(request: WebRequest, location: string): WebRequest | undefined {
+  const [, scheme, host, port, path = '/'] = /^(https?):\/\/([^/:]+)(?::(\d+))?(\/.*)?$/.exec(location) ?? []
+  if (host !== request.host) return undefined
+  const isSecure = scheme === 'https'
+  return {
+    ...request,
+    lacksUrl: false,
+    serverName: undefined,
+    scheme: isSecure ? 'https' : 'http',
+    port: Number(port ?? (isSecure ? 443 : 80)),
+    path,
+  }
 }
 
 /** Returns an `unknown` hop if an object of another routing API, which is not evaluated, names the host. */
