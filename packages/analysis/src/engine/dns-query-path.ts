@@ -17,9 +17,9 @@ import { after, next, type Plan } from './plan.ts'
 export function pathToDns(context: ExplainContext, pod: KnownPod): Plan {
   const from = peerOf(pod)
   const service = context.snapshot.services.get('kube-dns', 'kube-system')
-  // If the DNS Pods are not known, check only the client's egress to a typical DNS Pod.
   const areDnsPodsKnown = service !== undefined && hasKnownDnsPods(context, service)
   const flow = { from, to: peerOf(typicalDnsPod), port: 53, protocol: 'UDP' }
+  // If the DNS Pods are not known, check only the client's egress to a typical DNS Pod.
   const query = areDnsPodsKnown
     ? next('service', { from, service, port: 53, protocol: 'UDP', via: 'clusterIP', purpose: { kind: 'dns' } })
     : next('policy', { flow, directions: ['egress'] })
@@ -57,14 +57,16 @@ function queryHops(
   if (areDnsPodsKnown) return [dnsHop]
   // The query is denied only to the assumed DNS Pod. If an egress rule allows a DNS port to other peers, those may be
   // this cluster's real DNS Pods.
-  const allowsOtherDnsPeers = context.policies
-    .isolating(pod, 'egress')
-    .flatMap((policy) => rulesOf(policy, 'egress') ?? [])
-    .some(
-      ({ ports, peers }) =>
-        ports.some(({ port, protocol }) => protocol === 'UDP' && (port === 53 || port === 5353)) &&
-        peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
-    )
   const fix = "it is denied if the DNS Pods are kube-system's k8s-app=kube-dns; add them to the input to decide it"
-  return [allowsOtherDnsPeers ? unknownHop(fix) : dnsHop]
+  return [allowsOtherDnsPeers(context, pod) ? unknownHop(fix) : dnsHop]
+}
+
+/** Reports whether an egress rule for the Pod allows UDP port 53 or 5353 to an `ipBlock` or a `namespaceSelector`. */
+function allowsOtherDnsPeers({ policies }: ExplainContext, pod: KnownPod): boolean {
+  const rules = policies.isolating(pod, 'egress').flatMap((policy) => rulesOf(policy, 'egress') ?? [])
+  return rules.some(
+    ({ ports, peers }) =>
+      ports.some(({ port, protocol }) => protocol === 'UDP' && (port === 53 || port === 5353)) &&
+      peers.some(({ ipBlock, namespaceSelector }) => ipBlock !== undefined || namespaceSelector !== undefined),
+  )
 }

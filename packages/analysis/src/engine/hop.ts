@@ -136,9 +136,8 @@ export function unknown(stage: Hop['stage'], problem: HopProblem): Hop {
  * undefined if every hop passes.
  */
 export function decidingHop(hops: readonly Hop[]): Hop | undefined {
-  return (['fails', 'unknown', 'partly'] as const)
-    .map((verdict) => hops.find((hop) => hop.verdict === verdict))
-    .find(Boolean)
+  const firstWith = (verdict: Verdict): Hop | undefined => hops.find((hop) => hop.verdict === verdict)
+  return firstWith('fails') ?? firstWith('unknown') ?? firstWith('partly')
 }
 
 /** Returns the `fails` and `partly` hops other than the deciding one, such as a second policy that denies access. */
@@ -183,23 +182,19 @@ export function andThen<T>(hops: readonly Hop[], rest: () => readonly T[]): read
 export function combineShares(paths: readonly (readonly Hop[])[], noun: string): readonly Hop[] {
   const withVerdict = (verdict: Verdict): readonly (readonly Hop[])[] =>
     paths.filter((hops) => verdictOf(hops) === verdict)
-  const [failing] = withVerdict('fails')
-  if (failing === undefined) return withVerdict('partly')[0] ?? withVerdict('unknown')[0] ?? paths[0] ?? []
-  const failingCount = withVerdict('fails').length
-  if (failingCount === paths.length) return failing
-  const verdict = failingCount + withVerdict('unknown').length === paths.length ? 'unknown' : 'partly'
-  const rest =
-    verdict === 'unknown' ? `; the others are not known: ${decidingHop(withVerdict('unknown')[0] ?? [])?.what}` : ''
-  return failing.map((hop) =>
-    hop.verdict === 'fails'
-      ? {
-          ...hop,
-          verdict,
-          what: `for ${failingCount} of ${paths.length} ${noun}, ${hop.what}${rest}`,
-          ...(verdict === 'unknown' && { failsForSome: true }),
-        }
-      : hop,
-  )
+  const failingPaths = withVerdict('fails')
+  const unknownPaths = withVerdict('unknown')
+  const [failing] = failingPaths
+  if (failing === undefined) return withVerdict('partly')[0] ?? unknownPaths[0] ?? paths[0] ?? []
+  if (failingPaths.length === paths.length) return failing
+  const areOthersUnknown = failingPaths.length + unknownPaths.length === paths.length
+  return failing.map((hop): Hop => {
+    if (hop.verdict !== 'fails') return hop
+    const what = `for ${failingPaths.length} of ${paths.length} ${noun}, ${hop.what}`
+    if (!areOthersUnknown) return { ...hop, verdict: 'partly', what }
+    const reason = decidingHop(unknownPaths[0] ?? [])?.what
+    return { ...hop, verdict: 'unknown', what: `${what}; the others are not known: ${reason}`, failsForSome: true }
+  })
 }
 
 /**

@@ -121,12 +121,11 @@ function explainReadyPod(unserved: UnservedPort, readyPod: KnownPod): Hop {
     return unknownEndpointsHop(unserved, 'EndpointSlice', 'its EndpointSlices cannot be read')
   // For a real Pod, the EndpointSlices disagree with it, for example because they are out of date. For a workload,
   // readiness was only assumed, so the missing endpoint is taken to mean that none of its Pods is ready.
-  const message = `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`
   if (readyPod.ref.kind === 'Pod')
     return fails('backend', {
       what,
       object,
-      message,
+      message: `${printRef(readyPod.ref)} is ready and selected, but no EndpointSlice lists it for this port and address family`,
       fix: "check the EndpointSlice controller, and the Service's ipFamilies",
     })
   return fails('backend', {
@@ -184,21 +183,16 @@ function explainSelector(unserved: UnservedPort, selectsWorkload: boolean): Hop 
   // The workload that comes closest to matching the selector, with a corrected selector if there is one.
   const nearMatch = selectorMiss(context.pods, service)
   const message = `the selector ${printLabels(selector)} matches no Pod${nearMatch ? `; ${nearMatch.text}` : ''}`
+  const corrected = nearMatch?.selector
   // An empty corrected selector would match every Pod, so suggest labelling the workload instead.
-  const isUnlabelled = nearMatch?.selector !== undefined && Object.keys(nearMatch.selector).length === 0
+  const isUnlabelled = corrected !== undefined && Object.keys(corrected).length === 0
   const edits =
-    nearMatch?.selector === undefined || isUnlabelled
+    corrected === undefined || isUnlabelled
       ? []
-      : [
-          {
-            text: `select ${printLabels(nearMatch.selector)}`,
-            object: withField(service, 'spec.selector', nearMatch.selector),
-          },
-        ]
+      : [{ text: `select ${printLabels(corrected)}`, object: withField(service, 'spec.selector', corrected) }]
   // A near match in the same namespace without a corrected selector means that the differing label is probably set at
   // run time, such as a database's `role`.
-  const isSetAtRunTime =
-    nearMatch !== undefined && nearMatch.selector === undefined && nearMatch.pod.namespace === namespace
+  const isSetAtRunTime = nearMatch !== undefined && corrected === undefined && nearMatch.pod.namespace === namespace
   // A label that is set at run time shows only on a real Pod object. Without one, the result is unknown.
   const hasRealPods = context.input.isCluster || (nearMatch?.pod.ref.kind === 'Pod' && context.hasAll('Pod', namespace))
   if (isSetAtRunTime && !hasRealPods)
@@ -212,7 +206,7 @@ function explainSelector(unserved: UnservedPort, selectsWorkload: boolean): Hop 
   // The failure is certain if the input has all Pods, or if the near match is clearly the intended workload.
   if (context.hasAll('Pod', namespace) || (nearMatch?.isCertain && !selectsWorkload)) {
     let fix = 'correct the selector, or deploy the Pods'
-    if (isUnlabelled) fix = `label ${printRef(nearMatch.pod.ref)} with ${printLabels(selector)}`
+    if (nearMatch && isUnlabelled) fix = `label ${printRef(nearMatch.pod.ref)} with ${printLabels(selector)}`
     else if (isSetAtRunTime) fix = 'check what sets that label at run time'
     return fails('backend', { what, object, field: 'spec.selector', message, fix, edits })
   }

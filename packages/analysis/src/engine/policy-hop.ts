@@ -46,17 +46,17 @@ function checkDirection(
   const { isAllowed, isolating, rules, undecidedPolicy } = decision
   const traffic = `${flow.protocol} ${flow.port} ${direction === 'egress' ? 'to' : 'from'} ${nameOf(peerEnd)}`
   const steps = explainRules(decision)
-  // A string means that the result is undecided, and says what it depends on.
   if (typeof isAllowed === 'string') {
+    const whyUndecided = isAllowed
     // On a live cluster, an undecided result that no policy causes is attributed to a missing RBAC permission to list
-    // policies. `isAllowed` then names that permission.
+    // policies. `whyUndecided` then names that permission.
     const fix =
       context.input.isCluster && undecidedPolicy === undefined
         ? 'run it as a user with that permission'
         : 'check that object, or try the connection'
     return [
       unknown(direction, {
-        what: `${traffic} may be denied: ${isAllowed}`,
+        what: `${traffic} may be denied: ${whyUndecided}`,
         object: undecidedPolicy && otherApiPolicyRef(undecidedPolicy),
         fix,
         steps,
@@ -104,11 +104,8 @@ function causeOf(denial: Denial): DenialCause {
   if (typo !== undefined) return typo
   const { decision, direction, pod, traffic, call } = denial
   const { isolating, rules } = decision
-  // A rule whose peers match. Skip a rule that only allows DNS to everyone, since it is not meant for this connection.
-  const wrongPort = rules.find(({ peers, rule }) => {
-    const isDnsRule = rule.peers.length === 0 && rule.ports.every(({ port }) => port === 53)
-    return peers === true && !isDnsRule
-  })
+  // A rule whose peers match. A rule that only allows DNS to everyone is not meant for this connection.
+  const wrongPort = rules.find((result) => result.peers === true && !isDnsForEveryone(result))
   // A rule whose ports match, preferably one that lists them explicitly.
   const wrongPeer =
     rules.find(({ ports, rule }) => ports === true && rule.ports.length > 0) ??
@@ -116,11 +113,7 @@ function causeOf(denial: Denial): DenialCause {
   if (wrongPort !== undefined) {
     // A rule that is open to all namespaces, such as one for metrics, is probably not meant for this connection. It is
     // reported only if it lists the Service's port, or if there is no rule with a wrong peer to report instead.
-    const restrictsPeers = wrongPort.rule.peers.some(
-      ({ ipBlock, podSelector, namespaceSelector }) =>
-        ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0],
-    )
-    if (listsServicePort(wrongPort, call) || restrictsPeers || wrongPeer === undefined)
+    if (listsServicePort(wrongPort, call) || restrictsPeers(wrongPort) || wrongPeer === undefined)
       return wrongPortCause(denial, wrongPort)
   }
   if (wrongPeer !== undefined) return wrongPeerCause(denial, wrongPeer)
@@ -132,6 +125,17 @@ function causeOf(denial: Denial): DenialCause {
     message: `it isolates ${printRef(pod.ref)}, and no rule allows ${traffic}`,
     ...fixesFor(denial, policy),
   }
+}
+
+function isDnsForEveryone({ rule }: RuleResult): boolean {
+  return rule.peers.length === 0 && rule.ports.every(({ port }) => port === 53)
+}
+
+/** Reports whether a peer of the rule has an `ipBlock`, a `podSelector`, or a `namespaceSelector` other than `{}`. */
+function restrictsPeers({ rule }: RuleResult): boolean {
+  return rule.peers.some(({ ipBlock, podSelector, namespaceSelector }) =>
+    Boolean(ipBlock ?? podSelector ?? Object.keys(namespaceSelector ?? {})[0]),
+  )
 }
 
 /** Finds a policy that would allow the connection if its `podSelector` did not misspell one of the Pod's labels. */

@@ -1,7 +1,7 @@
 // Finds the network paths from outside the cluster to a Service through Ingresses and routes, for `explain` and the
 // isolation checks. Each path is tested with a sample request (`question`), and counts as closed only if its failure
 // would apply to every request.
-import { keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
+import { type Ingress, keyOf, type ObjectRef, printRef, refOf, type Service } from '@kubewire/kube-model'
 import { controllersOf } from '../input/find-controller.ts'
 import { otherRoutes } from '../input/vendor-objects.ts'
 import type { ExplainContext } from './explain-context.ts'
@@ -92,20 +92,8 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
     one.service !== undefined && printRef(one.service) === printRef(ref)
   // The nginx configuration that each simulated ingress controller derives from the input.
   const models = controllersOf(input, options.ingress).map(({ translation }) => translation.value)
-  // The formats of other routing APIs are unknown, so look for the Service's name or DNS name among all words.
-  const namesService = (object: object): boolean =>
-    JSON.stringify(object)
-      .split(/[^\w.-]+/)
-      .some((token) => token === ref.name || `${token}.`.startsWith(`${ref.name}.${ref.namespace}.`))
-  const vendorRoutes = otherRoutes(input.objects).filter((one) => 'spec' in one && namesService([one.spec]))
-  // Annotations such as `default-backend`, `mirror-target` and `auth-url`, and snippets, can also refer to a Service.
-  const annotated = [...input.snapshot.ingresses].filter(({ metadata: { namespace, annotations = {} } = {} }) =>
-    Object.entries(annotations).some(([key, value]) => {
-      if (!key.startsWith(nginxPrefix)) return false
-      if (String(value).includes(`//${ref.name}.${ref.namespace}`)) return true
-      return key === `${nginxPrefix}default-backend` && value === ref.name && namespace === ref.namespace
-    }),
-  )
+  const vendorRoutes = otherRoutes(input.objects).filter((one) => 'spec' in one && mentionsService(one.spec, ref))
+  const annotated = [...input.snapshot.ingresses].filter((one) => hasAnnotationFor(one, ref))
   const isStream = models.some(({ stream }) => stream.some(isService))
   // A backend of the controller that no rule refers to must be used by one of its settings.
   const isBackend = !hasRules && models.some(({ backends }) => backends.some(isService))
@@ -126,4 +114,20 @@ function otherPaths({ input, options }: ExplainContext, service: Service, hasRul
         ]
       : []),
   ]
+}
+
+/** Looks for the Service's name or DNS name among all words of a spec, whose format is unknown. */
+function mentionsService(spec: unknown, { name, namespace }: ObjectRef): boolean {
+  // The array makes `JSON.stringify` return a string even if `spec` is undefined.
+  const words = JSON.stringify([spec]).split(/[^\w.-]+/)
+  return words.some((word) => word === name || `${word}.`.startsWith(`${name}.${namespace}.`))
+}
+
+/** Reports whether a snippet, `default-backend`, `mirror-target`, `auth-url` or the like refers to the Service. */
+function hasAnnotationFor({ metadata: { namespace, annotations = {} } = {} }: Ingress, service: ObjectRef): boolean {
+  return Object.entries(annotations).some(([key, value]) => {
+    if (!key.startsWith(nginxPrefix)) return false
+    if (String(value).includes(`//${service.name}.${service.namespace}`)) return true
+    return key === `${nginxPrefix}default-backend` && value === service.name && namespace === service.namespace
+  })
 }

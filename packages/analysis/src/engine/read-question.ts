@@ -155,40 +155,62 @@ export function readClients(
   if (from === '') return [{ kind: 'address' }]
   // `KIND/[NAMESPACE/]NAME`, where the kind may be written as in kubectl.
   const [, prefix = '', explicitNamespace, name = ''] = /^(\w+)\/(?:([^/]+)\/)?([^/:]+)$/.exec(from) ?? []
-  const kind = Object.hasOwn(kindsByShortName, prefix)
-    ? kindsByShortName[prefix]
-    : fullKinds.find((one) => [one.toLowerCase(), `${one.toLowerCase()}s`].includes(prefix.toLowerCase()))
+  const kind = podKindOf(prefix)
   if (kind === undefined) {
     if (prefix !== 'node' && parseIp(from) === undefined)
       throw new ArgumentError(
         `expected --from pod/NAMESPACE/NAME, deploy/NAMESPACE/NAME or an address, found ${quoteFound(from)}`,
       )
-    const { ip } = parseConnectionEnd(from, context.snapshot)
-    const peer = peerAt(context, ip)
-    // `unseen` means that a Pod outside the input might have this address. If credentials are given, treat it as an
-    // external visitor instead.
-    return [peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer]
+    return [clientAt(context, from, credentials)]
   }
   const named = context.pods.all.filter((pod) => isNamed(pod, kind, name))
-  const namespaces = [...new Set(named.map((pod) => pod.namespace))]
-  // Without an explicit namespace, use the default one if it has the name, or else the only one that has it.
-  const fallbackNamespace = defaultNamespace || 'default'
-  if (explicitNamespace === undefined && !namespaces.includes(fallbackNamespace) && namespaces.length > 1)
-    throw new ArgumentError(`${from} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`)
-  const impliedNamespace = namespaces.includes(fallbackNamespace) ? fallbackNamespace : namespaces[0]
-  const namespace = explicitNamespace ?? impliedNamespace ?? fallbackNamespace
+  const namespace = explicitNamespace ?? impliedNamespace(named, defaultNamespace || 'default', { prefix, name })
   const inNamespace = named.filter((pod) => pod.namespace === namespace)
   const pods = bestClients([...inNamespace, ...livePodsOf(context, namespace, inNamespace)])
-  if (pods.length > 0) {
-    const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
-    if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
-    return [...distinct.values()].slice(0, maxClients).map(peerOf)
-  }
-  return missingClient(
-    context,
-    { kind, namespace, name },
-    explicitNamespace === undefined ? name : `${namespace}/${name}`,
+  if (pods.length > 0) return distinctClients(context, pods, maxClients)
+  const writtenName = explicitNamespace === undefined ? name : `${namespace}/${name}`
+  return missingClient(context, { kind, namespace, name }, writtenName)
+}
+
+/** Returns the kind of Pod or workload that a prefix such as `deploy`, `deployment` or `deployments` stands for. */
+function podKindOf(prefix: string): string | undefined {
+  if (Object.hasOwn(kindsByShortName, prefix)) return kindsByShortName[prefix]
+  return fullKinds.find((kind) => [kind.toLowerCase(), `${kind.toLowerCase()}s`].includes(prefix.toLowerCase()))
+}
+
+/** Resolves `node/NAME` or an IP address to a client. */
+function clientAt(context: ExplainContext, from: string, credentials: Question['credentials']): Peer {
+  const { ip } = parseConnectionEnd(from, context.snapshot)
+  const peer = peerAt(context, ip)
+  // `unseen` means that a Pod outside the input might have this address. If credentials are given, treat it as an
+  // external visitor instead.
+  return peer.kind === 'unseen' && credentials ? { kind: 'address', ip } : peer
+}
+
+/**
+ * Returns the namespace of a client that was written as `PREFIX/NAME`: the default one if it has a Pod of `named`, or
+ * else the only one that has. If `named` is empty, returns the default one.
+ *
+ * @throws ArgumentError if several other namespaces have such a Pod
+ */
+function impliedNamespace(
+  named: readonly KnownPod[],
+  defaultNamespace: string,
+  { prefix, name }: { readonly prefix: string; readonly name: string },
+): string {
+  const namespaces = [...new Set(named.map((pod) => pod.namespace))]
+  if (namespaces.includes(defaultNamespace)) return defaultNamespace
+  if (namespaces.length <= 1) return namespaces[0] ?? defaultNamespace
+  throw new ArgumentError(
+    `${prefix}/${name} is in the namespaces ${namespaces.join(', ')}; write ${prefix}/NAMESPACE/${name}`,
   )
+}
+
+/** Returns one client for each combination of node and labels. Adds a note if there are more than `maxClients`. */
+function distinctClients(context: ExplainContext, pods: readonly KnownPod[], maxClients: number): readonly Peer[] {
+  const distinct = new Map(pods.map((pod) => [JSON.stringify([pod.nodeName, pod.labels]), pod]))
+  if (distinct.size > maxClients) context.notes.add(`only ${maxClients} of ${distinct.size} client Pods are followed`)
+  return [...distinct.values()].slice(0, maxClients).map(peerOf)
 }
 
 /**

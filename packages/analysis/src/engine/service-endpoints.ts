@@ -51,24 +51,26 @@ export function endpointsOf(
       .flatMap(({ addresses = [], targetRef, nodeName }) => {
         const ip = parseIp(addresses[0] ?? '')
         if (ip === undefined || port === undefined) return []
-        const isPod = targetRef?.kind === 'Pod'
-        const pod = isPod
-          ? context.pods.named(targetRef.namespace ?? metadata?.namespace ?? '', targetRef.name ?? '')
-          : undefined
-        const addressOwner = pod === undefined ? peerAt(context, ip) : ({ kind: 'pod', pod, ip } as const)
-        // The endpoint is certainly not a Pod if no known Pod has its address, its `targetRef` is not a Pod, and it
-        // lies outside the Pod networks.
-        const isOutside =
-          addressOwner.kind === 'address' &&
-          !isPod &&
-          !context.policies.environment.podNetworks.some((network) => contains(network, ip))
-        const peer: Peer =
-          addressOwner.kind === 'pod' || isOutside
-            ? addressOwner
-            : { kind: 'unseen', name: isPod ? `Pod ${targetRef.name}` : `the endpoint ${ip.text}`, ip }
-        return [{ peer, ip, port, nodeName }]
+        return [{ peer: ownerOf(context, ip, targetRef, metadata?.namespace), ip, port, nodeName }]
       })
   })
+}
+
+type TargetRef = NonNullable<EndpointSlice['endpoints']>[number]['targetRef']
+
+/** Identifies the owner of an endpoint by its `targetRef`, or else by its address. */
+function ownerOf(context: ExplainContext, ip: Ip, targetRef: TargetRef, sliceNamespace: string | undefined): Peer {
+  const refersToPod = targetRef?.kind === 'Pod'
+  if (refersToPod) {
+    const pod = context.pods.named(targetRef.namespace ?? sliceNamespace ?? '', targetRef.name ?? '')
+    if (pod !== undefined) return { kind: 'pod', pod, ip }
+  }
+  const addressOwner = peerAt(context, ip)
+  if (addressOwner.kind === 'pod') return addressOwner
+  if (refersToPod) return { kind: 'unseen', name: `Pod ${targetRef.name}`, ip }
+  const { podNetworks } = context.policies.environment
+  const mayBePod = addressOwner.kind === 'unseen' || podNetworks.some((network) => contains(network, ip))
+  return mayBePod ? { kind: 'unseen', name: `the endpoint ${ip.text}`, ip } : addressOwner
 }
 
 /**

@@ -7,12 +7,13 @@
 // Service.
 
 import { printRef } from '@kubewire/kube-model'
+import type { SimulatedRequest } from '@kubewire/nginx-gen'
 import { addressesAround, boundaryAddresses, firstOfEach } from '../diff/samples/clients.ts'
 import { outsideAddress, privateAddresses } from '../engine/client.ts'
 import type { ExplainOptions } from '../engine/explain-context.ts'
 import { type Diagnosis, decidingHop, routedServices } from '../engine/hop.ts'
 import { publicationsOf } from '../engine/publications.ts'
-import { readTarget } from '../engine/read-question.ts'
+import { type Question, readTarget } from '../engine/read-question.ts'
 import type { Input } from '../input/input.ts'
 import { explainVerdict } from './explain.ts'
 import { explainAuth } from './explain-auth.ts'
@@ -59,13 +60,6 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
     const { request } = readTarget(question)
     // A destination that is not a URL has no HTTP request.
     if (request === undefined) continue
-    const { to, method, headers = [] } = question
-    const requestFields = (from: string): object => ({
-      to,
-      ...(from && { from }),
-      ...(method && { method }),
-      ...(headers.length > 0 && { headers: request.headers }),
-    })
     const explainFrom: ExplainFrom = (clients, credentials = 'all') =>
       Promise.all(
         clients.map(async (from) => ({
@@ -85,19 +79,42 @@ export async function currentRules(input: Input, options: ExplainOptions): Promi
       expectations.push(...(await answersAtBoundaries(explainFrom, rangeLists)).flatMap(boundaryExpectation))
     }
     for (const { from, credentials, expect } of expectations)
-      rules.connections.push({ ...requestFields(from), credentials: [credentials], expect })
-    // Check whether authentication is required, starting with a client that gets past the source ranges.
-    const authResults = (admitted ? [admitted, ...answers] : answers).map(({ from }) => ({
-      from,
-      ...explainAuth(input, { ...question, from }, options),
-    }))
-    const required = authResults.find(({ login }) => login === 'required')
-    const [first] = authResults
-    const isGap = !admitted || first?.login === 'unknown'
-    if (required) rules.requireLogin.push(requestFields(required.from))
-    else if (first && isGap) rules.gaps.push(first.diagnosis.summary)
+      rules.connections.push({ ...requestFields(question, request, from), credentials: [credentials], expect })
+    const auth = checkAuthentication(input, options, question, answers, admitted)
+    if (auth?.kind === 'required') rules.requireLogin.push(requestFields(question, request, auth.from))
+    else if (auth?.kind === 'gap') rules.gaps.push(auth.summary)
   }
   return { ...rules, connections: [...firstOfEach(rules.connections, (one) => one)] }
+}
+
+/** Returns the fields with which an assertion of the scenario file describes a request from one client. */
+function requestFields({ to, method, headers = [] }: Question, request: SimulatedRequest, from: string): object {
+  return {
+    to,
+    ...(from && { from }),
+    ...(method && { method }),
+    ...(headers.length > 0 && { headers: request.headers }),
+  }
+}
+
+/**
+ * Returns a client that needs authentication for the URL, preferably the `admitted` one, which gets past the source
+ * ranges. Failing that, returns a gap if no client is admitted or the need for authentication is unknown.
+ */
+function checkAuthentication(
+  input: Input,
+  options: ExplainOptions,
+  question: Question,
+  answers: readonly ClientResult[],
+  admitted: ClientResult | undefined,
+): { kind: 'required'; from: string } | { kind: 'gap'; summary: string } | undefined {
+  const clients = admitted ? [admitted, ...answers] : answers
+  const results = clients.map(({ from }) => ({ from, ...explainAuth(input, { ...question, from }, options) }))
+  const required = results.find(({ login }) => login === 'required')
+  if (required) return { kind: 'required', from: required.from }
+  const [first] = results
+  if (first === undefined) return undefined
+  return !admitted || first.login === 'unknown' ? { kind: 'gap', summary: first.diagnosis.summary } : undefined
 }
 
 /** A client's result, and what the scenario file asserts about it. */
