@@ -2,8 +2,16 @@
 // depends on them. When two Ingresses or routes conflict, the older one wins. Manifests have no timestamps, so offline
 // the names break the tie, and a real cluster may choose differently. An object without a timestamp is called undated.
 // `oncePer` caches a function's result by the identity of its argument.
-import { compareText, creationTimeMs, groupBy, type KubeObject, keyOf, snapshotOf } from '@kubewire/kube-model'
-import { coveringHostnames, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
+import {
+  compareText,
+  creationTimeMs,
+  groupBy,
+  type Ingress,
+  type KubeObject,
+  keyOf,
+  snapshotOf,
+} from '@kubewire/kube-model'
+import { coveringHostnames, type GatewayRoute, type GatewaySnapshot } from '@kubewire/kube-model/gateway'
 import { claimsOf } from '@kubewire/nginx-gen/internal'
 import { oncePer } from './completeness.ts'
 import { nameOfObject } from './environments.ts'
@@ -14,7 +22,10 @@ import type { Input } from './input.ts'
 interface Contender {
   readonly object: KubeObject
   readonly hosts: readonly string[]
-  /** Keys that are equal if two objects' paths conflict. Those of Ingresses never equal those of routes. */
+  /**
+   * Keys that are equal if two objects' paths conflict: `Ingress /api` for an Ingress path, `default` for a default
+   * backend, and `/api` (without a trailing slash) for a route. So those of Ingresses never equal those of routes.
+   */
   readonly paths: readonly string[]
 }
 
@@ -45,40 +56,36 @@ export function otherCreationOrders(input: Input, host: string): readonly Input[
     contenders.flatMap(({ object, paths }) => [...new Set(paths)].map((path) => ({ object, path }))),
     ({ path }) => path,
   )
-  const sharingPath = [...byPath.values()]
-    .filter(({ length }) => length > 2)
-    .flat()
-    .map(({ object }) => object)
-  const undated = [...new Set(sharingPath)].filter(isUndated)
+  const groupsOfThreeOrMore = [...byPath.values()].filter((group) => group.length >= 3)
+  const sharingPath = new Set(groupsOfThreeOrMore.flat().map(({ object }) => object))
+  const undated = [...sharingPath].filter(isUndated)
   return [withReversedOrder(input), ...undated.map((object) => withOldest(input)(object))]
 }
 
 const isUndated = (object: KubeObject): boolean => creationTimeMs(object) === undefined
 
 const contendersIn = oncePer(({ snapshot }: Input): readonly Contender[] => [
-  ...[...snapshot.ingresses].map((object) => {
-    const { rules = [], defaultBackend } = object.spec ?? {}
-    return {
-      object,
-      // `claimsOf` lists the host names that the Ingress mentions. A `one-label` match is a wildcard such as
-      // `*.example.org`. Any other pattern counts as `*`, which matches every host.
-      hosts: claimsOf(object).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*')),
-      paths: [
-        ...rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`),
-        ...(defaultBackend ? ['default'] : []),
-      ],
-    }
-  }),
+  ...[...snapshot.ingresses].map(ingressContender),
   ...routesOf(snapshot)
     .filter(({ kind }) => kind === 'HTTPRoute' || kind === 'GRPCRoute')
-    .map((object) => ({
-      object,
-      hosts: object.spec?.hostnames?.length ? object.spec.hostnames : ['*'],
-      paths: (object.spec?.rules ?? []).flatMap(({ matches = [{}] }) =>
-        matches.map(({ path }) => path?.value?.replace(/\/$/, '') ?? ''),
-      ),
-    })),
+    .map(routeContender),
 ])
+
+function ingressContender(ingress: Ingress): Contender {
+  const { rules = [], defaultBackend } = ingress.spec ?? {}
+  // `claimsOf` lists the host names that the Ingress mentions. A `one-label` match is a wildcard such as
+  // `*.example.org`. Any other pattern counts as `*`, which matches every host.
+  const hosts = claimsOf(ingress).map(({ match, name }) => (match === 'exact' || match === 'one-label' ? name : '*'))
+  const paths = rules.flatMap(({ http }) => http?.paths ?? []).map(({ path }) => `Ingress ${path || '/'}`)
+  return { object: ingress, hosts, paths: defaultBackend ? [...paths, 'default'] : paths }
+}
+
+function routeContender(route: GatewayRoute): Contender {
+  const hosts = route.spec?.hostnames?.length ? route.spec.hostnames : ['*']
+  // A rule without `matches` has one match, for every path.
+  const allMatches = (route.spec?.rules ?? []).flatMap(({ matches = [{}] }) => matches)
+  return { object: route, hosts, paths: allMatches.map(({ path }) => path?.value?.replace(/\/$/, '') ?? '') }
+}
 
 const contendersByHost = oncePer((input: Input) =>
   groupBy(

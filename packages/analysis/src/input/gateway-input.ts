@@ -122,17 +122,20 @@ export function servedRules({
 }: {
   readonly gateway?: { readonly ports: readonly { readonly listeners: readonly ResolvedListener[] }[] } | undefined
 }): readonly ServedRule[] {
-  return (gateway?.ports ?? [])
-    .flatMap(({ listeners }) => listeners)
-    .flatMap((listener) =>
-      listener.routes.flatMap(({ ref, hostnames, rules }) => {
-        const served = servedHostnames(hostnames, listener.hostname)
-        const pairs = rules.flatMap(({ index, matches, targets }) =>
-          matches.flatMap((match) => targets.map((target) => ({ index, match, target }))),
-        )
-        return served.flatMap((hostname) => pairs.map((pair) => ({ ...pair, route: ref, listener, hostname })))
-      }),
-    )
+  const listeners = (gateway?.ports ?? []).flatMap((port) => port.listeners)
+  return listeners.flatMap((listener) => listener.routes.flatMap((route) => servedRulesOfRoute(listener, route)))
+}
+
+function servedRulesOfRoute(listener: ResolvedListener, route: ResolvedRoute): readonly ServedRule[] {
+  const served: ServedRule[] = []
+  for (const hostname of servedHostnames(route.hostnames, listener.hostname)) {
+    for (const { index, matches, targets } of route.rules) {
+      for (const match of matches) {
+        for (const target of targets) served.push({ index, match, target, route: route.ref, listener, hostname })
+      }
+    }
+  }
+  return served
 }
 
 /** One backend of a TLSRoute, TCPRoute or UDPRoute, on one listener and server name. */
@@ -161,22 +164,22 @@ export function servedStreams(
   return listeners.flatMap((listener) =>
     listener.routes
       .filter(({ ref }) => isStreamKind(ref.kind))
-      .flatMap((route) => {
-        const { ref, object, hostnames } = route
-        const served = listener.object.protocol === 'TLS' ? servedHostnames(hostnames, listener.hostname) : ['*']
-        const { port } = listener.object
-        const isPortKnown = !isAssumed || object.spec?.parentRefs?.some((one) => one.port === port)
-        const backends = permittedBackends(route)
-        return served.flatMap((hostname) =>
-          backends.map((backend) => ({
-            route: ref,
-            listener,
-            port: isPortKnown ? port : undefined,
-            hostname,
-            backend,
-          })),
-        )
-      }),
+      .flatMap((route) => servedStreamsOfRoute(listener, route, isAssumed)),
+  )
+}
+
+function servedStreamsOfRoute(
+  listener: ResolvedListener,
+  route: ResolvedRoute,
+  isAssumed: boolean,
+): readonly ServedStream[] {
+  const { protocol, port: listenerPort } = listener.object
+  const hostnames = protocol === 'TLS' ? servedHostnames(route.hostnames, listener.hostname) : ['*']
+  const isPortKnown = !isAssumed || route.object.spec?.parentRefs?.some((one) => one.port === listenerPort)
+  const port = isPortKnown ? listenerPort : undefined
+  const backends = permittedBackends(route)
+  return hostnames.flatMap((hostname) =>
+    backends.map((backend) => ({ route: route.ref, listener, port, hostname, backend })),
   )
 }
 

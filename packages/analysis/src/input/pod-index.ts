@@ -51,19 +51,7 @@ export interface PodIndex {
 export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((inputObjects) => {
   const all = knownPods(inputObjects)
   const byNamespace = groupBy(all, ({ namespace }) => namespace)
-  // The keys are `NAMESPACE KEY=VALUE` and, for a lookup in all namespaces, `* KEY=VALUE`.
-  const byLabel = new Map<string, KnownPod[]>()
-  const add = (key: string, pod: KnownPod): void => {
-    const pods = byLabel.get(key)
-    if (pods === undefined) byLabel.set(key, [pod])
-    else pods.push(pod)
-  }
-  for (const pod of all) {
-    for (const [key, value] of Object.entries(pod.labels)) {
-      add(`${pod.namespace} ${key}=${value}`, pod)
-      add(`* ${key}=${value}`, pod)
-    }
-  }
+  const byLabel = podsByLabel(all)
   // A `hostNetwork` Pod has its node's address, which does not identify it.
   const byAddress = new Map(
     all.filter(({ spec }) => !spec.hostNetwork).flatMap((pod) => pod.addresses.map(({ text }) => [text, pod] as const)),
@@ -76,7 +64,7 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((i
     select: (namespace, selector) => {
       // Starts from the smallest index entry that contains all matches, and then applies the full selector.
       const [smallest] = Object.entries(selector.matchLabels ?? {})
-        .map(([key, value]) => byLabel.get(`${namespace ?? '*'} ${key}=${value}`) ?? [])
+        .map(([key, value]) => byLabel.get(labelKey(namespace, key, value)) ?? [])
         .sort((a, b) => a.length - b.length)
       const inNamespace = namespace === undefined ? all : (byNamespace.get(namespace) ?? [])
       const candidates = smallest ?? inNamespace
@@ -85,6 +73,28 @@ export const podIndex: (objects: readonly KubeObject[]) => PodIndex = oncePer((i
     },
   }
 })
+
+/** Returns a key such as `shop app=tea` or, for a lookup in all namespaces, `* app=tea`. */
+function labelKey(namespace: string | undefined, key: string, value: string): string {
+  return `${namespace ?? '*'} ${key}=${value}`
+}
+
+/** Indexes Pods by `labelKey`, both for their own namespace and for all namespaces. */
+function podsByLabel(all: readonly KnownPod[]): ReadonlyMap<string, readonly KnownPod[]> {
+  const byLabel = new Map<string, KnownPod[]>()
+  const add = (key: string, pod: KnownPod): void => {
+    const pods = byLabel.get(key)
+    if (pods === undefined) byLabel.set(key, [pod])
+    else pods.push(pod)
+  }
+  for (const pod of all) {
+    for (const [key, value] of Object.entries(pod.labels)) {
+      add(labelKey(pod.namespace, key, value), pod)
+      add(labelKey(undefined, key, value), pod)
+    }
+  }
+  return byLabel
+}
 
 /**
  * Returns the `key=value` in `labels` that looks like a typo of a label in `selectorLabels`, provided that the
@@ -163,14 +173,10 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
     (object) => isReadKind(object) && (object.kind === 'Node' || templateOf(object) !== undefined),
   )
   const objects = new Map(relevant.map(withDefaultNamespace).map((object) => [printRef(refOf(object)), object]))
-  // A workload with a uid was read from a cluster. If the input also has Pods, they are assumed to include that
-  // workload's real Pods, so none are inferred for it.
-  const isWorkloadFromCluster = ({ kind, metadata }: KubeObject): boolean =>
-    kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
   const hasPods = relevant.some(({ kind }) => kind === 'Pod')
-  const podSources = hasPods
-    ? [...objects.values()].filter((object) => !isWorkloadFromCluster(object))
-    : [...objects.values()]
+  // If the input has Pods, they are assumed to include the real Pods of each workload that was read from a cluster, so
+  // none are inferred for it.
+  const podSources = [...objects.values()].filter((object) => !(hasPods && isWorkloadFromCluster(object)))
   // `assumedPods` returns the real Pods and those inferred from workloads, which it places on the Nodes. A Pod's
   // `origin` is the `printRef` of the object that defines it, like the keys of `objects`.
   const podsByOrigin = groupBy(assumedPods(podSources), ({ origin }) => origin)
@@ -206,4 +212,9 @@ function knownPods(inputObjects: readonly KubeObject[]): readonly KnownPod[] {
       },
     ]
   })
+}
+
+/** A workload with a uid was read from a cluster. */
+function isWorkloadFromCluster({ kind, metadata }: KubeObject): boolean {
+  return kind !== 'Pod' && kind !== 'Node' && metadata?.uid !== undefined
 }

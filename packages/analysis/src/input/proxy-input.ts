@@ -86,7 +86,8 @@ export function withAssumedPod(settings: ProxySettings, node: Node | undefined, 
   const networks = texts.flatMap((text) => parseCidr(text) ?? []).filter(({ family }) => family === pod.family)
   // Only ClusterCIDR and NodeCIDR recognize Pod traffic by its address. The other modes go by its interface.
   const detectsByAddress = detectLocalMode.endsWith('CIDR')
-  if (!detectsByAddress || networks.every((network) => contains(network, pod))) return settings
+  if (!detectsByAddress || networks.length === 0) return settings
+  if (networks.every((network) => contains(network, pod))) return settings
   return { ...settings, clusterCidrs: [`${pod.text}/${familyBits(pod.family)}`] }
 }
 

@@ -63,19 +63,26 @@ export function assumedSecrets(inputs: readonly Input[]): readonly Secret[] {
     ...snapshot.configMaps,
   ])
   for (const { metadata, data } of objects) {
-    for (const [key, value] of Object.entries(data ?? metadata?.annotations ?? {})) {
+    for (const [key, reference] of Object.entries(data ?? metadata?.annotations ?? {})) {
       if (!/(^|\/)(auth|auth-tls|proxy-ssl)-secret$/.test(key)) continue
-      const [name = '', namespace = metadata?.namespace ?? ''] = String(value).split('/').reverse()
-      if (inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))) continue
-      // Each password Secret gets its own name as content, so that different Secrets have different passwords.
-      // Only printable ASCII is kept, because `btoa` throws on characters beyond Latin-1.
-      const content = key.endsWith('auth-secret')
-        ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
-        : { 'ca.crt': btoa(assumedAuthority) }
-      secrets.push({ apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: content })
+      const parts = String(reference).split('/')
+      const name = parts.at(-1) ?? ''
+      const namespace = parts.at(-2) ?? metadata?.namespace ?? ''
+      const exists = inputs.some(({ snapshot }) => snapshot.secrets.get(name, namespace))
+      if (!exists) secrets.push(placeholderSecret(key, { namespace, name }))
     }
   }
   return secrets
+}
+
+/** Creates a password Secret for the annotation or ConfigMap key `auth-secret`, and a CA Secret for any other. */
+function placeholderSecret(key: string, { namespace, name }: SecretName): Secret {
+  // Each password Secret gets its own name as content, so that different Secrets have different passwords.
+  // Only printable ASCII is kept, because `btoa` throws on characters beyond Latin-1.
+  const data = key.endsWith('auth-secret')
+    ? { auth: btoa(`${namespace}/${name}`.replaceAll(/[^ -~]/g, '')) }
+    : { 'ca.crt': btoa(assumedAuthority) }
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data }
 }
 
 /** Returns the input with placeholders for missing password and CA Secrets, so that authentication can be evaluated. */

@@ -151,36 +151,49 @@ function portableRoute(route: GatewayRoute): GatewayRoute {
  * parentRefs and admit every namespace, so that the routes' backends are still resolved.
  */
 function absentGateways({ gateways }: GatewaySnapshot, routes: readonly GatewayRoute[]): readonly Gateway[] {
-  const references = routes.flatMap((route) =>
-    (route.spec?.parentRefs ?? [])
-      // A parent key is `Kind namespace/name`, so this keeps the parents that are Gateways.
-      .filter((one) => parentKey(refOf(route), one).startsWith('Gateway '))
-      .map((one) => ({
-        ...one,
-        namespace: one.namespace ?? route.metadata?.namespace ?? '',
-        protocol: /^(TLS|TCP|UDP)Route$/.exec(route.kind ?? '')?.[1] ?? 'HTTP',
-      }))
-      .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined),
+  const references = routes
+    .flatMap(gatewayReferencesOf)
+    .filter(({ name, namespace }) => gateways?.get(name, namespace) === undefined)
+  const byGateway = groupBy(references, ({ name, namespace }) => `${namespace}/${name}`)
+  return [...byGateway.values()].map(placeholderGateway)
+}
+
+/** A route's parentRef to a Gateway. */
+interface GatewayParentRef {
+  readonly name: string
+  readonly namespace: string
+  readonly sectionName?: string | undefined
+  readonly port?: number | undefined
+  /** The listener protocol that the kind of route needs: `TLS`, `TCP`, `UDP` or `HTTP`. */
+  readonly protocol: string
+}
+
+function gatewayReferencesOf(route: GatewayRoute): readonly GatewayParentRef[] {
+  // A parent key is `Kind namespace/name`.
+  const toGateways = (route.spec?.parentRefs ?? []).filter((one) => parentKey(refOf(route), one).startsWith('Gateway '))
+  const protocol = /^(TLS|TCP|UDP)Route$/.exec(route.kind ?? '')?.[1] ?? 'HTTP'
+  return toGateways.map((one) => ({ ...one, namespace: one.namespace ?? route.metadata?.namespace ?? '', protocol }))
+}
+
+/** Builds a Gateway from the parentRefs that name it, with one listener for each section name, or protocol and port. */
+function placeholderGateway(references: readonly GatewayParentRef[]): Gateway {
+  const { name = '', namespace = '' } = references[0] ?? {}
+  const byListenerName = groupBy(
+    references,
+    ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
   )
-  return [...groupBy(references, ({ name, namespace }) => `${namespace}/${name}`).values()].map((group) => {
-    const { name = '', namespace = '' } = group[0] ?? {}
-    const byListenerName = groupBy(
-      group,
-      ({ sectionName, port, protocol }) => sectionName ?? `${protocol.toLowerCase()}-${port ?? 'listener'}`,
-    )
-    const listeners = [...byListenerName].map(([section, parents], index) => ({
-      name: section,
-      // If no route names a port, any distinct number will do.
-      port: parents.find(({ port }) => port !== undefined)?.port ?? index + 1,
-      // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
-      protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
-      allowedRoutes: { namespaces: { from: 'All' } },
-    }))
-    return {
-      apiVersion: `${gatewayGroup}/v1`,
-      kind: 'Gateway',
-      metadata: { name, namespace },
-      spec: { gatewayClassName: 'unknown', listeners },
-    }
-  })
+  const listeners = [...byListenerName].map(([listenerName, parents], index) => ({
+    name: listenerName,
+    // If no route names a port, any distinct number will do.
+    port: parents.find(({ port }) => port !== undefined)?.port ?? index + 1,
+    // TLS is preferred, because a TLS listener in Terminate mode accepts TCPRoutes too.
+    protocol: (parents.find(({ protocol }) => protocol === 'TLS') ?? parents[0])?.protocol ?? 'HTTP',
+    allowedRoutes: { namespaces: { from: 'All' } },
+  }))
+  return {
+    apiVersion: `${gatewayGroup}/v1`,
+    kind: 'Gateway',
+    metadata: { name, namespace },
+    spec: { gatewayClassName: 'unknown', listeners },
+  }
 }

@@ -22,17 +22,13 @@ export function gatewayFindings(
   const ownErrors = gatewayFaults(translationOf(snapshot).value)
   return [...ownErrors, ...otherGatewayErrors(snapshot)].filter(isWanted).map((error) => {
     const { object, path, message, fallback } = gatewayProblem(error)
+    const ifIncomplete = milderMessage(snapshot, error)
     return {
       object,
       path,
       // `fallback` says what ingress-ts does about the error, so it does not apply to other controllers.
       message: ownErrors.includes(error) ? `${message}; ${fallback}` : message,
-      // `ifIncomplete` is the milder message that is used if the files may not describe the whole cluster.
-      ...(error.isMissing ? { ifIncomplete: notInFiles(error.message) } : {}),
-      ...(mayBeGranted(snapshot, error) ? { ifIncomplete: `unless it is defined elsewhere, ${error.message}` } : {}),
-      ...(dependsOnLabels(snapshot, error)
-        ? { ifIncomplete: `unless its Namespace is labelled elsewhere, ${error.message}` }
-        : {}),
+      ...(ifIncomplete === undefined ? {} : { ifIncomplete }),
     }
   })
 }
@@ -44,6 +40,13 @@ export function gatewayFindings(
 const otherGatewayErrors = oncePer((snapshot: ClusterSnapshot) =>
   specErrors(resolveOtherGateways(snapshot, translationOf(snapshot).value.gateway?.resolution)),
 )
+
+/** Returns the message for files that may not describe the whole cluster, if other objects could resolve the error. */
+function milderMessage(snapshot: ClusterSnapshot, error: ObjectFault): string | undefined {
+  if (dependsOnLabels(snapshot, error)) return `unless its Namespace is labelled elsewhere, ${error.message}`
+  if (mayBeGranted(snapshot, error)) return `unless it is defined elsewhere, ${error.message}`
+  return error.isMissing ? notInFiles(error.message) : undefined
+}
 
 /**
  * Reports whether a missing ReferenceGrant may be defined elsewhere. A grant is kept with the object that it exposes,

@@ -3,7 +3,7 @@
 // mergeAlternativeBackends).
 
 import { type ClusterSnapshot, groupBy, type Ingress, printRef, sortedObjects } from '@kubewire/kube-model'
-import { defaultBackendName } from '@kubewire/nginx-gen'
+import { defaultBackendName, type Model } from '@kubewire/nginx-gen'
 import { exampleIngress, exampleService, tenPercentCanary } from '../example-objects.ts'
 import { isCanary } from '../ingress-annotations.ts'
 import { finding, type LintFinding, type LintRule } from '../lint-rule.ts'
@@ -33,37 +33,47 @@ export const canaryReachesElsewhere: LintRule = {
       rules: [['shop.example.org', '/', 'tea-next']],
     }),
   check: (snapshot) => {
-    // The nginx backends and `server` blocks that the controller would build from the Ingresses.
-    const { backends, servers } = translationOf(snapshot).value
-    const hostPaths = servers.flatMap(({ host, locations }) =>
-      locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
-    )
-    const hostPathsOfBackend = groupBy(hostPaths, ({ backend }) => backend)
-    // A backend is one Service port. Only a canary's backend has `canary` set, so the others are grouped under a key
-    // that is never looked up. A main backend lists the names of its canary backends in `alternatives`.
-    const canaryBackendsByService = groupBy(backends, ({ canary, service }) => canary && service && printRef(service))
-    const attachments = backends
-      .filter(({ name }) => name !== defaultBackendName)
-      .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
-    const attachmentsByCanary = groupBy(attachments, ({ canary }) => canary)
+    const hostPathsReaching = indexCanaryHostPaths(translationOf(snapshot).value)
     return sortedObjects(snapshot.ingresses)
       .filter(isCanary)
       .flatMap((ingress): LintFinding[] => {
-        // Goes from the canary's Services to its backends, then to the main backends that they are attached to, and
-        // then to every host and path of those main backends.
         const declared = declaredBy(ingress)
-        const canaryBackends = [...declared.services].flatMap((service) => canaryBackendsByService.get(service) ?? [])
-        const undeclaredHostPaths = canaryBackends
-          .flatMap(({ name }) => attachmentsByCanary.get(name) ?? [])
-          .flatMap(({ main }) => hostPathsOfBackend.get(main) ?? [])
-          .map(({ hostPath }) => hostPath)
-          .filter((hostPath) => !declared.hostPaths.has(hostPath))
-        const served = [...new Set(undeclaredHostPaths)].filter((hostPath) => isServed(snapshot, hostPath)).sort()
+        const reaching = new Set([...declared.services].flatMap(hostPathsReaching))
+        const undeclared = [...reaching].filter((hostPath) => !declared.hostPaths.has(hostPath))
+        const served = undeclared.filter((hostPath) => isServed(snapshot, hostPath)).sort()
         if (served.length === 0) return []
         const message = `requests for ${served.join(', ')} also go to this canary: they use the same Service port`
         return [finding(ingress, 'spec.rules', message)]
       })
   },
+}
+
+/**
+ * Returns a function that lists the hosts and paths, such as `shop.example.org/api`, that send requests to a canary's
+ * Service, such as `Service shop/tea-next`.
+ *
+ * The model has the nginx backends and `server` blocks that the controller would build from the Ingresses. A backend is
+ * one Service port. A main backend lists the names of its canary backends in `alternatives`.
+ */
+function indexCanaryHostPaths({ backends, servers }: Model): (service: string) => readonly string[] {
+  const hostPaths = servers.flatMap(({ host, locations }) =>
+    locations.map(({ route }) => ({ hostPath: `${host}${route.rulePath}`, backend: route.backend })),
+  )
+  const hostPathsByBackend = groupBy(hostPaths, ({ backend }) => backend)
+  const canaries = backends.flatMap(({ name, canary, service }) =>
+    canary && service ? [{ name, service: printRef(service) }] : [],
+  )
+  const canariesByService = groupBy(canaries, ({ service }) => service)
+  const attachments = backends
+    .filter(({ name }) => name !== defaultBackendName)
+    .flatMap(({ name, alternatives }) => alternatives.map((canary) => ({ main: name, canary })))
+  const attachmentsByCanary = groupBy(attachments, ({ canary }) => canary)
+  // Goes from the Service to its canary backends, then to their main backends, and then to the paths of those.
+  return (service) =>
+    (canariesByService.get(service) ?? [])
+      .flatMap(({ name }) => attachmentsByCanary.get(name) ?? [])
+      .flatMap(({ main }) => hostPathsByBackend.get(main) ?? [])
+      .map(({ hostPath }) => hostPath)
 }
 
 /**

@@ -44,9 +44,10 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
     env.flatMap(({ value = '' }, envIndex): LintFinding[] => {
       const name = hostIn(value)
       if (name === undefined || needsSearchList(name, snapshot)) return []
-      const tried = searchNames(name, resolver)
-      const namesTried = tried.indexOf(`${name}.`) + 1
-      if (namesTried < 2) return []
+      // The resolver tries the names in order, and stops at the absolute one.
+      const namesBeforeAbsolute = searchNames(name, resolver).indexOf(`${name}.`)
+      if (namesBeforeAbsolute <= 0) return []
+      const namesTried = namesBeforeAbsolute + 1
       const message = `${name} takes ${namesTried * 2} queries (${namesTried} names, A and AAAA); with a trailing dot it takes 2`
       return [finding(object, `${path}.containers[${containerIndex}].env[${envIndex}].value`, message)]
     }),
@@ -58,13 +59,15 @@ function costsOf(object: KubeObject, snapshot: ClusterSnapshot): LintFinding[] {
  * `POD.SERVICE`, which would no longer resolve with a trailing dot.
  */
 function needsSearchList(name: string, { services, namespaces }: ClusterSnapshot): boolean {
-  const [last = '', secondLast = '', ...more] = name.split('.').reverse()
+  const labels = name.split('.')
+  const last = labels.at(-1) ?? ''
+  const secondLast = labels.at(-2) ?? ''
   if (last === 'svc' || services.get(secondLast, last) !== undefined || name.endsWith('.svc.cluster')) return true
   // A common top-level domain marks a public name, unless a Namespace has that name.
   if (/^(?:com|org|net|edu|gov|info|local|internal|[a-z]{2})$/.test(last) && namespaces.get(last) === undefined)
     return false
   // Any other name of up to three labels may be `SERVICE.NAMESPACE` or `POD.SERVICE.NAMESPACE`.
-  return more.length <= 1
+  return labels.length <= 3
 }
 
 /** Extracts a host name from a variable's value: the host of a URL, or a name that ends in `.svc.cluster.local`. */
