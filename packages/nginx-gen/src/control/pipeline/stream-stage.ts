@@ -46,7 +46,7 @@ export function addStreamStage(
   options: { readonly paths: Partial<ConfigPaths>; readonly streamNginx?: StreamNginxOptions | undefined },
 ): { readonly stage: PipelineStage; readonly wanted: PipelineTable<WantedStreams> } {
   const wanted = graph.table<WantedStreams>()
-  let lastRendered: { readonly text: string; readonly streams: readonly GatewayStream[] } | undefined
+  let lastRendered: RenderedText | undefined
   const stage = graph.stage('stream-nginx', () => {
     const { streamNginx } = options
     if (streamNginx === undefined) return
@@ -64,14 +64,8 @@ export function addStreamStage(
     const paths = { ...defaultConfigPaths, ...options.paths }
     const textOf = (streams: readonly GatewayStream[]): string =>
       printConfig(renderStreamNginx(withGatewayStreams(model, streams), paths, streamNginx))
-    const streams = model.gateway?.streams ?? []
-    // A changed nginx.conf needs a reload, which would end every UDP session. Removing a listener, or its last backend,
-    // needs none, because the script closes the connections of a port without a table. To detect that nothing else has
-    // changed, put the removed parts back and compare the result with the previous text.
-    const previous = hasStreams && script !== undefined ? lastRendered : undefined
-    const keepsText =
-      previous !== undefined && textOf(withRemovedStreamsRestored(model, previous.streams)) === previous.text
-    lastRendered = keepsText ? previous : { text: textOf(streams), streams }
+    const mayKeepText = hasStreams && script !== undefined
+    lastRendered = keepOrRenderText(model, mayKeepText ? lastRendered : undefined, textOf)
     // Passthrough to a headless Service needs a stream table. Include the backends of the running configuration too,
     // because a replaced backend receives connections until the HTTP nginx reloads.
     const headless = [model, runningModel() ?? model].flatMap(headlessBackends)
@@ -89,6 +83,30 @@ export function addStreamStage(
   return { stage, wanted }
 }
 
+/** An nginx.conf, and the Gateways' streams that it was rendered from. */
+interface RenderedText {
+  readonly text: string
+  readonly streams: readonly GatewayStream[]
+}
+
+/**
+ * Returns `previous` if the only changes since are removals of listeners, or of their last backends. Otherwise renders
+ * a new nginx.conf, which needs a reload and so ends every UDP session. Such removals need no reload, because the
+ * script closes the connections of a port without a table.
+ */
+function keepOrRenderText(
+  model: Model,
+  previous: RenderedText | undefined,
+  textOf: (streams: readonly GatewayStream[]) => string,
+): RenderedText {
+  if (previous !== undefined) {
+    const textWithoutRemovals = textOf(withRemovedStreamsRestored(model, previous.streams))
+    if (textWithoutRemovals === previous.text) return previous
+  }
+  const streams = model.gateway?.streams ?? []
+  return { text: textOf(streams), streams }
+}
+
 function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Model {
   return model.gateway === undefined ? model : { ...model, gateway: { ...model.gateway, streams } }
 }
@@ -99,15 +117,13 @@ function withGatewayStreams(model: Model, streams: readonly GatewayStream[]): Mo
 function withRemovedStreamsRestored({ gateway }: Model, before: readonly GatewayStream[]): readonly GatewayStream[] {
   const byLocalPort = new Map(before.map((stream) => [stream.localPort, stream]))
   // Drop an old stream if the HTTP nginx now uses its local port, for HTTP, HTTPS or TLS passthrough. `own` is set for
-  // passthrough on a Gateway with its own address. Entries without a local port delete port 0, which has no effect.
-  for (const port of [...(gateway?.ports ?? []), ...(gateway?.passthrough ?? []).map(({ own }) => own)])
-    byLocalPort.delete(port?.localPort ?? 0)
+  // passthrough on a Gateway with its own address.
+  for (const { localPort } of gateway?.ports ?? []) if (localPort !== undefined) byLocalPort.delete(localPort)
+  for (const { own } of gateway?.passthrough ?? []) if (own !== undefined) byLocalPort.delete(own.localPort)
   for (const stream of gateway?.streams ?? []) {
     const hasBackend = stream.hosts.some(({ targets }) => targets.some(({ backend }) => backend))
-    byLocalPort.set(
-      stream.localPort,
-      hasBackend ? stream : { ...stream, hosts: byLocalPort.get(stream.localPort)?.hosts ?? [] },
-    )
+    const earlierHosts = byLocalPort.get(stream.localPort)?.hosts ?? []
+    byLocalPort.set(stream.localPort, hasBackend ? stream : { ...stream, hosts: earlierHosts })
   }
   return [...byLocalPort.values()]
 }

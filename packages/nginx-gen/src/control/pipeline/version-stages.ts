@@ -36,14 +36,20 @@ export interface VersionStages {
   claimants(): readonly Claimant[]
 }
 
-/** Adds the stages `ingresses`, `ownership`, `block-budget` and `allowed-ingresses` to the graph. */
+/**
+ * Adds four stages to the graph:
+ *
+ * 1. `ingresses` chooses the version of each Ingress.
+ * 2. `ownership` decides which object gets each host name.
+ * 3. `block-budget` finds the Ingresses that exceed their namespace's limit on nginx server blocks.
+ * 4. `allowed-ingresses` publishes the part of each chosen version that 2 and 3 allow.
+ */
 export function addVersionStages(parts: StageParts): VersionStages {
   const { graph, outputs, settings } = parts
   const versions = graph.table<ChosenIngress>({ onChange: (key) => allowedStage.dirty.add(key) })
   // A claimant is an object together with the host names that it wants to use.
   const claimants = graph.table<Claimant>({ isEqual: deepEqual })
-  // The Ingresses that need a server block, by namespace. Each namespace may have only a limited number of server
-  // blocks.
+  // The Ingresses that need a server block, by namespace.
   const needingServerBlocks = graph.table<ParsedIngress>({ onChange: (namespace) => budgetStage.dirty.add(namespace) })
   const overBudget: PipelineTable<true> = graph.table()
   const allClaimants = (): readonly Claimant[] => [...claimants.values(), ...outputs.gatewayClaimants.values()]
@@ -81,7 +87,6 @@ export function addVersionStages(parts: StageParts): VersionStages {
     for (const { ingress } of overBlockBudget(needingServerBlocks.peek(namespace), limit))
       overBudget.put(keyOf(ingress), true)
   })
-  // Publishes the part of each chosen version that host ownership and the limit on server blocks allow.
   const allowedStage = graph.stage('allowed-ingresses', (key) => {
     const [chosen] = versions.peek(key)
     if (chosen === undefined) return
@@ -113,31 +118,35 @@ function chooseVersion(key: string, parts: StageParts): { wanted?: Ingress; chos
   const wanted = objectOf(view.snapshot().ingresses, key)
   // This also releases the Ingress from quarantine if it is deleted or changed, or if its inputs have changed.
   const quarantined = quarantine.ofIngress(key, wanted, (entry) => hasSameInputs(entry, settings))
-  const problems: Problem[] = []
   if (wanted === undefined) return {}
-  const current = isSelected(wanted, problems) ? reader(wanted) : undefined
-  // An Ingress that is not selected and has no problem belongs to another class.
-  if (current === undefined && problems.length === 0) {
+  const selectionProblems: Problem[] = []
+  const current = isSelected(wanted, selectionProblems) ? reader(wanted) : undefined
+  const belongsToOtherClass = current === undefined && selectionProblems.length === 0
+  if (belongsToOtherClass) {
     outputs.putDiagnostics(diagnoseClass(wanted, context))
     return {}
   }
-  outputs.putProblems([...problems, ...(current?.problems ?? [])])
+  outputs.putProblems([...selectionProblems, ...(current?.problems ?? [])])
+
   // `isRefused` marks an invalid version. While the TLS Secret of a valid one is still being fetched, only the last
   // good version may be served.
   const isWaitingForSecret = current?.isRefused === false && awaitsCertificate(wanted, parts)
   // With `isLastGood`, a version is exempt from the ConfigMap's annotation risk level and word blocklist.
   const parseFallback = (ingress: Ingress | undefined): ParsedIngress | undefined =>
     ingress && reader(ingress, /* isLastGood */ true)
+  const parseLastGood = (): ParsedIngress | undefined => {
+    // `keepsLastGood` is false only for a catch-all Ingress that `--disable-catch-all` forbids.
+    if (!selectionProblems.every(keepsLastGood)) return undefined
+    const lastGood = quarantine.lastGoodOf(wanted, context)
+    if (lastGood === undefined || !isSelected(lastGood, /* problems */ [])) return undefined
+    const parsed = parseFallback(lastGood)
+    if (quarantined === undefined || parsed === undefined || current === undefined) return parsed
+    // Do not fall back to a version that lacks an access check which the quarantined version adds.
+    return gainsProtection(parsed, current, context) ? undefined : parsed
+  }
   const parseVersion: { readonly [V in IngressVersion]: () => ParsedIngress | undefined } = {
     wanted: () => (isWaitingForSecret ? undefined : current),
-    'last-good': () => {
-      // `keepsLastGood` is false only for a catch-all Ingress that `--disable-catch-all` forbids.
-      const lastGood = problems.every(keepsLastGood) ? quarantine.lastGoodOf(wanted, context) : undefined
-      const parsed = lastGood && isSelected(lastGood, /* problems */ []) ? parseFallback(lastGood) : undefined
-      // Do not fall back to a version that lacks an access check which the quarantined version adds.
-      if (quarantined === undefined || parsed === undefined || current === undefined) return parsed
-      return gainsProtection(parsed, current, context) ? undefined : parsed
-    },
+    'last-good': parseLastGood,
     denial: () => (isWaitingForSecret ? undefined : parseFallback(denialOf(wanted, context))),
     // The last resort: a denial in which each regex is shortened to its literal prefix, in case nginx cannot compile
     // it.
@@ -167,9 +176,9 @@ function awaitsCertificate({ metadata, spec }: Ingress, { view, settings }: Stag
  * comparing its annotation values (`features`). These reads also make the calling cell rerun when an input changes.
  */
 function hasSameInputs({ rejected, neighbours }: QuarantinedIngress, { reader, snapshot }: PipelineSettings): boolean {
-  const isLastGood = true
-  return (
-    rejected.every(({ parsed }) => deepEqual(reader(parsed.ingress, isLastGood).features, parsed.features)) &&
-    neighbours.every((neighbour) => isSameIngress(neighbour, objectOf(snapshot.ingresses, keyOf(neighbour)) ?? {}))
-  )
+  const hasSameFeatures = (parsed: ParsedIngress): boolean =>
+    deepEqual(reader(parsed.ingress, /* isLastGood */ true).features, parsed.features)
+  const isUnchanged = (neighbour: Ingress): boolean =>
+    isSameIngress(neighbour, objectOf(snapshot.ingresses, keyOf(neighbour)) ?? {})
+  return rejected.every(({ parsed }) => hasSameFeatures(parsed)) && neighbours.every(isUnchanged)
 }

@@ -17,6 +17,9 @@ export interface Rejection {
 /** Tests a configuration that has only these Ingresses. Resolves to `undefined` if nginx accepts it. */
 export type IngressTest<R extends Rejection> = (ingresses: readonly Ingress[]) => Promise<R | undefined>
 
+/** The Ingresses of one `nginx -t` test. */
+type Batch = readonly Ingress[]
+
 const batchSize = 16
 
 /**
@@ -35,38 +38,43 @@ export async function isolateInvalid<R extends Rejection>(
   let failedBatchCount = 0
   const withSnippets = suspects.filter((ingress) => snippetsOf(ingress).length > 0)
   // Ingresses without snippets rarely fail, so they all go into one batch.
-  const batches: (readonly Ingress[])[] = [suspects.filter((ingress) => snippetsOf(ingress).length === 0)]
+  const batches: Batch[] = [suspects.filter((ingress) => snippetsOf(ingress).length === 0)]
   for (let at = 0; at < withSnippets.length; at += batchSize) batches.push(withSnippets.slice(at, at + batchSize))
+
   // Tests one batch. If it fails, records the Ingresses that the error proves invalid, and queues the rest again.
-  const testBatch = async (queued: readonly Ingress[]): Promise<void> => {
+  const testBatch = async (queued: Batch): Promise<void> => {
     const batch = queued.filter((ingress) => !invalid.has(ingress))
     const rejection = batch.length === 0 ? undefined : await test(batch)
     if (rejection === undefined) {
       validIngressCount += batch.length
       return
     }
+    failedBatchCount++
     const mentioned = batch.length === 1 ? batch : batch.filter((ingress) => errorRefersTo(ingress, rejection))
     const certainlyInvalid = withSnippets.filter((ingress) => hasSameError(ingress, rejection))
     if (batch.length === 1 || identifiesOneIngress(rejection, mentioned)) certainlyInvalid.push(...mentioned)
     for (const ingress of certainlyInvalid) invalid.set(ingress, rejection)
-    failedBatchCount++
+    batches.push(...batchesAfterFailure(batch, mentioned))
+  }
 
+  const batchesAfterFailure = (failed: Batch, mentioned: readonly Ingress[]): readonly Batch[] => {
     // This is an estimate: each failed test indicates at least one invalid Ingress. The margin of 2 keeps the first two
     // failures from deciding it.
     const areMostInvalid = failedBatchCount > validIngressCount + 2
-    const isSmallBatch = batch.length > 1 && batch.length <= batchSize
-    if (areMostInvalid && isSmallBatch) {
-      // Testing each Ingress alone is then cheaper than bisecting.
-      batches.push(...batch.map((ingress) => [ingress]))
-    } else if (batch.some((ingress) => invalid.has(ingress))) {
-      // The next test of this batch skips the Ingresses that are now known to be invalid.
-      batches.push(batch)
-    } else {
-      batches.push(...splitBatch(batch, mentioned))
-    }
+    const isSmallBatch = failed.length > 1 && failed.length <= batchSize
+    // Testing each Ingress alone is then cheaper than bisecting.
+    if (areMostInvalid && isSmallBatch) return failed.map((ingress) => [ingress])
+    // The next test of this batch skips the Ingresses that are now known to be invalid.
+    if (failed.some((ingress) => invalid.has(ingress))) return [failed]
+    return splitBatch(failed, mentioned)
   }
 
-  // Works through the queue, with at most `parallel` tests at a time.
+  await testAll(batches, testBatch, parallel)
+  return invalid
+}
+
+/** Empties `batches` from its end, with at most `parallel` tests at a time. A test may add further batches. */
+async function testAll(batches: Batch[], testBatch: (batch: Batch) => Promise<void>, parallel: number): Promise<void> {
   const running = new Set<Promise<void>>()
   while (batches.length + running.size > 0) {
     const next = running.size < parallel ? batches.pop() : undefined
@@ -76,11 +84,10 @@ export async function isolateInvalid<R extends Rejection>(
       running.add(run)
     }
   }
-  return invalid
 }
 
 /** Splits a failed batch so that each Ingress that the error refers to is alone. If there is none, halves it. */
-function splitBatch(batch: readonly Ingress[], mentioned: readonly Ingress[]): readonly (readonly Ingress[])[] {
+function splitBatch(batch: Batch, mentioned: readonly Ingress[]): readonly Batch[] {
   if (mentioned.length > 0) {
     const others = batch.filter((ingress) => !mentioned.includes(ingress))
     return [others, ...mentioned.map((ingress) => [ingress])]

@@ -144,9 +144,9 @@ class Search {
       return invalidContents.length > 0 ? invalidContents : this.#findSetting(allContents, rejection)
     }
     const newIngresses = this.#allIngresses.filter((one) => !this.#served.has(one))
-    const only = newIngresses.length === 1 ? newIngresses[0] : undefined
-    const invalid = await (only === undefined ? this.#findInvalid(newIngresses) : this.#testAlone(only))
-    if (invalid.length > 0) return invalid
+    const onlyNew = newIngresses.length === 1 ? newIngresses[0] : undefined
+    const invalidNew = onlyNew === undefined ? await this.#findInvalid(newIngresses) : await this.#testAlone(onlyNew)
+    if (invalidNew.length > 0) return invalidNew
     // No new Ingress is invalid by itself. If the running configuration now fails too, the cause may be a full disk or
     // the like, so nothing is quarantined until `isOverdue`.
     const runningError = await this.#running?.test()
@@ -240,23 +240,18 @@ class Search {
       { base: {}, keys: allKeys },
       { base: lastGood, keys: allKeys.filter((key) => applied[key] !== lastGood[key]) },
     ]
-    const maxResults = 1
     for (const { base, keys } of searches) {
       const withKeys = (selected: readonly string[]): SettingTexts => ({
         ...base,
         ...Object.fromEntries(selected.map((key) => [key, applied[key] ?? ''])),
       })
-      const [found] = (await findGuilty(keys, rejection, (selected) => test(withKeys(selected)), maxResults)).guilty
+      const { guilty } = await findGuilty(keys, rejection, (selected) => test(withKeys(selected)), /* limit */ 1)
+      const [found] = guilty
       if (found === undefined) break
       const key = found.item
       const { quarantine } = this.#pipeline
       const isAlreadyQuarantined = quarantine.list('setting').some((entry) => entry.key === key)
-      // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
-      if (isAlreadyQuarantined && !lastGood[key]) continue
-      // Dropping a vital key, such as `use-proxy-protocol` or `global-auth-url`, could lock clients out or let them in.
-      // So such a key is not newly quarantined unless it has been edited.
-      const isUneditedVitalSetting = inCluster[key] === lastGood[key] && isVitalSetting(key)
-      if (!isAlreadyQuarantined && isUneditedVitalSetting) continue
+      if (!this.#mayDiscardValue(key, isAlreadyQuarantined)) continue
 
       const earlierSettings = withKeys(keys.slice(0, keys.indexOf(key)))
       if (!(await this.#confirmSetting(key, earlierSettings, test))) continue
@@ -267,6 +262,16 @@ class Search {
       return [{ kind: 'setting', key, value: inCluster[key] ?? '', reason: found.refusal.message, retest }]
     }
     throw new Error(`nginx rejects the configuration: ${rejection.message}`)
+  }
+
+  /** Reports whether the value that a key of the main ConfigMap has in the tests may be given up. */
+  #mayDiscardValue(key: string, isAlreadyQuarantined: boolean): boolean {
+    const { inCluster, lastGood } = this.#settings
+    // A quarantined key falls back to its last good value. Without one, there is nothing left to discard.
+    if (isAlreadyQuarantined) return Boolean(lastGood[key])
+    // Dropping a vital key, such as `use-proxy-protocol` or `global-auth-url`, could lock clients out or let them in.
+    const isEdited = inCluster[key] !== lastGood[key]
+    return isEdited || !isVitalSetting(key)
   }
 
   /** Reports whether `earlierSettings` pass `test` by themselves, and fail it once `key` is added. */
@@ -295,10 +300,10 @@ class Search {
   }
 
   /**
-   * Returns the entries for the Ingresses that nginx rejects by themselves. `running` tests the running configuration,
-   * as an additional control for Ingresses that are already served.
+   * Returns the entries for the Ingresses that nginx rejects by themselves. `control` is a test of the running
+   * configuration, an additional control for Ingresses that are already served.
    */
-  async #findInvalid(ingresses: readonly Ingress[], running?: ConfigCheck): Promise<readonly RetestableEntry[]> {
+  async #findInvalid(ingresses: readonly Ingress[], control?: ConfigCheck): Promise<readonly RetestableEntry[]> {
     // The new Ingresses that already failed alone with an error about their own text. Confirming them needs no second
     // failing test.
     const failedAlone = new Map<Ingress, Rejection>()
@@ -311,8 +316,9 @@ class Search {
     }
     const found = await isolateInvalid(ingresses, test, this.#parallel)
     const without: ConfigCheck = () => this.#test({ ingresses: this.#sample })
+    const byRejection = groupBy(found, ([, rejection]) => rejection)
     // Each suspect is an `ingress` to test. If it is confirmed, its `invalidIngresses` are quarantined.
-    const suspects = [...groupBy(found, ([, rejection]) => rejection)].flatMap(([{ message }, entries]) => {
+    const suspects = [...byRejection].flatMap(([{ message }, entries]) => {
       const withSameError = entries.map(([ingress]) => ingress)
       const isServed = withSameError.some((one) => this.#served.has(one))
       const confirmsOnlyOne = !isServed && withSameError.length > maxConfirmationsPerError
@@ -323,7 +329,7 @@ class Search {
         return { ingress, invalidIngresses, message, without, including, isServed }
       })
     })
-    const confirmed = await confirmSuspects(suspects, running, this.#parallel)
+    const confirmed = await confirmSuspects(suspects, control, this.#parallel)
     return confirmed.flatMap(({ ingress, invalidIngresses, message }) =>
       this.#entriesFor(invalidIngresses, message, { ingress, conflicting: [] }),
     )

@@ -53,15 +53,19 @@ export function workersToStop(workers: readonly OldWorker[], memory: MemoryUse, 
   // before the timeout was set: nginx does not apply the timeout to it, and it may not run the Lua code that does.
   if (timeoutMs > 0) return byAge.filter(({ ageMs }) => ageMs > timeoutMs + exitMarginMs)
   let excessBytes = workers.reduce((sum, { bytes }) => sum + bytes, 0) - oldWorkerBudget(memory)
-  return byAge.filter(({ bytes, ageMs, isLatest }, olderCount) => {
+  const toStop: OldWorker[] = []
+  for (const [olderCount, worker] of byAge.entries()) {
+    const { bytes, ageMs, isLatest } = worker
     // For 240 s after it was replaced (`defaultTimeoutMs`, the default timeout of ingress-nginx), a worker is exempt
     // from the budget if the last reload replaced it, or if the container has no memory limit.
     const isSpared = ageMs < defaultTimeoutMs && (isLatest || memory.limitBytes === undefined)
     const exceedsCount = workers.length - olderCount > maxOldWorkers
-    const mustStop = exceedsCount || (excessBytes > 0 && !isSpared)
-    if (mustStop) excessBytes -= bytes
-    return mustStop
-  })
+    const exceedsBudget = excessBytes > 0 && !isSpared
+    if (!exceedsCount && !exceedsBudget) continue
+    toStop.push(worker)
+    excessBytes -= bytes
+  }
+  return toStop
 }
 
 /**

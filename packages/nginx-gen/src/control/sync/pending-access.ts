@@ -51,27 +51,24 @@ export function pushedAccess({ servers, attachments, data }: Outputs, running: W
   // `data.routes` is the routing table, so its uncommitted changes have not been pushed yet. A large entry is stored in
   // parts, whose keys start with `P<n> `. It counts as unpushed while any of its parts is.
   const unpushed = new Set(data.routes.changes().map(([key]) => key.replace(/^P\d+ /, '')))
-  const isServedFromRoutingTable = (host: string, current: Server | undefined): boolean => {
-    if (hostsWithBlocks(running).has(host)) return false
+  const isServerPushed = (host: string, current: Server | undefined): boolean => {
+    if (unpushed.has(host) || hostsWithBlocks(running).has(host)) return false
     const isRemoved = current === undefined
     // `peek` lists the values that the routing table has for this key.
     return isRemoved || data.routes.peek(host).length > 0
   }
-  // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
-  const hasSameValidation = ({ socket, clientValidation }: RouteAttachment): boolean =>
-    deepEqual(
-      running.model.gateway?.ports.find((port) => socketName(port) === socket)?.clientValidation,
-      clientValidation,
-    )
+  const isAttachmentPushed = (key: string, current: RouteAttachment | undefined): boolean => {
+    // `entryKey` is the attachment's key in the routing table. A removed attachment has only its committed value.
+    const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
+    if (unpushed.has(entryKey)) return false
+    if (current === undefined) return true
+    // Client certificate validation is part of nginx.conf, so a change to it needs a reload.
+    const runningPort = running.model.gateway?.ports.find((port) => socketName(port) === current.socket)
+    return deepEqual(runningPort?.clientValidation, current.clientValidation)
+  }
   return {
-    servers: servers
-      .changes()
-      .filter(([host, current]) => !unpushed.has(host) && isServedFromRoutingTable(host, current)),
-    attachments: attachments.changes().filter(([key, current]) => {
-      // `entryKey` is the attachment's key in the routing table. A removed attachment has only its committed value.
-      const { entryKey = '' } = current ?? attachments.committed(key) ?? {}
-      return !unpushed.has(entryKey) && (current === undefined || hasSameValidation(current))
-    }),
+    servers: servers.changes().filter(([host, current]) => isServerPushed(host, current)),
+    attachments: attachments.changes().filter(([key, current]) => isAttachmentPushed(key, current)),
   }
 }
 
@@ -147,9 +144,8 @@ function deniedRules({ outputs }: Pipeline, settings: SettingsPair, recordChange
     if (current === undefined) return []
     const changes = routeChanges(outputs.attachments.committed(key), current, settings)
     for (const { change } of changes) recordChange(current.route.ref, change)
-    return changes.flatMap((matchChange) =>
-      isGain(matchChange.change) ? { ...matchChange, route: current.route, entryKey: current.entryKey } : [],
-    )
+    const { route, entryKey } = current
+    return changes.filter(({ change }) => isGain(change)).map((gain) => ({ ...gain, route, entryKey }))
   })
   const table = asRouteTable(outputs.data.routes)
   return [...groupBy(gains, ({ entryKey }) => entryKey)]

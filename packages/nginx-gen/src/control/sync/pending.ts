@@ -68,9 +68,12 @@ export function pendingChange(outputs: Outputs): DataChange {
  * - entries that refer to a file that is not written yet, or to one of the `reassignedBackends`;
  * - removals of anything that the running configuration may still use.
  *
- * As a side effect, `reassignedBackends` commits the new entries of `outputs.backends`.
+ * As a side effect, it commits the new entries of `outputs.backends`.
  */
 export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet<string>): DataChange {
+  // This push may deliver the new backends to nginx. Commit them now, so that a later call notices if one of their
+  // names has moved to a Service in another namespace.
+  outputs.backends.commitValues(added(outputs.backends))
   // An entry is JSON text, so it refers to a backend or a file if it contains that name.
   const reassigned = reassignedBackends(outputs).map((name) => JSON.stringify(backendLabel(name)))
   const unavailableNames = [...reassigned, ...added(outputs.files).map(([name]) => name)]
@@ -82,22 +85,22 @@ export function earlyChange({ outputs, gateway }: Pipeline, classes: ReadonlySet
     if (isGatewayRulesKey(key)) return gateway.hostnames.get(hostnameOf(key)) === undefined
     return isNamedIngressHostKey(key) && outputs.hosts.get(key) === undefined
   }
-  return byKind(outputs, (table) =>
-    table.changes().flatMap(([key, text]): readonly (readonly [string, string | null])[] => {
-      if (text !== undefined) return isReady(text) ? [[key, text]] : []
-      return table === outputs.data.routes && isGone(key) ? [[key, null]] : []
-    }),
-  )
+  return byKind(outputs, (table) => {
+    const entries: (readonly [string, string | null])[] = []
+    for (const [key, text] of table.changes()) {
+      const isRemoval = text === undefined
+      const mayPush = isRemoval ? table === outputs.data.routes && isGone(key) : isReady(text)
+      if (mayPush) entries.push([key, text ?? null])
+    }
+    return entries
+  })
 }
 
 /**
  * Returns the backend names that now refer to a Service in another namespace: `a-b-c-80` can mean `a/b-c` or `a-b/c`.
- * Such a backend must not be pushed while old routes still use the name. Also commits all new backends.
+ * Such a backend must not be pushed while old routes still use the name.
  */
 function reassignedBackends({ backends }: Outputs): readonly string[] {
-  // This push may deliver the new backends to nginx. Commit them now, so that a later call notices if one of their
-  // names has moved to a Service in another namespace.
-  backends.commitValues(added(backends))
   return backends.changes().flatMap(([name, backend]) => {
     const before = backends.committed(name)?.service
     const after = backend?.service
@@ -108,9 +111,10 @@ function reassignedBackends({ backends }: Outputs): readonly string[] {
 
 /** Returns the entries whose key had no value at its last commit. */
 export function added<V>(table: PipelineTable<V>): readonly (readonly [string, V])[] {
-  return table
-    .changes()
-    .flatMap(([key, value]) => (value === undefined || table.committed(key) !== undefined ? [] : [[key, value]]))
+  const entries: (readonly [string, V])[] = []
+  for (const [key, value] of table.changes())
+    if (value !== undefined && table.committed(key) === undefined) entries.push([key, value])
+  return entries
 }
 
 /**
@@ -168,7 +172,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
     outputs.backends,
     ...pipeline.statusTables(),
   ] as PipelineTable<unknown>[]
-  const changes = tables.map((table) => table.changes())
+  const captured = tables.map((table) => ({ table, changes: table.changes() }))
   // `outputs.served` has each Ingress that is served, in its current or its last good version.
   const served = outputs.served.changes()
   const accepted = {
@@ -192,7 +196,7 @@ export function checkpoint(pipeline: Pipeline): () => Omit<Accepted, 'certificat
     }
     lastGood.settings = settings.texts
     lastGood.extension = settings.extension
-    for (const [at, table] of tables.entries()) table.commitValues(changes[at] ?? [])
+    for (const { table, changes } of captured) table.commitValues(changes)
     return { ...accepted, ingresses }
   }
 }

@@ -150,8 +150,11 @@ export function retestOfIngress(
     if (!isUnchanged) candidate = render(subset)
     conflicting = currentConflicting
     const others = translated.entries().flatMap(([key, { parsed }]) => (key === keyOf(ingress) ? [] : parsed.ingress))
-    // One Ingress's snippet may use an nginx variable that another defines. `withVariablesOf` first tests `subset`. If
-    // that fails on an unknown variable, it tests again with one of `others` that defines the variable.
-    return withVariablesOf(others, (ingresses) => test(ingresses === subset ? candidate : render(ingresses)))(subset)
+    const candidateOf = (ingresses: readonly Ingress[]): CandidateConfig =>
+      ingresses === subset ? candidate : render(ingresses)
+    // One Ingress's snippet may use an nginx variable that another defines. If `subset` fails on an unknown variable,
+    // this test is repeated with one of `others` that defines the variable.
+    const testWithVariables = withVariablesOf(others, (ingresses) => test(candidateOf(ingresses)))
+    return testWithVariables(subset)
   }
 }
