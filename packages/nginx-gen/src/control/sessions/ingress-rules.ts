@@ -27,32 +27,43 @@ export function findIngressRules(
   rules: SessionRules,
 ): Record<'named' | 'aliased' | 'hostless', readonly MatchingRule[]> {
   const { host } = session
-  const rulesOfServer = (server: SessionServer | undefined): readonly MatchingRule[] => {
-    if (server === undefined) return []
-    // nginx answers 404 if no path of the host matches, which `deadEnd` marks in the list. A host with only ACME
-    // challenge paths (`isSolver`) instead leaves other paths to Gateway API routes.
-    return [...rulesOf(server, session, rules), ...(server.isSolver ? [] : [deadEnd])]
-  }
-  // The host itself, then its wildcard.
-  const names = [host, host.replace(/^[\w-]+\./, '*.')].filter((name) => name !== catchAllHost)
   const aliased = rules.serversAliasing(host).map(({ server, isCertain }) => {
-    const matched = rulesOfServer(server)
-    return isCertain ? matched : matched.map((rule) => ({ ...rule, isCertain }))
+    const matched = rulesOrDeadEnd(server, session, rules)
+    return isCertain ? matched : matched.map((rule) => ({ ...rule, isCertain: false }))
   })
   const catchAll = rules.serverNamed(catchAllHost)
+  const wildcardHost = host.replace(/^[\w-]+\./, '*.')
+  const named = [host, wildcardHost]
+    .filter((name) => name !== catchAllHost)
+    .flatMap((name) => rulesOrDeadEnd(rules.serverNamed(name), session, rules))
+  // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
+  const ofOwnAlias = aliased.find((matched) => matched.some(({ owner }) => isOwner(session, owner)))
   return {
-    named: names.flatMap((name) => rulesOfServer(rules.serverNamed(name))),
-    // If several aliases match, prefer the one that leads to the session's own Ingress, since nginx chose that one.
-    aliased: aliased.find((matched) => matched.some(({ owner }) => isOwner(session, owner))) ?? aliased.flat(),
-    hostless: catchAll === undefined ? [] : rulesOf(catchAll, session, rules),
+    named,
+    aliased: ofOwnAlias ?? aliased.flat(),
+    hostless: catchAll === undefined ? [] : matchingRulesOf(catchAll, session, rules),
   }
+}
+
+/**
+ * Returns the matching rules of a server, followed by `deadEnd`, which marks the 404 that nginx answers if no path of
+ * the host matches. A host with only ACME challenge paths (`isSolver`) leaves other paths to Gateway API routes.
+ */
+function rulesOrDeadEnd(
+  server: SessionServer | undefined,
+  session: RequestSession,
+  rules: SessionRules,
+): readonly MatchingRule[] {
+  if (server === undefined) return []
+  const matched = matchingRulesOf(server, session, rules)
+  return server.isSolver ? matched : [...matched, deadEnd]
 }
 
 /**
  * Returns the rules of a server that match the session's path, in nginx's order of preference. A rule has
  * `isCertain: false` if only nginx can tell whether it matches.
  */
-function rulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
+function matchingRulesOf(server: SessionServer, session: RequestSession, rules: SessionRules): readonly MatchingRule[] {
   // A location of the default backend counts only for a session that went to that backend.
   const locations = server.locations.filter(
     ({ route }) => route.backend !== defaultBackendName || session.backend === defaultBackendName,
@@ -99,7 +110,7 @@ function matchesPath(route: Route, { uri, rulePath }: RequestSession): boolean |
  */
 const pathTestOf = oncePerObject(({ path }: Route) => {
   const start = literalStart(path)
-  const test = compileTest(`^${path}`, true)
+  const test = compileTest(`^${path}`, /* ignoresCase */ true)
   return (uri: string) => uri.slice(0, start.length).toLowerCase() === start && test(uri)
 })
 
@@ -153,5 +164,6 @@ function hasWrongSubject({ clientAuth }: SessionServer, { subject, applied }: Re
   if (pattern === undefined || subject === undefined) return false
   // `applied` lists the checks that the request passed when it began. If it names this pattern, nginx has matched it.
   if (applied?.includes(subjectToken(pattern))) return false
-  return compileTest(pattern, false)(subject) === false
+  const matchesSubject = compileTest(pattern, /* ignoresCase */ false)
+  return matchesSubject(subject) === false
 }

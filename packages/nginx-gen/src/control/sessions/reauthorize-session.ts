@@ -25,16 +25,11 @@ export interface SessionDecision {
 /** Decides whether a session may continue under the current rules. */
 export function reauthorizeSession(session: Session, rules: SessionRules): SessionDecision {
   if (!rules.settings()['end-refused-sessions']) return {}
-  const { owner, services } = session
+  const { owner } = session
   if (owner === undefined) return { refusal: checkWithoutOwner(session, rules) }
   // Only an HTTP session has a `uri`.
   const matching = 'uri' in session ? findRequestRules(session, rules) : findStreamRules(session, rules)
-  // A match is uncertain if it cannot be evaluated here, as with a regex that only nginx supports. nginx would choose
-  // the first certain match, or one of the uncertain matches before it. `deadEnd` stands for no rule: nginx answers 404
-  // or closes the connection.
-  const chosenAt = matching.findIndex(({ isCertain }) => isCertain)
-  const chosen = matching[chosenAt] ?? deadEnd
-  const possible = chosenAt < 0 ? matching : matching.slice(0, chosenAt + 1)
+  const { possible, chosen } = predictChoice(matching)
   const ownRule = matching.find((rule) => isOwner(session, rule.owner))
 
   const sameServiceRules = possible.filter(({ hasSameService }) => hasSameService)
@@ -49,15 +44,38 @@ export function reauthorizeSession(session: Session, rules: SessionRules): Sessi
   const ownerChangedService = !chosen.hasSameService && isOwner(session, chosen.owner)
   if (sameServiceRules.length > 0 && !ownerChangedService) return { refusal: sameServiceRules.at(-1)?.check() }
 
-  // Otherwise the owner must still have a matching rule, and a route must have any ReferenceGrant that it needs for the
-  // session's Service.
+  // Otherwise the owner must still have a matching rule.
   if (ownRule === undefined) return { refusal: { cause: 'gone', object: owner } }
-  const mayNeedGrant = owner.kind !== 'Ingress' && services.length > 0
-  if (mayNeedGrant && !rules.permits(printOrigin(ownRule.owner ?? owner, services)))
-    return { refusal: { cause: 'grant', object: services[0] } }
+  if (lacksReferenceGrant(session, owner, ownRule, rules))
+    return { refusal: { cause: 'grant', object: session.services[0] } }
   // If nginx would now choose no rule, the owner's rule decides.
   const decidingRule = chosen === deadEnd ? ownRule : chosen
   return { refusal: decidingRule.check() }
+}
+
+/**
+ * Predicts which rule nginx would choose now. `chosen` is the first certain match, or else `deadEnd`, which stands for
+ * no rule: nginx answers 404 or closes the connection. A match is uncertain if it cannot be evaluated here, as with a
+ * regex that only nginx supports. `possible` has the first certain match, if any, and the uncertain ones before it.
+ */
+function predictChoice(matching: readonly MatchingRule[]): {
+  readonly chosen: MatchingRule
+  readonly possible: readonly MatchingRule[]
+} {
+  const chosen = matching.find(({ isCertain }) => isCertain)
+  if (chosen === undefined) return { chosen: deadEnd, possible: matching }
+  return { chosen, possible: matching.slice(0, matching.indexOf(chosen) + 1) }
+}
+
+/** Reports whether the owner is a route that needs a ReferenceGrant for the session's Service, and has none. */
+function lacksReferenceGrant(
+  { services }: Session,
+  owner: ObjectRef,
+  ownRule: MatchingRule,
+  rules: SessionRules,
+): boolean {
+  if (owner.kind === 'Ingress' || services.length === 0) return false
+  return !rules.permits(printOrigin(ownRule.owner ?? owner, services))
 }
 
 /** Lists the rules that match an HTTP session, in the order in which nginx and its Lua router (route.lua) try them. */
@@ -66,13 +84,13 @@ function findRequestRules(session: RequestSession, rules: SessionRules): readonl
   // A shared port serves both Ingresses and Gateways. Any other belongs to one Gateway, so Ingress rules are skipped,
   // unless an Ingress owns the session: a snippet can make that Ingress's server listen on any port.
   if (session.owner?.kind !== 'Ingress' && !rules.isShared(port)) return findRouteRules(session, port, rules).candidates
-  // Routes on the shared ports are looked up by scheme instead of port number. `candidates` are their matching rules.
-  const { candidates, isNamed } = findRouteRules(session, session.protocol, rules)
+  // Routes on the shared ports are looked up by scheme instead of port number.
+  const { candidates: routeRules, isNamed } = findRouteRules(session, session.protocol, rules)
   const { named, aliased, hostless } = findIngressRules(session, rules)
   // Ingress rules for this host (`named`) come first. If a listener or route names the host (`isNamed`), the routes
   // rank above Ingresses that match by `server-alias` or have no host. Otherwise they rank last.
-  if (isNamed) return [...named, ...candidates, deadEnd, ...aliased, ...hostless]
-  return [...named, ...aliased, ...hostless, ...candidates]
+  if (isNamed) return [...named, ...routeRules, deadEnd, ...aliased, ...hostless]
+  return [...named, ...aliased, ...hostless, ...routeRules]
 }
 
 /**

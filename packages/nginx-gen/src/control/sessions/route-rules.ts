@@ -52,10 +52,13 @@ export function findRouteRules(
     const rule = rules.rulesOf(printRef(route)).find(({ index }) => index === ruleIndex)
     if (rule === undefined) return []
     const path = match.exact ?? match.prefix ?? match.pattern ?? ''
-    const isCertain = !uncertain.includes(match) && !match.headers?.some(({ name }) => isUnrecorded(name))
+    const needsUnrecordedHeader = match.headers?.some(({ name }) => isUnrecorded(name))
+    const isCertain = !uncertain.includes(match) && !needsUnrecordedHeader
     return toMatchingRule({ route, rule, path, port }, isCertain, session, rules)
   })
-  return { candidates, isNamed: found.hostnames.some((name) => name !== anyHostname || found.listener !== anyHostname) }
+  const listenerHasHostname = found.listener !== anyHostname
+  const isNamed = found.hostnames.some((routeHostname) => listenerHasHostname || routeHostname !== anyHostname)
+  return { candidates, isNamed }
 }
 
 /**
@@ -99,13 +102,14 @@ function toMatchingRule(
 ): MatchingRule {
   const { targets } = ruleOnPort.rule
   const sameServiceTargets = targets.filter((target) => leadsToService(target, session))
+  const hasSameService = sameServiceTargets.length > 0
   const check = (): Refusal | undefined => {
-    const refusals = (sameServiceTargets.length > 0 ? sameServiceTargets : targets).map((target) =>
-      checkTarget(ruleOnPort, target, session, rules),
-    )
-    return refusals.includes(undefined) ? undefined : refusals[0]
+    const checkedTargets = hasSameService ? sameServiceTargets : targets
+    const refusals = checkedTargets.map((target) => checkTarget(ruleOnPort, target, session, rules))
+    const isAdmitted = refusals.includes(undefined)
+    return isAdmitted ? undefined : refusals[0]
   }
-  return { owner: ruleOnPort.route, isCertain, hasSameService: sameServiceTargets.length > 0, check }
+  return { owner: ruleOnPort.route, isCertain, hasSameService, check }
 }
 
 function leadsToService({ backend }: RuleTarget, session: RequestSession): boolean {
@@ -123,8 +127,8 @@ function checkTarget(
   session: RequestSession,
   rules: SessionRules,
 ): Refusal | undefined {
-  if (port.clientValidation?.isOptional === false && !session.hasVerifiedCertificate)
-    return { cause: 'certificate', object: port.gateway }
+  const requiresCertificate = port.clientValidation?.isOptional === false
+  if (requiresCertificate && !session.hasVerifiedCertificate) return { cause: 'certificate', object: port.gateway }
   const settings = rules.settings()
   // *Features* are parsed settings, such as source ranges, in the same form as the annotations of an Ingress. `key`
   // identifies the target's ExtensionRef filters, and the empty key gives the features of a rule without any.
@@ -142,11 +146,7 @@ function checkTarget(
   if (served.target.failure !== undefined && rules.hasService(printOrigin(route, session.services)))
     return { cause: 'denied', object: route }
   const requirements = readAccessRequirements(served.features, path, settings)
-  const hasExternalAuthFilter = target.filters.externalAuth !== undefined
+  if (target.filters.externalAuth === undefined) return checkAdmission(requirements, session, route)
   // `logins` lists the kinds of authentication that the client must have passed.
-  return checkAdmission(
-    hasExternalAuthFilter ? { ...requirements, logins: [...requirements.logins, 'external'] } : requirements,
-    session,
-    route,
-  )
+  return checkAdmission({ ...requirements, logins: [...requirements.logins, 'external'] }, session, route)
 }

@@ -21,13 +21,13 @@ interface CachedLookup<Reader> {
  */
 export class RuleReads<Reader> {
   /** The cached lookups, by method name and key. */
-  readonly #reads = new Map<string, CachedLookup<Reader>>()
+  readonly #lookups = new Map<string, CachedLookup<Reader>>()
   readonly #byReader = new Map<Reader, Set<CachedLookup<Reader>>>()
   #rules: SessionRules | undefined
 
   /** The number of cached lookups. */
   get size(): number {
-    return this.#reads.size
+    return this.#lookups.size
   }
 
   /**
@@ -37,7 +37,7 @@ export class RuleReads<Reader> {
   follow(rules: SessionRules): ReadonlySet<Reader> {
     const affected = new Set<Reader>()
     if (rules === this.#rules) return affected
-    for (const cached of this.#reads.values()) {
+    for (const cached of this.#lookups.values()) {
       const value = rules[cached.method](cached.key)
       // An equal value is replaced too, so that the cache does not retain objects of the old rules.
       if (deepEqual(value, cached.value)) cached.value = value
@@ -50,16 +50,16 @@ export class RuleReads<Reader> {
 
   /** Returns the current rules, wrapped so that every lookup is recorded for this reader. Call `follow` first. */
   rulesFor(reader: Reader): SessionRules {
-    const readsOfReader = this.#byReader.get(reader) ?? new Set()
-    this.#byReader.set(reader, readsOfReader)
+    const lookupsOfReader = this.#byReader.get(reader) ?? new Set()
+    this.#byReader.set(reader, lookupsOfReader)
     const recordingLookup =
       (rules: SessionRules, method: keyof SessionRules) =>
       (key = ''): unknown => {
         const name = `${method} ${key}`
-        const cached = this.#reads.get(name) ?? { method, key, value: rules[method](key), readers: new Set() }
-        this.#reads.set(name, cached)
+        const cached = this.#lookups.get(name) ?? { method, key, value: rules[method](key), readers: new Set() }
+        this.#lookups.set(name, cached)
         cached.readers.add(reader)
-        readsOfReader.add(cached)
+        lookupsOfReader.add(cached)
         return cached.value
       }
     // Reading a property of this JavaScript Proxy returns a function that calls the `SessionRules` method of that name
@@ -71,7 +71,7 @@ export class RuleReads<Reader> {
   forget(reader: Reader): void {
     for (const { method, key, readers } of this.#byReader.get(reader) ?? []) {
       readers.delete(reader)
-      if (readers.size === 0) this.#reads.delete(`${method} ${key}`)
+      if (readers.size === 0) this.#lookups.delete(`${method} ${key}`)
     }
     this.#byReader.delete(reader)
   }

@@ -142,22 +142,20 @@ export class WorkerAnswers {
    * `lastChanged` then has the sites that the response must list.
    */
   #updateWorker({ pid, sequence, closedSites }: WorkerQuery): Worker {
-    // `sequenceStep` is normally 1. It is lower if the worker is unknown, sends no numbers, or is a new process with
-    // the same pid. Its state then starts empty, so `lastChanged` stays `undefined`, meaning all sites.
     const lastSequence = this.#workers.get(pid)?.sequence
     const sequenceStep = lastSequence === undefined ? 0 : (sequence ?? 0) - lastSequence
-    if (sequenceStep < 1) this.forget(pid)
+    // The state starts empty if the worker is unknown, sends no numbers, or is a new process with the same pid.
+    const startsOver = sequenceStep < 1
+    if (startsOver) this.forget(pid)
     const worker: Worker = this.#workers.get(pid) ?? { sequence: undefined, sites: new Map(), changed: [] }
     this.#workers.set(pid, worker)
     for (const site of closedSites.flatMap((name) => worker.sites.get(name) ?? [])) {
       this.#reads.forget(site)
       worker.sites.delete(site.name)
     }
-    // A gap in the sequence means that the last response may have been lost. Repeat its sites, which is cheaper than
-    // having the worker submit all its sessions again.
-    const missedSites = sequenceStep === 1 ? [] : worker.lastChanged
     const newlyChanged = worker.changed.splice(0)
-    worker.lastChanged = missedSites === undefined ? undefined : [...new Set([...missedSites, ...newlyChanged])]
+    const followsLastQuery = sequenceStep === 1
+    worker.lastChanged = sitesToResubmit(newlyChanged, followsLastQuery ? [] : worker.lastChanged)
     worker.sequence = sequence
     return worker
   }
@@ -178,6 +176,17 @@ export class WorkerAnswers {
       heir: heir && printOrigin(heir),
     }
   }
+}
+
+/**
+ * Returns the `changed` list of a response, where `undefined` means all sites.
+ *
+ * @param missed - the sites that the worker may not have been told about. After a gap in the sequence, these are the
+ * sites of the last response, which may have been lost. Repeating them is cheaper than having the worker submit all its
+ * sessions again. It is `undefined`, meaning all sites, if the worker's state starts empty.
+ */
+function sitesToResubmit(newlyChanged: readonly string[], missed: WorkerAnswer['changed']): WorkerAnswer['changed'] {
+  return missed === undefined ? undefined : [...new Set([...missed, ...newlyChanged])]
 }
 
 /** The decision on one session. It is empty if the session could not be decoded. */

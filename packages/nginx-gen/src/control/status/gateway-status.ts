@@ -52,11 +52,9 @@ export function planGatewayStatuses(
   now: string,
 ): Iterable<StatusUpdate> {
   const { model } = running
-  const {
-    gateway,
-    options: { gateway: options },
-  } = model
-  if (gateway === undefined || options === undefined) return []
+  const gatewayModel = model.gateway
+  const options = model.options.gateway
+  if (gatewayModel === undefined || options === undefined) return []
   // The explanation to give if there is no routing table. `whyNoGateways` covers missing Lua and incompatible snippets.
   const whyNotServed =
     whyNoGateways(model) ?? '--routes=static, or an extension with transform, turns off dynamic routing'
@@ -64,28 +62,35 @@ export function planGatewayStatuses(
   // named nginx location. `running.classes` lists those locations, so it is empty if there is no such table.
   const hasRoutingTable = running.classes.length > 0
   // `denied` is set if an access restriction in the main ConfigMap cannot be applied, so that every route answers 503.
-  const denialError = gateway.denied === undefined ? undefined : { reason: 'Invalid', message: gateway.denied }
+  const { denied } = gatewayModel
+  const denialFault = denied === undefined ? undefined : { reason: 'Invalid', message: denied }
 
   // Returns a Gateway's addresses and, in `fault`, why it is not Programmed. Returns `undefined` if the Gateway shares
   // an address that is not known yet.
   const progressOf = (resolved: ResolvedGateway): GatewayProgress | undefined => {
     const isShared = sharesAddress(options, resolved.object)
-    const serviceError = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
-    if (serviceError !== undefined)
-      return { addresses: [], fault: { reason: 'AddressNotAssigned', message: serviceError } }
+    const whyNoService = isShared ? undefined : whyNoOwnService(resolved, snapshot, options)
+    if (whyNoService !== undefined)
+      return { addresses: [], fault: { reason: 'AddressNotAssigned', message: whyNoService } }
 
     const assigned = isShared ? sharedAddresses : addressesOf(serviceOf(resolved, snapshot))
     if (assigned === undefined) return undefined
     const addresses = assigned.flatMap(toGatewayAddress)
-    if (!hasRoutingTable && gateway.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
+    if (!hasRoutingTable && gatewayModel.ports.some((port) => printRef(port.gateway) === printRef(resolved.ref)))
       return { addresses, fault: { reason: 'Invalid', message: `no Gateway is served: ${whyNotServed}` } }
 
     const fault =
-      denialError ?? addressError(resolved.object, addresses) ?? pendingPorts(resolved, gateway, snapshot, options)
+      denialFault ??
+      addressFault(resolved.object, addresses) ??
+      pendingServiceFault(resolved, gatewayModel, snapshot, options)
     // `notices` are additional, informational conditions. A Gateway that is shared although `--shared-gateways`
     // (`options.shared`) is empty gets one, because it may be more public than its owner expects.
     const sharesByDefault = isShared && !options.shared?.length
-    return { addresses, fault, notices: sharesByDefault ? [sharedAddressCondition] : lastGoodNotice(resolved, gateway) }
+    return {
+      addresses,
+      fault,
+      notices: sharesByDefault ? [sharedAddressCondition] : lastGoodNotice(resolved, gatewayModel),
+    }
   }
 
   // `routed` has the hosts that Lua routes; the others have server blocks. If an Ingress without a host has a server
@@ -93,8 +98,8 @@ export function planGatewayStatuses(
   // `withShadowedHosts` gives them a `HostnameConflict` condition.
   const hasCatchAllBlock = !running.routed.has(catchAllHost) && hasCatchAllIngress(model)
   const resolution = hasCatchAllBlock
-    ? withShadowedHosts(gateway.resolution, gateway.ports, model, hasCatchAllBlock)
-    : gateway.resolution
+    ? withShadowedHosts(gatewayModel.resolution, gatewayModel.ports, model, hasCatchAllBlock)
+    : gatewayModel.resolution
   return gatewayStatusUpdates(resolution, snapshot, {
     controllerName: options.controllerName,
     now,
@@ -145,7 +150,7 @@ function addressesOf(service: Service | undefined): readonly LoadBalancerIngress
 }
 
 /** Returns a fault if an address requested in `spec.addresses` is not assigned, or if the Gateway has no address. */
-function addressError({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
+function addressFault({ spec }: Gateway, addresses: GatewayProgress['addresses']): Fault | undefined {
   const unusable = spec?.addresses?.find(({ value }) => value && !addresses.some((one) => one.value === value))
   if (unusable !== undefined)
     return { reason: 'AddressNotUsable', message: `the load balancer has not assigned ${unusable.value}` }
@@ -153,34 +158,38 @@ function addressError({ spec }: Gateway, addresses: GatewayProgress['addresses']
 }
 
 /** Returns a `Pending` reason while a Gateway's own Service lacks one of its listeners' ports, or has no endpoints. */
-function pendingPorts(
+function pendingServiceFault(
   resolved: ResolvedGateway,
-  model: GatewayModel,
+  gatewayModel: GatewayModel,
   snapshot: GatewaySnapshot,
   options: GatewayOptions,
 ): Fault | undefined {
   if (sharesAddress(options, resolved.object)) return undefined
-  const exposed = serviceOf(resolved, snapshot)?.spec?.ports ?? []
-  const openPorts = exposedPorts(model).filter(
-    ({ gateway, localPort }) =>
-      printRef(gateway) === printRef(resolved.ref) && exposed.some(({ targetPort }) => targetPort === localPort),
-  )
+  const areAllPortsOpen = hasAllPorts(serviceOf(resolved, snapshot), resolved, gatewayModel)
   const name = gatewayServiceName(resolved.ref.name)
   const hasEndpoints = ['ipv4', 'ipv6'].some(
     (family) => snapshot.endpointSlices.get(`${name}-${family}`, resolved.ref.namespace)?.endpoints?.length,
   )
-  // `listenersBySocket` has one entry for each port that the listeners need, but two if TLS passthrough and HTTPS
-  // listeners share a port. The Service has only one port for both, so the open passthrough ports are counted again.
-  const passthroughPorts = (model.passthrough ?? []).filter(({ own }) =>
-    openPorts.some(({ localPort }) => localPort === own?.localPort),
-  )
-  const areAllPortsOpen = openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
   if (!areAllPortsOpen) {
     const message = `a new port is being opened, unless the namespace already has ${budgets.gatewayPortsPerNamespace}`
     return { reason: 'Pending', message }
   }
   if (hasEndpoints) return undefined
   return { reason: 'Pending', message: `Service ${name} has no endpoints; see --gateway-endpoints-service` }
+}
+
+/** Reports whether a Gateway's own Service has a port for each of the Gateway's listeners. */
+function hasAllPorts(service: Service | undefined, resolved: ResolvedGateway, gatewayModel: GatewayModel): boolean {
+  const servicePorts = service?.spec?.ports ?? []
+  const openPorts = exposedPorts(gatewayModel)
+    .filter(({ gateway }) => printRef(gateway) === printRef(resolved.ref))
+    .filter(({ localPort }) => servicePorts.some(({ targetPort }) => targetPort === localPort))
+  // `listenersBySocket` has one entry for each port that the listeners need, but two if TLS passthrough and HTTPS
+  // listeners share a port. The Service has only one port for both, so the open passthrough ports are counted again.
+  const passthroughPorts = (gatewayModel.passthrough ?? []).filter(({ own }) =>
+    openPorts.some(({ localPort }) => localPort === own?.localPort),
+  )
+  return openPorts.length + passthroughPorts.length === listenersBySocket(resolved).size
 }
 
 /** Lists the Gateway API conformance features that the controller supports with these options and settings. */
