@@ -143,7 +143,29 @@ function unchangedServers(
   backends: RenderModel['backends'],
 ): RenderModel['servers'] {
   const isSameBackend = (name: string): boolean => deepEqual(previous.backends.get(name), backends.get(name))
-  // Thousands of locations share a few `features` objects, so the result for each pair is memoized.
+  const hasSameBackends = ({ route }: Location): boolean => {
+    if (!isSameBackend(route.backend)) return false
+    const canaries = backends.get(route.backend)?.alternatives ?? []
+    return canaries.every(isSameBackend)
+  }
+  const isSameServer = createServerComparison()
+  const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
+  const stillValid: RenderModel['servers'] = new WeakMap()
+  for (const server of model.servers) {
+    const old = byHost.get(server.host)
+    if (old === undefined) continue
+    if (old !== server && !isSameServer(server, old)) continue
+    const rendered = previous.servers.get(old)
+    if (server.locations.every(hasSameBackends) && rendered) stillValid.set(server, rendered)
+  }
+  return stillValid
+}
+
+/**
+ * Returns a `deepEqual` for servers that compares each pair of `features` objects only once, because thousands of
+ * locations share a few of them.
+ */
+function createServerComparison(): (current: Server, old: Server) => boolean {
   const isSameFeatures = oncePerObject((current: FeatureValues) =>
     oncePerObject((old: FeatureValues) => deepEqual(old, current)),
   )
@@ -152,25 +174,10 @@ function unchangedServers(
     old !== undefined &&
     isSameFeatures(current.features)(old.features) &&
     deepEqual({ ...current, features: old.features }, old)
-  const isSameServer = (current: Server, old: Server): boolean =>
+  return (current, old) =>
     current.locations.length === old.locations.length &&
     current.locations.every((location, index) => isSameLocation(location, old.locations[index])) &&
     deepEqual({ ...current, locations: old.locations }, old)
-  const byHost = new Map(previous.model.servers.map((server) => [server.host, server]))
-  const stillValid: RenderModel['servers'] = new WeakMap()
-  for (const server of model.servers) {
-    const old = byHost.get(server.host)
-    if (old === undefined) continue
-    if (old !== server && !isSameServer(server, old)) continue
-    const rendered = previous.servers.get(old)
-    // A backend's `alternatives` are the names of its canary backends.
-    const hasSameBackends = server.locations.every(
-      ({ route: { backend } }) =>
-        isSameBackend(backend) && (backends.get(backend)?.alternatives ?? []).every(isSameBackend),
-    )
-    if (rendered && hasSameBackends) stillValid.set(server, rendered)
-  }
-  return stillValid
 }
 
 function hasSameGlobalInputs(previous: RenderModel, model: Model, paths: ConfigPaths): boolean {

@@ -26,34 +26,39 @@ export interface ServerOrder {
 /**
  * Splits the servers into an early and a late group. If any wildcard or regex alias may overlap a wildcard host, all
  * servers with wildcard or regex aliases go late; otherwise none does. `listed` has the names of the listing block.
+ *
+ * A late server that also has a wildcard host appears in both groups: early for its host and exact aliases, and late
+ * for its wildcard and regex aliases.
  */
 export function orderServers(servers: readonly Server[], listed: readonly NamePattern[]): ServerOrder {
   const aliased = servers.filter((server) => patternAliases(server).length > 0)
-  const names = aliased.length === 0 ? [] : [...listed, ...servers.map(({ host }) => ingressHostPattern(host))]
+  if (aliased.length === 0) return { early: servers, late: [] }
+  const names = [...listed, ...servers.map(({ host }) => ingressHostPattern(host))]
   // The wildcard hosts of Ingress rules match one label, and those of Gateway API routes match all subdomains.
   const wildcards = names.filter(({ match }) => match === 'one-label' || match === 'subdomains')
   const overlapsWildcardHost = (alias: NamePattern): boolean =>
     wildcards.some((wildcard) => mayOverlap(alias, wildcard))
   if (!aliased.flatMap(patternAliases).some(overlapsWildcardHost)) return { early: servers, late: [] }
-  const hasWildcardHost = ({ host }: Server): boolean => ingressHostPattern(host).match === 'one-label'
-  // A server with both a wildcard host and such aliases appears in both groups: early for its host and exact aliases,
-  // and late for its wildcard and regex aliases.
-  return {
-    early: servers.flatMap((server) => {
-      if (patternAliases(server).length === 0) return server
-      return hasWildcardHost(server) ? { ...server, aliases: exactAliases(server) } : []
-    }),
-    // Sorted as nginx would rank the aliases, which is longest wildcard first.
-    late: aliased
-      .sort((a, b) => longestWildcardAlias(b) - longestWildcardAlias(a))
-      .map((server) => ({
-        ...server,
-        aliases: [
-          ...(hasWildcardHost(server) ? [] : exactAliases(server)),
-          ...patternAliases(server).map((alias) => (overlapsWildcardHost(alias) ? patternRegex(alias) : alias.name)),
-        ],
-      })),
+
+  const early: Server[] = []
+  for (const server of servers) {
+    if (patternAliases(server).length === 0) early.push(server)
+    else if (hasWildcardHost(server)) early.push({ ...server, aliases: exactAliases(server) })
   }
+  // Sorted as nginx would rank the aliases, which is longest wildcard first.
+  aliased.sort((a, b) => longestWildcardAlias(b) - longestWildcardAlias(a))
+  const late = aliased.map((server): Server => {
+    const exact = hasWildcardHost(server) ? [] : exactAliases(server)
+    const patterns = patternAliases(server).map((alias) =>
+      overlapsWildcardHost(alias) ? patternRegex(alias) : alias.name,
+    )
+    return { ...server, aliases: [...exact, ...patterns] }
+  })
+  return { early, late }
+}
+
+function hasWildcardHost({ host }: Server): boolean {
+  return ingressHostPattern(host).match === 'one-label'
 }
 
 /** Returns the aliases of a server that are wildcards or regexes. */

@@ -83,7 +83,7 @@ export function renderStaticChoices(backends: Backends): readonly ConfigNode[] {
 
 /**
  * Renders the maps that set `$upstream_ID` to a backend or its canary. The header decides first, then the cookie, then
- * the weight: each map uses the result of the next rule as its default.
+ * the weight. They are rendered in reverse, because each map has the result of the next rule as its default.
  */
 function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] {
   const found = canaryOf(main.name, backends)
@@ -91,17 +91,25 @@ function renderChoice(main: Backend, backends: Backends): readonly ConfigNode[] 
   const { canary, policy } = found
   const id = idOf(main.name)
   const choice: Choice = { id, main: literal(main.name), canary: literal(canary) }
+  const nodes: ConfigNode[] = []
+  // The outcome of the rules that are rendered so far. A rule that the canary does not use has no map.
+  let result = choice.main
   const byWeight = renderWeight(policy, choice)
-  const resultOfWeight = byWeight === undefined ? choice.main : word(`$canary_weight_${id}`)
-  const byCookie = renderChoiceByValue('cookie', cookieVariable(policy.cookie), resultOfWeight, [], choice)
-  const resultOfCookie = byCookie === undefined ? resultOfWeight : word(`$canary_cookie_${id}`)
-  const header = policy.header === undefined ? undefined : headerVariable(policy.header)
-  const byHeader = renderChoiceByValue('header', header, resultOfCookie, headerKeys(policy), choice)
-  const resultOfHeader = byHeader === undefined ? resultOfCookie : word(`$canary_header_${id}`)
-  // A rule that the canary does not use has no map.
-  const nodes = [byWeight, byCookie, byHeader].filter((node) => node !== undefined)
+  if (byWeight !== undefined) {
+    nodes.push(byWeight)
+    result = word(`$canary_weight_${id}`)
+  }
+  const cookie = cookieVariable(policy.cookie)
+  if (cookie !== undefined) {
+    nodes.push(renderChoiceByValue('cookie', cookie, result, [], choice))
+    result = word(`$canary_cookie_${id}`)
+  }
+  if (policy.header !== undefined) {
+    nodes.push(renderChoiceByValue('header', headerVariable(policy.header), result, headerKeys(policy), choice))
+    result = word(`$canary_header_${id}`)
+  }
   // This map has only a default, so its source is irrelevant. It serves to define the variable.
-  return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', resultOfHeader)])]
+  return [...nodes, block('map', ['$request_id', `$upstream_${id}`], [directive('default', result)])]
 }
 
 /** The two upstreams to choose between, and the suffix of their variable names. */
@@ -115,9 +123,9 @@ interface Choice {
 function renderWeight({ weight, weightTotal }: CanaryPolicy, { id, main, canary }: Choice): ConfigNode | undefined {
   const share = Math.min(Math.max(weight / weightTotal, 0), 1)
   if (share === 0) return undefined
-  const part = share === 1 ? [] : [directive(`${(share * 100).toFixed(2)}%`, canary)]
-  const rest = directive('*', share === 1 ? canary : main)
-  return block('split_clients', ['$request_id', `$canary_weight_${id}`], [...part, rest])
+  const entries =
+    share === 1 ? [directive('*', canary)] : [directive(`${(share * 100).toFixed(2)}%`, canary), directive('*', main)]
+  return block('split_clients', ['$request_id', `$canary_weight_${id}`], entries)
 }
 
 /**
@@ -126,12 +134,11 @@ function renderWeight({ weight, weightTotal }: CanaryPolicy, { id, main, canary 
  */
 function renderChoiceByValue(
   kind: 'cookie' | 'header',
-  source: string | undefined,
+  source: string,
   fallback: TextArgument,
   keys: readonly string[],
   { id, main, canary }: Choice,
-): ConfigNode | undefined {
-  if (source === undefined) return undefined
+): ConfigNode {
   const decisions =
     keys.length > 0
       ? keys.map((key) => directive(key, canary))
@@ -162,7 +169,8 @@ function canaryOf(
   name: string,
   backends: Backends,
 ): { readonly canary: string; readonly policy: CanaryPolicy } | undefined {
-  const backend = backends.get(backends.get(name)?.alternatives[0] ?? '')
+  const canaryName = backends.get(name)?.alternatives[0] ?? ''
+  const backend = backends.get(canaryName)
   if (backend?.canary === undefined || staticEndpoints(backend).length === 0) return undefined
   return { canary: backend.name, policy: backend.canary }
 }

@@ -62,22 +62,13 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
   const modules = ['ngx_stream_module']
   if (hasNjs) modules.push('ngx_stream_js_module')
   if (closesDeniedSessions) modules.push('ndk_http_module', 'ngx_http_lua_module')
-  // Of the ConfigMap's `main-snippet`, only the `load_module` directives for further stream modules are copied.
-  const snippetModules = statementsOf(model.settings['main-snippet'])
-    .filter(({ name, text }) => name === 'load_module' && text.includes('ngx_stream_'))
-    .filter(({ text }) => !modules.some((loaded) => text.includes(loaded)))
-  // The `server` and `upstream` blocks of stream snippets run in the HTTP nginx, where the controller can find the
-  // Ingress with a broken snippet by running `nginx -t`. Only the snippets' other directives are copied here.
-  const snippetStatements = streamSnippetsOf(model)
-    .flatMap(statementsOf)
-    .filter(({ name }) => name !== 'server' && name !== 'upstream')
   // Without the script, the hostnames of TLS listeners are keys of `map` blocks, whose hash tables must be large
   // enough.
   const tlsPorts = (model.gateway?.streams ?? []).filter(({ protocol }) => protocol === 'TLS')
   const hostnameCount = tlsPorts.flatMap(({ hosts }) => hosts).length
   return [
     ...modules.map((name) => directive('load_module', literal(`${paths.modulesDir}/${name}.so`))),
-    ...snippetModules.map(({ text }) => raw(text)),
+    ...renderSnippetModules(model, modules),
     // The main context and the `events` block. The last argument is empty to omit the rest of `main-snippet`.
     ...renderProcess({ ...model, options, settings }, { ...paths, pidFile: `${directory}/nginx.pid` }, ''),
     renderStatus(directory, closesDeniedSessions ? luaStreamWatch(paths.luaDir) : []),
@@ -92,10 +83,29 @@ export function renderStreamNginx(model: Model, paths: ConfigPaths, environment:
           : []),
         ...(hasNjs || hostnameCount === 0 ? [] : renderMapSizes(hostnameCount)),
         ...renderStreamServers(model, paths, { isStreamOnly: true, isScripted: hasNjs }),
-        ...snippetStatements.map(({ text }) => raw(text)),
+        ...renderSnippetSettings(model),
       ],
     ),
   ]
+}
+
+/** Copies from the ConfigMap's `main-snippet` the `load_module` directives for stream modules other than `loaded`. */
+function renderSnippetModules({ settings }: Model, loaded: readonly string[]): readonly ConfigNode[] {
+  return statementsOf(settings['main-snippet'])
+    .filter(({ name, text }) => name === 'load_module' && text.includes('ngx_stream_'))
+    .filter(({ text }) => !loaded.some((moduleName) => text.includes(moduleName)))
+    .map(({ text }) => raw(text))
+}
+
+/**
+ * Copies the stream snippets, except for their `server` and `upstream` blocks. Those run in the HTTP nginx, where the
+ * controller can find the Ingress with a broken snippet by running `nginx -t`.
+ */
+function renderSnippetSettings(model: Model): readonly ConfigNode[] {
+  return streamSnippetsOf(model)
+    .flatMap(statementsOf)
+    .filter(({ name }) => name !== 'server' && name !== 'upstream')
+    .map(({ text }) => raw(text))
 }
 
 /**

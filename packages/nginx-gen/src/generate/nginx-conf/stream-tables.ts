@@ -92,12 +92,10 @@ export function renderStreamTables(
     return { weight, backend: name, origin: hashText(text) }
   }
   for (const stream of model.gateway?.streams ?? []) {
-    const rows = servedHosts(stream, model).flatMap(({ hostname, route, targets }) =>
-      rowsOf(
-        hostname,
-        targets.map((target) => addTarget(route, target)),
-      ),
-    )
+    const rows = servedHosts(stream, model).flatMap(({ hostname, route, targets }) => {
+      const targetFiles = targets.map((target) => addTarget(route, target))
+      return rowsOf(hostname, targetFiles)
+    })
     const transport = stream.protocol === 'UDP' ? 'udp' : 'tcp'
     const portFile = `${transport}-${stream.localPort}`
     tables.set(`${portFile}.ranges`, printRanges(rangesOf(stream, model)))
@@ -133,19 +131,10 @@ function printRanges({ allowed, denied }: ReturnType<typeof rangesOf>): string {
 
 /** Converts valid CIDRs and addresses into sorted rows, and omits ranges that another range covers. */
 function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonly string[] {
-  const spans = ranges.map((range) => {
-    const [address = '', prefixLength] = range.split('/')
-    const family = address.includes(':') ? 6 : 4
-    const bits = family === 6 ? 128 : 32
-    const hostBits = prefixLength === undefined ? 0 : bits - Number(prefixLength)
-    const hostMask = 2n ** BigInt(hostBits) - 1n
-    const value = parseIp(address)?.value ?? 0n
-    const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
-    return { first: keyOf(value & ~hostMask), last: keyOf(value | hostMask) }
-  })
-  // The end of the last range that was kept. The keys have a fixed width, so they can be compared as text.
-  let covered = ''
+  const spans = ranges.map((range) => spanOf(action, range))
   spans.sort((a, b) => compareText(a.first, b.first) || compareText(b.last, a.last))
+  // The end of the last range that was kept.
+  let covered = ''
   const rows: string[] = []
   for (const { first, last } of spans) {
     if (last <= covered) continue
@@ -153,6 +142,21 @@ function rangeRows(action: 'allow' | 'deny', ranges: readonly string[]): readonl
     rows.push(`${last} ${first}`)
   }
   return rows
+}
+
+/**
+ * Returns the first and last address of a range as keys, such as `allow4-0a000000`. The keys of one IP family have a
+ * fixed width, so they can be compared as text.
+ */
+function spanOf(action: 'allow' | 'deny', range: string): { readonly first: string; readonly last: string } {
+  const [address = '', prefixLength] = range.split('/')
+  const family = address.includes(':') ? 6 : 4
+  const bits = family === 6 ? 128 : 32
+  const hostBits = prefixLength === undefined ? 0 : bits - Number(prefixLength)
+  const hostMask = 2n ** BigInt(hostBits) - 1n
+  const value = parseIp(address)?.value ?? 0n
+  const keyOf = (end: bigint): string => `${action}${family}-${end.toString(16).padStart(bits / 4, '0')}`
+  return { first: keyOf(value & ~hostMask), last: keyOf(value | hostMask) }
 }
 
 /**
@@ -193,15 +197,17 @@ function failoverNames(addresses: readonly string[]): readonly string[] {
   const groupCount = Math.ceil(addresses.length / groupSize)
   const groups = Array.from({ length: groupCount }, (): string[] => [])
   for (const [index, address] of addresses.entries()) groups[index % groupCount]?.push(hexOf(address))
-  return groups.flatMap((labels) =>
-    labels.map((_, index) => {
-      // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its first
-      // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxOwnNames`
-      // endpoints, a group shares one name.
-      const first = addresses.length <= maxOwnNames ? index : 0
-      return [...labels.slice(first), ...labels.slice(0, first), 'addresses.invalid'].join('.')
-    }),
-  )
+  // nginx rotates the addresses of a cached answer, but all sessions that were waiting for an answer get its first
+  // address. To spread those too, each endpoint gets a name that starts with its own address. Above `maxOwnNames`
+  // endpoints, a group shares one name.
+  const hasOwnNames = addresses.length <= maxOwnNames
+  const names: string[] = []
+  for (const group of groups)
+    for (const index of group.keys()) {
+      const first = hasOwnNames ? index : 0
+      names.push([...group.slice(first), ...group.slice(0, first), 'addresses.invalid'].join('.'))
+    }
+  return names
 }
 
 function hexOf(address: string): string {

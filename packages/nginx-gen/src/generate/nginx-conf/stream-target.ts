@@ -86,11 +86,20 @@ export function renderChoice(
     const passTarget = hopOf(target) ?? targetOf(target, options)
     return { ...passTarget, weight: target.weight }
   })
-  // The `split_clients` variable is named after a hash of `shares`, so equal splits get the same name.
   const shares = weighted.map(({ address, weight }) => ({ address, weight }))
   const upstreams = weighted.flatMap(({ upstream }) => upstream ?? [])
   if (shares[0] === undefined) return { value: literal(noEndpoints), nodes: [closingUpstream] }
   if (shares.length === 1) return { value: literal(shares[0].address), nodes: upstreams }
+  // The variable is named after a hash of `shares`, so equal splits get the same name.
+  const variable = `$split_${hashText(JSON.stringify(shares)).slice(0, 24)}`
+  return { value: interpolated(variable), nodes: [...upstreams, renderSplit(variable, shares)] }
+}
+
+/** Renders a `split_clients` block that sets `variable` to one of the addresses, in proportion to their weights. */
+function renderSplit(
+  variable: string,
+  shares: readonly { readonly address: string; readonly weight: number }[],
+): ConfigNode {
   const total = shares.reduce((sum, { weight }) => sum + weight, 0)
   // `split_clients` accepts hundredths of a percent, and rejects 0%. The largest share gets the remainder.
   const [largest, ...others] = shares.toSorted((a, b) => b.weight - a.weight)
@@ -98,16 +107,9 @@ export function renderChoice(
     const hundredths = Math.floor((10_000 * weight) / total)
     return hundredths === 0 ? [] : directive(`${(hundredths / 100).toFixed(2)}%`, literal(address))
   })
-  const variable = `$split_${hashText(JSON.stringify(shares)).slice(0, 24)}`
   // `split_clients` hashes this key. It differs for each session, so the choice is effectively random.
   const key = interpolated('$remote_addr $remote_port $connection $msec')
-  return {
-    value: interpolated(variable),
-    nodes: [
-      ...upstreams,
-      block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))]),
-    ],
-  }
+  return block('split_clients', [key, variable], [...entries, directive('*', literal(largest?.address ?? ''))])
 }
 
 /** Returns the address for a target. A single endpoint is used directly, and several need an `upstream` block. */

@@ -33,7 +33,7 @@ export function withTlsPool(
   { location, server }: RenderContext,
   render: RenderModel,
 ): PooledLocation {
-  const { model, backends, filePath } = render
+  const { model, backends } = render
   const pass = body.find(
     (node): node is Directive => node.kind === 'directive' && /^(?:proxy|grpc)_pass$/.test(node.name),
   )
@@ -42,14 +42,8 @@ export function withTlsPool(
   const scheme = target?.kind === 'word' ? /^(https|grpcs|\$scheme):/.exec(target.text)?.[1] : undefined
   if (pass === undefined || scheme === undefined) return { body, http: [] }
   const prefix = pass.name === 'grpc_pass' ? 'grpc_ssl' : 'proxy_ssl'
-  const snippetNodes = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet].flatMap(
-    snippetDirectives,
-  )
-  const serverDirectives = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
-  // All `proxy_ssl_*` or `grpc_ssl_*` directives that apply. Locations may share a pool only if these are equal.
-  const tlsDirectives = [...snippetNodes, ...plainTree([...serverDirectives, ...body])].filter(({ name }) =>
-    name.startsWith(prefix),
-  )
+  // Locations may share a pool only if these `proxy_ssl_*` or `grpc_ssl_*` directives are equal.
+  const tlsDirectives = applicableDirectives(body, server, render).filter(({ name }) => name.startsWith(prefix))
   if (tlsDirectives.length === 0) return { body, http: [] }
   // Returns the body with `upstream` as its target, and with those `defaults` that no existing directive sets.
   const passTo = (upstream: string, defaults: readonly Directive[]): readonly ConfigNode[] => [
@@ -81,6 +75,17 @@ export function withTlsPool(
     body: passTo(name, [directive(`${prefix}_name`, 'upstream_balancer')]),
     http: [block('upstream', [name], [...luaUpstream(), ...keepalive])],
   }
+}
+
+/** Returns the directives of the enclosing snippets, of the server's backend TLS settings, and of the location. */
+function applicableDirectives(
+  body: readonly ConfigNode[],
+  server: RenderContext['server'],
+  { model, filePath }: RenderModel,
+): ReturnType<typeof plainTree> {
+  const snippets = [model.settings['http-snippet'], model.settings['server-snippet'], server.snippet]
+  const serverDirectives = server.proxyTls === undefined ? [] : renderServerProxyTls(server.proxyTls, filePath)
+  return [...snippets.flatMap(snippetDirectives), ...plainTree([...serverDirectives, ...body])]
 }
 
 /**

@@ -64,7 +64,7 @@ export interface BaseConfig {
  * hosts and Gateways, it serves only Gateways, or there is no router.
  */
 export function renderBaseConfig(routing: Routing): BaseConfig {
-  const hosts = planModel(routing)
+  const hosts = planHosts(routing)
   const { treeWith, table, used } =
     renderFullRouting(routing, hosts) ?? renderGatewayRouting(routing, hosts) ?? renderWithoutRouter(routing)
   return { hash: hashText(printConfig(treeWith([]))), treeWith, table, used, hosts }
@@ -155,10 +155,10 @@ function renderRouter(
   // If the router is not the default server, the listing server is its only one, and is needed even without names.
   const needsListing = namesToList.length > 0 || !isDefaultServer
   const listing = needsListing ? serverOf(placeholderServerName, renderNames(namesToList)) : undefined
-  const defaultServer = isDefaultServer
-    ? serverOf(catchAllHost, [])
-    : { server: comment('an Ingress has the default server'), http: listing?.http ?? [] }
-  return { ...defaultServer, listing: listing && { server: listing.server, names: namesToList } }
+  const listingPart = listing && { server: listing.server, names: namesToList }
+  if (isDefaultServer) return { ...serverOf(catchAllHost, []), listing: listingPart }
+  // A comment takes the place of the router's default server.
+  return { server: comment('an Ingress has the default server'), http: listing?.http ?? [], listing: listingPart }
 }
 
 /**
@@ -188,33 +188,34 @@ function renderNames(names: readonly NamePattern[]): readonly ConfigNode[] {
  */
 function renderGatewayRouting(routing: Routing, hosts: readonly HostPlan[]): RenderedParts | undefined {
   const { render } = routing
-  const { gateway, servers } = render.model
-  if (!gateway?.ports.length || whyNoGateways(render.model) !== undefined) return undefined
+  const { model } = render
+  const { gateway, servers } = model
+  if (!gateway?.ports.length || whyNoGateways(model) !== undefined) return undefined
   // Requests that match no rule get the default server's responses, unless an Ingress without a host uses that server.
-  const fallbackServers = hasCatchAllIngress(render.model) ? [] : servers.filter(({ host }) => host === catchAllHost)
+  const fallbackServers = hasCatchAllIngress(model) ? [] : servers.filter(({ host }) => host === catchAllHost)
   // The listing server needs a route's hostname only if a wildcard or regex `server-alias` would otherwise capture it.
   const aliases = servers.flatMap((server) => server.aliases.flatMap(aliasPatterns))
   const overlapsAlias = createNeedsListing(aliases.filter(({ match }) => match !== 'exact'))
-  // In this variant, `planModel` routes no hosts other than those of solvers.
+  // In this variant, `planHosts` routes no hosts other than those of solvers.
   const solvers = servers.filter((_, index) => hosts[index]?.kind === 'routed')
-  const blocksRender = {
-    ...render,
-    model: { ...render.model, servers: servers.filter((server) => !solvers.includes(server)) },
-  }
-  const names = [
-    ...listedNames(namesWithoutServer(render.model).filter(overlapsAlias), servers, render.model.wwwRedirects),
+  const withBlocks = servers.filter((server) => !solvers.includes(server))
+  const blocksRender = { ...render, model: { ...model, servers: withBlocks } }
+  const namesToList = [
+    ...listedNames(namesWithoutServer(model).filter(overlapsAlias), servers, model.wwwRedirects),
     ...namesOfHosts(solvers, []),
   ]
   const treeWith = (classes: readonly SettingsClass[]): ConfigTree => {
     const listing =
-      names.length > 0 ? { server: renderListingServer(renderNames(names), classes, render), names } : undefined
+      namesToList.length > 0
+        ? { server: renderListingServer(renderNames(namesToList), classes, render), names: namesToList }
+        : undefined
     // A comment takes the place of the Ingresses' router.
     const router = { server: comment('only Gateways are routed'), http: classes.flatMap(({ http }) => http), listing }
-    const tree = withSharedAddress(renderTree(render, router, blocksRender), render.model, classes)
+    const tree = withSharedAddress(renderTree(render, router, blocksRender), model, classes)
     return withRouterHttp(tree, [
       // nginx's realip module tries twice to replace the client address: when it has read the request, and just before
       // the access checks. `withSecondTry` adds the directives for the second attempt to each location.
-      ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(render.model)),
+      ...withSecondTry(renderSharedServers(gateway, classes, render), ingressAddressSource(model)),
       ...renderGatewayHttp(gateway, classes.filter(isGatewaySettingsClass), render),
     ])
   }
@@ -227,7 +228,7 @@ function renderWithoutRouter({ render }: Routing): RenderedParts {
 }
 
 /** Decides for each server whether it is `routed`, or is `static` and keeps its server block. */
-function planModel({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
+function planHosts({ render: { model }, inspectServer }: Routing): readonly HostPlan[] {
   const noRouterReason = whyNoRouter(model)
   // Even if Ingress hosts cannot be routed in general, the hosts of some ACME solvers must be.
   const solvers = new Set(noRouterReason === undefined ? [] : solversOnRouteHosts(model))

@@ -83,24 +83,26 @@ export function renderSharedRouter(model: Model): {
  * the default one, or the one selected by SNI.
  */
 export function withDefaultsRestored(tree: ConfigTree, model: Model): ConfigTree {
-  const { underscores, longLines } = acceptedOnSharedAddress(model)
+  const accepted = acceptedOnSharedAddress(model)
+  if (!accepted.underscores && !accepted.longLines) return tree
   const restore = (node: ConfigNode): ConfigNode => {
     if (node.kind !== 'block') return node
     if (node.name === 'http') return { ...node, children: node.children.map(restore) }
-    if (node.name !== 'server') return node
-    const serverText = node.children.map(nameOrSnippetText).join(' ')
-    if (!/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua')) return node
-    // A setting is restored only if the server does not configure it itself.
-    const restoresUnderscores = underscores && !/underscores_in|ignore_invalid/.test(serverText)
-    const restoresLongLines = longLines && !/header_buffer/.test(serverText)
-    if (!restoresUnderscores && !restoresLongLines) return node
-    const hook = lua(
-      'server_rewrite_by_lua_block',
-      `kubewire.restore_defaults(${restoresUnderscores},${restoresLongLines})`,
-    )
-    return { ...node, children: [...node.children, hook] }
+    const hook = node.name === 'server' ? renderRestoringHook(node.children, accepted) : undefined
+    return hook === undefined ? node : { ...node, children: [...node.children, hook] }
   }
-  return underscores || longLines ? tree.map(restore) : tree
+  return tree.map(restore)
+}
+
+/** Returns the hook for a server with these directives, or `undefined` if the server gets none. */
+function renderRestoringHook(directives: readonly ConfigNode[], accepted: AcceptedHeaders): ConfigNode | undefined {
+  const serverText = directives.map(nameOrSnippetText).join(' ')
+  if (!/\bserver_name\b/.test(serverText) || serverText.includes('server_rewrite_by_lua')) return undefined
+  // A setting is restored only if the server does not configure it itself.
+  const restoresUnderscores = accepted.underscores && !/underscores_in|ignore_invalid/.test(serverText)
+  const restoresLongLines = accepted.longLines && !/header_buffer/.test(serverText)
+  if (!restoresUnderscores && !restoresLongLines) return undefined
+  return lua('server_rewrite_by_lua_block', `kubewire.restore_defaults(${restoresUnderscores},${restoresLongLines})`)
 }
 
 function nameOrSnippetText(node: ConfigNode): string {

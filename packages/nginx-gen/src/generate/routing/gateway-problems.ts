@@ -48,10 +48,16 @@ export function gatewayFaults(model: Model): readonly ObjectFault[] {
   const { resolution, denied: deniedReason } = model.gateway
   // `deniedReason` is a message, set if an access restriction in the ConfigMap cannot be applied.
   const message = whyNoGateways(model) ?? deniedReason
-  const unserved = resolution.gateways.flatMap(({ ref }): readonly ObjectFault[] =>
-    message === undefined
-      ? []
-      : [{ object: ref, path: 'spec', type: 'Programmed', status: 'False', reason: 'Invalid', message }],
+  if (message === undefined) return [...resolutionFaults(resolution)]
+  const unserved = resolution.gateways.map(
+    ({ ref }): ObjectFault => ({
+      object: ref,
+      path: 'spec',
+      type: 'Programmed',
+      status: 'False',
+      reason: 'Invalid',
+      message,
+    }),
   )
   return [...unserved, ...resolutionFaults(resolution)]
 }
@@ -178,23 +184,11 @@ export function withShadowedHost(
   hasCatchAll = false,
 ): ResolvedRoute {
   const conflicts = new Map<string, Condition>()
-  // `conflicts` keeps one condition for each parent, and a later hostname overwrites an earlier one. The hostnames are
-  // reversed, so that the message names a listener's first conflict.
-  for (const { ref, hostname } of listeners)
-    for (const host of servedHostnames(route.hostnames, hostname).toReversed()) {
-      const owner = ingressHostOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
-      // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
-      if (owner === undefined || route.challenges?.some((challenge) => challenge.host === host)) continue
-      const hostText = host === anyHostname ? 'all other hosts' : host
-      const message = `${owner.ingress} serves ${hostText} on the same address`
-      conflicts.set(printRef(ref), {
-        type: shadowedCondition,
-        status: 'True',
-        reason: 'HostnameConflict',
-        path: 'spec.hostnames',
-        message,
-      })
-    }
+  for (const { ref, hostname } of listeners) {
+    const conflict = firstHostnameConflict(route, hostname, hosts, hasCatchAll)
+    // A parent gets one condition: that of its last listener with a conflict.
+    if (conflict !== undefined) conflicts.set(printRef(ref), conflict)
+  }
   if (conflicts.size === 0) return route
   const parents = route.parents.map((parent) => {
     const conflict = conflicts.get(parentKey(route.ref, parent.parentRef))
@@ -205,6 +199,25 @@ export function withShadowedHost(
   return { ...route, parents }
 }
 
+/** Returns the condition for the first hostname of a route on one listener that an Ingress shadows. */
+function firstHostnameConflict(
+  route: RestrictedRoute,
+  listenerHostname: ResolvedListener['hostname'],
+  hosts: IngressHosts,
+  hasCatchAll: boolean,
+): Condition | undefined {
+  let message: string | undefined
+  for (const host of servedHostnames(route.hostnames, listenerHostname)) {
+    const owner = ingressHostOf(hosts, hasCatchAll && host === anyHostname ? catchAllHost : host)
+    // An ACME solver route may answer challenges on the host of an Ingress, so that is not a conflict.
+    if (owner === undefined || route.challenges?.some((challenge) => challenge.host === host)) continue
+    const hostText = host === anyHostname ? 'all other hosts' : host
+    message ??= `${owner.ingress} serves ${hostText} on the same address`
+  }
+  if (message === undefined) return undefined
+  return { type: shadowedCondition, status: 'True', reason: 'HostnameConflict', path: 'spec.hostnames', message }
+}
+
 /** Applies `withShadowedHost` to every route of a resolution. */
 export function withShadowedHosts(
   resolution: GatewayResolution,
@@ -212,13 +225,7 @@ export function withShadowedHosts(
   model: Model,
   hasCatchAll = false,
 ): GatewayResolution {
-  // Collects the listeners on the address shared with Ingresses: TLS passthrough listeners, and HTTP or HTTPS listeners
-  // whose port has no `localPort` (a separate port on which nginx listens for that Gateway).
-  const tlsListeners = resolution.gateways
-    .filter(({ object }) => model.options.gateway && sharesAddress(model.options.gateway, object))
-    .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
-  const httpListeners = ports.filter(({ localPort }) => localPort === undefined).flatMap(({ listeners }) => listeners)
-  const attachments = [...httpListeners, ...tlsListeners].flatMap((listener) =>
+  const attachments = listenersOnSharedAddress(resolution, ports, model).flatMap((listener) =>
     listener.routes.map(({ ref }) => ({ ref, listener })),
   )
   const byRoute = groupBy(attachments, ({ ref }) => printRef(ref))
@@ -231,6 +238,22 @@ export function withShadowedHosts(
     ),
   )
   return { ...resolution, routes }
+}
+
+/**
+ * Returns the listeners on the address shared with Ingresses: HTTP or HTTPS listeners whose port has no `localPort` (a
+ * separate port on which nginx listens for that Gateway), and TLS passthrough listeners.
+ */
+function listenersOnSharedAddress(
+  { gateways }: GatewayResolution,
+  ports: readonly GatewayPort[],
+  { options }: Model,
+): readonly ResolvedListener[] {
+  const httpListeners = ports.filter(({ localPort }) => localPort === undefined).flatMap(({ listeners }) => listeners)
+  const tlsListeners = gateways
+    .filter(({ object }) => options.gateway && sharesAddress(options.gateway, object))
+    .flatMap(({ listeners }) => listeners.filter(({ object }) => object.protocol === 'TLS'))
+  return [...httpListeners, ...tlsListeners]
 }
 
 /**
