@@ -45,17 +45,16 @@ export function collectBackends(
   drafts.set(defaultBackendName, { ...globalDefault, affinityMode: undefined, alternatives: [], isCanaryOnly: false })
   const defaultBackendUsers = lastDefaultBackendUsers(ingresses)
   for (const parsed of ingresses) {
-    // `path` is the field path of the reference in the Ingress, not a URL path.
-    for (const { backend, path, name } of parsed.backendRefs) {
+    for (const { backend, path: ownField, name } of parsed.backendRefs) {
       if (name === undefined) {
-        problems.push(backendProblem(parsed, path, 'the backend is not a Service', 'the path is ignored'))
+        problems.push(backendProblem(parsed, ownField, 'the backend is not a Service', 'the path is ignored'))
         continue
       }
       const defaultBackendUser = defaultBackendUsers.get(name)
-      const field = defaultBackendUser === undefined ? path : defaultBackendField
       let draft = drafts.get(name)
       if (draft === undefined) {
         const settingsSource = defaultBackendUser ?? findNonCanaryUser(parsed, name, ingresses) ?? parsed
+        const field = defaultBackendUser === undefined ? ownField : defaultBackendField
         draft = newDraft(name, backend, settingsSource, context, slicesOf, field, problems)
         drafts.set(name, draft)
       }
@@ -67,21 +66,6 @@ export function collectBackends(
   }
   addAuthBackends(ingresses, context, drafts)
   return drafts
-}
-
-/**
- * If `parsed` is a canary, finds a non-canary Ingress that serves the same backend on another host or path, such as a
- * preview site. That Ingress then defines the backend as if it were the older one.
- */
-function findNonCanaryUser(
-  parsed: ParsedIngress,
-  name: string,
-  ingresses: readonly ParsedIngress[],
-): ParsedIngress | undefined {
-  if (!parsed.isCanary) return undefined
-  const isElsewhere = ({ host, location }: ParsedIngress['paths'][number]): boolean =>
-    location.backend === name && !parsed.paths.some((own) => own.host === host && own.location.path === location.path)
-  return ingresses.find((other) => !other.isCanary && other.paths.some(isElsewhere))
 }
 
 /**
@@ -108,41 +92,49 @@ function isUsedByNonCanary(backendName: string, ingresses: readonly ParsedIngres
   )
 }
 
-/** Converts a draft to a backend of the model. */
-export function finishBackend(draft: BackendDraft): Backend {
-  const { affinity, affinityMode } = draft
-  return {
-    name: draft.name,
-    service: draft.service,
-    port: draft.port,
-    endpoints: draft.endpoints,
-    balancing: draft.balancing,
-    affinity: affinity === undefined ? undefined : { ...affinity, mode: affinityMode ?? 'balanced' },
-    canary: draft.canary,
-    alternatives: draft.alternatives,
+/**
+ * If `parsed` is a canary, finds a non-canary Ingress that serves the same backend on another host or path, such as a
+ * preview site. That Ingress then defines the backend as if it were the older one.
+ */
+function findNonCanaryUser(
+  parsed: ParsedIngress,
+  name: string,
+  ingresses: readonly ParsedIngress[],
+): ParsedIngress | undefined {
+  if (!parsed.isCanary) return undefined
+  for (const other of ingresses) {
+    if (other.isCanary) continue
+    for (const { host, location } of other.paths) {
+      if (location.backend === name && !hasPath(parsed, host, location.path)) return other
+    }
   }
+  return undefined
+}
+
+function hasPath(parsed: ParsedIngress, host: string, path: string): boolean {
+  return parsed.paths.some((own) => own.host === host && own.location.path === path)
 }
 
 const refOfService = oncePerObject((service: Service) => refOf(service, 'Service'))
 
-/** Builds a backend with the settings of `parsed`. `field` is the field of that Ingress which problems point to. */
+/** Builds a backend with the settings of `settingsSource`. Problems point to the `field` of that Ingress. */
 function newDraft(
   name: string,
   backend: IngressBackend,
-  parsed: ParsedIngress,
+  settingsSource: ParsedIngress,
   context: ReadContext,
   slicesOf: SlicesOf,
   field: string,
   problems: Problem[],
 ): BackendDraft {
-  const service = context.snapshot.services.get(backend.service?.name ?? '', parsed.namespace)
-  const balancingSettings = featureOf(parsed.features, balancing)
+  const service = context.snapshot.services.get(backend.service?.name ?? '', settingsSource.namespace)
+  const balancingSettings = featureOf(settingsSource.features, balancing)
   const port = portText(backend)
   let endpoints: readonly BackendEndpoint[] = []
   if (service === undefined) {
-    const missing = { kind: 'Service', namespace: parsed.namespace, name: backend.service?.name ?? '' }
+    const missing = { kind: 'Service', namespace: settingsSource.namespace, name: backend.service?.name ?? '' }
     problems.push({
-      ...backendProblem(parsed, field, 'the Service does not exist', 'its requests are answered 503'),
+      ...backendProblem(settingsSource, field, 'the Service does not exist', 'its requests are answered 503'),
       missing,
     })
   } else {
@@ -159,8 +151,8 @@ function newDraft(
     affinityMode: undefined,
     canary: undefined,
     alternatives: [],
-    isCanaryOnly: parsed.isCanary,
-    origin: { ingress: parsed.ingress, isFromDefaultBackend: field === defaultBackendField },
+    isCanaryOnly: settingsSource.isCanary,
+    origin: { ingress: settingsSource.ingress, isFromDefaultBackend: field === defaultBackendField },
   }
 }
 
@@ -192,6 +184,21 @@ function serviceEndpoints(
 function externalPort(service: Service, port: string): ServicePort | undefined {
   const number = Number(port)
   return findServicePort(service, port) ?? (number > 0 ? { port: number, targetPort: number } : undefined)
+}
+
+/** Converts a draft to a backend of the model. */
+export function finishBackend(draft: BackendDraft): Backend {
+  const { affinity, affinityMode } = draft
+  return {
+    name: draft.name,
+    service: draft.service,
+    port: draft.port,
+    endpoints: draft.endpoints,
+    balancing: draft.balancing,
+    affinity: affinity === undefined ? undefined : { ...affinity, mode: affinityMode ?? 'balanced' },
+    canary: draft.canary,
+    alternatives: draft.alternatives,
+  }
 }
 
 /**
@@ -283,7 +290,6 @@ export function defaultBackend(context: ReadContext, slicesOf: SlicesOf, problem
   }
 }
 
-function backendProblem(parsed: ParsedIngress, path: string, message: string, fallback: string): Problem {
-  const object = parsed.ref
-  return { code: 'NGX_BACKEND', severity: 'warning', object, path, message, fallback }
+function backendProblem(parsed: ParsedIngress, field: string, message: string, fallback: string): Problem {
+  return { code: 'NGX_BACKEND', severity: 'warning', object: parsed.ref, path: field, message, fallback }
 }

@@ -11,6 +11,8 @@ import { catchAllHost } from '../model/server.ts'
 import type { BackendDraft, ParsedIngress, ServerDraft } from './drafts.ts'
 import { backendName, hostOf, type LocationDraft, normalPath } from './rule-parts.ts'
 
+const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
+
 /**
  * Attaches every canary Ingress in `ingresses`, which must be sorted oldest first, and removes the canary backends
  * that attach to nothing. A backend is `isCanaryOnly` if a canary Ingress created it. The `alternatives` of a main
@@ -31,25 +33,17 @@ export function attachCanaries(
     if (!parsed.isCanary) continue
     for (const { name, field, mainLocations } of canaryPaths(parsed, servers)) {
       const canaryBackend = backends.get(name)
-      // An earlier path has removed the backend, as described under COMPAT above.
       if (canaryBackend === undefined) {
+        // An earlier path has removed the backend, as described under COMPAT above.
         problems.push(unattachedProblem(parsed, field, 'another path of this canary has no main Ingress'))
         continue
       }
-      let isAttached = false
-      for (const location of mainLocations ?? []) {
-        const main = backends.get(location.backend)
-        if (main === undefined || main === canaryBackend) continue
-        // Neither another canary nor the controller's global default backend can have a canary.
-        if (main.isCanaryOnly || main.name === defaultBackendName) continue
-        addAlternative(main, canaryBackend, parsed)
-        isAttached = true
-      }
+      const isAttached = attachToMainBackends(canaryBackend, parsed, mainLocations ?? [], backends)
       if (isAttached) {
         attached.add(name)
         continue
       }
-      problems.push(unattachedProblem(parsed, field))
+      problems.push(unattachedProblem(parsed, field, noEqualPath))
       const hostExists = mainLocations !== undefined
       if (hostExists && canaryBackend.isCanaryOnly) backends.delete(name)
     }
@@ -86,6 +80,25 @@ function* canaryPaths(parsed: ParsedIngress, servers: ReadonlyMap<string, Server
   }
 }
 
+/** Attaches the canary to the backend of each location that can have one, and reports whether there was any. */
+function attachToMainBackends(
+  canaryBackend: BackendDraft,
+  canaryIngress: ParsedIngress,
+  mainLocations: readonly LocationDraft[],
+  backends: ReadonlyMap<string, BackendDraft>,
+): boolean {
+  let isAttached = false
+  for (const location of mainLocations) {
+    const main = backends.get(location.backend)
+    if (main === undefined || main === canaryBackend) continue
+    // Neither another canary nor the controller's global default backend can have a canary.
+    if (main.isCanaryOnly || main.name === defaultBackendName) continue
+    addAlternative(main, canaryBackend, canaryIngress)
+    isAttached = true
+  }
+  return isAttached
+}
+
 function addAlternative(main: BackendDraft, canaryBackend: BackendDraft, canaryIngress: ParsedIngress): void {
   if (main.alternatives.includes(canaryBackend.name)) return
   main.alternatives.push(canaryBackend.name)
@@ -96,14 +109,12 @@ function addAlternative(main: BackendDraft, canaryBackend: BackendDraft, canaryI
   canaryBackend.affinityMode = main.affinityMode
 }
 
-const noEqualPath = 'expected an ordinary Ingress with the same host, path and path type, found none'
-
-function unattachedProblem(parsed: ParsedIngress, path: string, message: string = noEqualPath): Problem {
+function unattachedProblem(parsed: ParsedIngress, field: string, message: string): Problem {
   return {
     code: 'NGX_CANARY',
     severity: 'warning',
     object: refOf(parsed.ingress, 'Ingress'),
-    path,
+    path: field,
     message,
     fallback: 'this path of the canary has no effect',
   }

@@ -1,18 +1,23 @@
-// Creates the backends for the `default-backend` annotation. Such a backend replaces a backend without endpoints, and
-// serves custom error pages. Called by model-parts.ts.
+// Creates the backends for the `default-backend` annotation, for model-parts.ts. The Service that the annotation names
+// is the *substitute* of a location's own (*main*) backend. It answers while the main backend has no endpoints, and
+// serves the pages for `custom-http-errors`. There are two modes:
+//
+// - With `hasStandbyBackends`, Lua chooses between the two for each request, so the substitute is always added.
+// - Otherwise this file chooses, from the current endpoints. The substitute is added only if it is needed and has some.
+//
 // Source: ingress-nginx 1.15 controller.go (custom default backends).
 
-import { errorHandling, substitutePrefix } from '../annotations/default-backend.ts'
+import { type ErrorHandling, errorHandling, substitutePrefix } from '../annotations/default-backend.ts'
 import { hasStandbyBackends } from '../flags/form.ts'
 import { featureOf } from '../model/annotation.ts'
-import { defaultBackendName } from '../model/backend.ts'
+import { type BackendEndpoint, defaultBackendName } from '../model/backend.ts'
 import { firstPortEndpoints } from './backends.ts'
 import type { BackendDraft, ParsedIngress, ReadContext, ServerDraft } from './drafts.ts'
 import type { SlicesOf } from './endpoints.ts'
 import type { LocationDraft } from './rule-parts.ts'
 
 /**
- * Adds the custom default backends to `backends`, and updates the locations in `servers` to refer to them.
+ * Adds the substitutes to `backends`, and updates the locations in `servers` to refer to them.
  *
  * The `features` of an Ingress or location are its parsed annotations. Their `errorHandling` part has the `service`
  * that `default-backend` names, and the status `codes` of `custom-http-errors`.
@@ -24,17 +29,18 @@ export function attachDefaultBackends(
   context: ReadContext,
   slicesOf: SlicesOf,
 ): void {
-  if (ingresses.every(({ features }) => featureOf(features, errorHandling).service === undefined)) return
+  const hasSubstitutes = ingresses.some(({ features }) => featureOf(features, errorHandling).service !== undefined)
+  if (!hasSubstitutes) return
   for (const server of servers.values()) {
     for (const [index, location] of server.locations.entries()) {
       const { service } = featureOf(location.features, errorHandling)
-      if (service !== undefined)
-        server.locations[index] = withCustomDefaultBackend(location, backends, context, slicesOf)
+      if (service !== undefined) server.locations[index] = withSubstitute(location, backends, context, slicesOf)
     }
   }
 }
 
-function withCustomDefaultBackend(
+/** Adds the substitute of one location to `backends` if it applies, and returns the updated location. */
+function withSubstitute(
   location: LocationDraft,
   backends: Map<string, BackendDraft>,
   context: ReadContext,
@@ -47,58 +53,76 @@ function withCustomDefaultBackend(
   // COMPAT: the annotation does not apply to a location that already uses the global default backend (controller.go,
   // getBackendServers).
   if (location.backend === defaultBackendName) return location
-  // If Lua decides for each request whether to fall back to the custom backend (`isStandby`), that backend is always
-  // added. Otherwise it must have endpoints, and either replace a main backend that has none or serve error pages.
-  const isStandby = hasStandbyBackends(context.options)
-  const isReplaced = !isStandby && main.endpoints.length === 0
-  const hasErrorPages = (handling.codes ?? []).length > 0
-  const isNeeded = isStandby || isReplaced || hasErrorPages
-  if (!isNeeded) return location
-  const service = context.snapshot.services.get(handling.service, namespace)
+
+  if (hasStandbyBackends(context.options)) {
+    const substitute = readSubstitute(namespace, handling.service, context, slicesOf)
+    const name = addBackend(substitute, main, backends)
+    return withErrorHandling(location, { ...handling, backend: name, isStandby: true })
+  }
+
+  const replacesMain = main.endpoints.length === 0
+  const servesErrorPages = (handling.codes ?? []).length > 0
+  if (!replacesMain && !servesErrorPages) return location
+  const substitute = readSubstitute(namespace, handling.service, context, slicesOf)
+  if (substitute.endpoints.length === 0) return location
+  const name = addBackend(substitute, main, backends)
+  const updated = withErrorHandling(location, { ...handling, backend: name })
+  return replacesMain ? { ...updated, backend: name } : updated
+}
+
+/** A Service that `default-backend` names, with its first port. A missing Service has no port and no endpoints. */
+interface Substitute {
+  readonly namespace: string
+  readonly serviceName: string
+  readonly port: string
+  readonly endpoints: readonly BackendEndpoint[]
+}
+
+function readSubstitute(namespace: string, serviceName: string, context: ReadContext, slicesOf: SlicesOf): Substitute {
+  const service = context.snapshot.services.get(serviceName, namespace)
   const endpoints = firstPortEndpoints(service, slicesOf, context.options)
-  if (!isStandby && endpoints.length === 0) return location
-  const name = customDefaultBackendName(namespace, handling.service, backends)
-  if (!backends.has(name)) {
-    // The new backend keeps the load balancing of the main one, but not its affinity or canaries.
-    backends.set(name, {
-      ...main,
-      name,
-      service: { kind: 'Service', namespace, name: handling.service },
-      port: String(service?.spec?.ports?.[0]?.port ?? ''),
-      endpoints,
-      affinity: undefined,
-      affinityMode: undefined,
-      canary: undefined,
-      alternatives: [],
-      isCanaryOnly: false,
-    })
-  }
-  // The code that renders the location reads the name of the new backend from `features`.
-  const features = {
-    ...location.features,
-    [errorHandling.name]: { ...handling, backend: name, ...(isStandby && { isStandby }) },
-  }
-  return { ...location, features, backend: isReplaced ? name : location.backend }
+  return { namespace, serviceName, port: String(service?.spec?.ports?.[0]?.port ?? ''), endpoints }
+}
+
+/** Adds the substitute to `backends` unless an earlier location has done so, and returns its backend name. */
+function addBackend(substitute: Substitute, main: BackendDraft, backends: Map<string, BackendDraft>): string {
+  const name = backendNameOf(substitute, backends)
+  if (backends.has(name)) return name
+  // The new backend keeps the load balancing of the main one, but not its affinity or canaries.
+  backends.set(name, {
+    ...main,
+    name,
+    service: { kind: 'Service', namespace: substitute.namespace, name: substitute.serviceName },
+    port: substitute.port,
+    endpoints: substitute.endpoints,
+    affinity: undefined,
+    affinityMode: undefined,
+    canary: undefined,
+    alternatives: [],
+    isCanaryOnly: false,
+  })
+  return name
 }
 
 /**
- * Returns the name of a custom default backend. Different Services can give the same name, as `shop/eu-api` and
- * `shop-eu/api` do. The later one then gets a suffix.
+ * Returns `custom-default-backend-NAMESPACE-SERVICE`. Two Services can give the same name, as `shop/eu-api` and
+ * `shop-eu/api` do. The later one then gets the suffix `_NAMESPACE`.
  */
-function customDefaultBackendName(
-  namespace: string,
-  service: string,
-  backends: ReadonlyMap<string, BackendDraft>,
-): string {
-  const name = `${substitutePrefix}${namespace}-${service}`
+function backendNameOf({ namespace, serviceName }: Substitute, backends: ReadonlyMap<string, BackendDraft>): string {
+  const name = `${substitutePrefix}${namespace}-${serviceName}`
   const suffixed = `${name}_${namespace}`
   const existing = backends.get(name)
   if (existing !== undefined) {
-    const isSameService = existing.service?.namespace === namespace && existing.service.name === service
+    const isSameService = existing.service?.namespace === namespace && existing.service.name === serviceName
     return isSameService ? name : suffixed
   }
-  // Regular backends that collided on this name were renamed earlier, to `NAME~NAMESPACE~SERVICE`. The name is then
-  // absent from `backends`, but still ambiguous.
-  const wasAmbiguous = [...backends.keys()].some((key) => key.startsWith(`${name}~`))
-  return wasAmbiguous ? suffixed : name
+  // The backends of Ingress rules can have this name too. If several do, each is stored as `NAME~NAMESPACE~SERVICE`
+  // (`qualifiedBackendName`), so the name is in use although it is not a key.
+  const isUsedByRules = [...backends.keys()].some((key) => key.startsWith(`${name}~`))
+  return isUsedByRules ? suffixed : name
+}
+
+/** Stores `handling` in the location's `features`, from which rendering reads the name of the substitute. */
+function withErrorHandling(location: LocationDraft, handling: ErrorHandling): LocationDraft {
+  return { ...location, features: { ...location.features, [errorHandling.name]: handling } }
 }
