@@ -83,14 +83,18 @@ export function otherWwwForm(host: string): string {
  * its names stay claimed too.
  */
 export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress = latest): Claimant {
-  const claims = [...new Set([latest, served])].flatMap((version) => {
-    const all = claimsOf(version, prefix)
-    // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
-    if (isSolver(version, prefix)) return all.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
-    // Otherwise drop the wildcards of `spec.tls`, which only select the certificate for the Ingress's own hosts.
-    return all.filter(({ source, match }) => source !== 'tls' || match === 'exact')
-  })
+  const versions = served === latest ? [latest] : [latest, served]
+  const claims = versions.flatMap((version) => ownershipClaims(version, prefix))
   return claimantOf(refOf(latest, 'Ingress'), latest, claims)
+}
+
+/** Returns the claims of one version of an Ingress in the form in which ownership.ts compares them. */
+function ownershipClaims(ingress: Ingress, prefix: string): readonly NameClaim[] {
+  const claims = claimsOf(ingress, prefix)
+  // An ACME solver's claim of an exact host is marked as a challenge, which never makes it the owner of that host.
+  if (isSolver(ingress, prefix)) return claims.map((claim) => ({ ...claim, isChallenge: claim.match === 'exact' }))
+  // Otherwise drop the wildcards of `spec.tls`, which only select the certificate for the Ingress's own hosts.
+  return claims.filter(({ source, match }) => source !== 'tls' || match === 'exact')
 }
 
 /**
@@ -98,14 +102,15 @@ export function ingressClaimant(latest: Ingress, prefix: string, served: Ingress
  * under `prefix` except source ranges. Other annotations could affect the whole host.
  */
 function isSolver({ metadata, spec }: Ingress, prefix: string): boolean {
-  const paths = (spec?.rules ?? []).flatMap(({ http }) =>
-    // A rule without paths gives an empty path, which is not a challenge path.
-    http?.paths?.length ? http.paths.map(({ path = '' }) => path) : [''],
-  )
-  const hasOnlySourceRanges = Object.keys(metadata?.annotations ?? {}).every(
-    (key) => !key.startsWith(`${prefix}/`) || key.endsWith('-source-range'),
-  )
-  return hasOnlySourceRanges && spec?.defaultBackend === undefined && paths.every((path) => challengePath.test(path))
+  for (const key of Object.keys(metadata?.annotations ?? {})) {
+    if (key.startsWith(`${prefix}/`) && !key.endsWith('-source-range')) return false
+  }
+  if (spec?.defaultBackend !== undefined) return false
+  for (const { http } of spec?.rules ?? []) {
+    const paths = http?.paths ?? []
+    if (paths.length === 0 || paths.some(({ path = '' }) => !challengePath.test(path))) return false
+  }
+  return true
 }
 
 /** Builds a `Claimant` from an object's metadata. An object without a creation time counts as the newest. */

@@ -42,8 +42,8 @@ interface ClaimEntry {
   readonly claimant: Claimant
   readonly claim: NameClaim
   readonly namespace: string
-  /** The namespace and the claimed name, separated by a space. */
-  readonly key: string
+  /** The namespace and the claimed name, such as `shop tea.example`. */
+  readonly namespacedName: string
   /** Whether the entry was made from a line of the record, rather than from an object. */
   readonly isFromRecord?: boolean
 }
@@ -95,6 +95,23 @@ export function decideAliases(claimants: readonly Claimant[]): Ownership {
   )
 }
 
+function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
+  return source === 'listener' ? source : match
+}
+
+/** Returns the key of what is being owned, such as `exact:tea.example`. Each such key has one owner. */
+function ownedNameKey({ claim }: ClaimEntry): string {
+  return `${kindOf(claim)}:${claim.name}`
+}
+
+/**
+ * Returns the key of one namespace's use of a name, such as `shop tea.example`. It is the same for Ingresses and
+ * routes, so an owner that migrates from one to the other keeps its precedence. Listeners have separate keys.
+ */
+function namespacedNameKey({ namespacedName, claim }: ClaimEntry): string {
+  return claim.source === 'listener' ? `${namespacedName} listener` : namespacedName
+}
+
 /**
  * Lists all claims, oldest object first. Ties are in descending order of kind, namespace and name, to match the order
  * of Ingresses of equal age.
@@ -104,7 +121,12 @@ function entriesByAge(claimants: readonly Claimant[]): ClaimEntry[] {
     .toSorted((a, b) => a.createdMs - b.createdMs || compareText(printRef(b.ref), printRef(a.ref)))
     .flatMap((claimant) => {
       const { namespace = 'default' } = claimant.ref
-      return claimant.claims.map((claim) => ({ claimant, claim, namespace, key: `${namespace} ${claim.name}` }))
+      return claimant.claims.map((claim) => ({
+        claimant,
+        claim,
+        namespace,
+        namespacedName: `${namespace} ${claim.name}`,
+      }))
     })
 }
 
@@ -150,19 +172,21 @@ function ownersWithGuests(owners: readonly ClaimEntry[], entries: readonly Claim
 }
 
 /**
- * Returns a function that ranks entries, lowest first. An active recorded owner ranks at its line in the record. Other
- * claims of the same name come directly after it, and names that are not in the record come last.
+ * Returns a function that ranks entries, lowest first. If the first active owner of a name is on line 3 of the record,
+ * its own claims of that name rank 3, and those of unrecorded namespaces 3.5. Names without an active owner come last.
  */
 function createRanking(
   recorded: readonly ClaimEntry[],
   isActive: (owner: ClaimEntry) => boolean,
 ): (entry: ClaimEntry) => number {
   const ranks = new Map<string, number>()
-  // Backwards, so that the first line for a key wins.
-  for (const [line, owner] of [...recorded.entries()].reverse()) {
+  const setIfFirst = (key: string, rank: number): void => {
+    if (!ranks.has(key)) ranks.set(key, rank)
+  }
+  for (const [line, owner] of recorded.entries()) {
     if (!isActive(owner)) continue
-    ranks.set(namespacedNameKey(owner), line)
-    ranks.set(ownedNameKey(owner), line + 0.5)
+    setIfFirst(namespacedNameKey(owner), line)
+    setIfFirst(ownedNameKey(owner), line + 0.5)
   }
   return (entry) => ranks.get(namespacedNameKey(entry)) ?? ranks.get(ownedNameKey(entry)) ?? recorded.length
 }
@@ -174,7 +198,7 @@ function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): ClaimE
       ? { ...gatewayHostnamePattern(name), source: kind, path: '' }
       : { name, match: kind, source: 'rule', path: '' }
   const claimant = { ref: { kind: 'Namespace', name: namespace }, createdMs: 0, claims: [claim], sharesWith: guests }
-  return { claimant, claim, namespace, key: `${namespace} ${name}`, isFromRecord: true }
+  return { claimant, claim, namespace, namespacedName: `${namespace} ${name}`, isFromRecord: true }
 }
 
 /**
@@ -183,23 +207,6 @@ function recordedEntry({ name, kind, namespace, guests }: RecordedOwner): ClaimE
  */
 function mayOwn({ claim }: ClaimEntry): boolean {
   return claim.source !== 'canary' && claim.source !== 'tls' && !claim.isChallenge
-}
-
-function kindOf({ source, match }: NameClaim): RecordedOwner['kind'] {
-  return source === 'listener' ? source : match
-}
-
-/** Returns the key of what is being owned, such as `exact:tea.example`. Each such key has one owner. */
-function ownedNameKey({ claim }: ClaimEntry): string {
-  return `${kindOf(claim)}:${claim.name}`
-}
-
-/**
- * Returns the key of one namespace's use of a name, such as `shop tea.example`. It is the same for Ingresses and
- * routes, so an owner that migrates from one to the other keeps its precedence. Listeners have separate keys.
- */
-function namespacedNameKey({ key, claim }: ClaimEntry): string {
-  return claim.source === 'listener' ? `${key} listener` : key
 }
 
 function includesNamespace(namespaces: readonly string[], namespace: string): boolean {
@@ -239,34 +246,6 @@ class Grants {
   }
 }
 
-/** Reports whether `owner` blocks `entry`, whose name overlaps the owner's. */
-function blocksClaim(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): boolean {
-  const { source, match, isChallenge } = entry.claim
-  if (grants.admits(owner, entry.namespace)) return false
-  if (owner.claim.source === 'listener') {
-    // An Ingress receives its requests before any listener does, so a listener never blocks one.
-    if (isFromIngress(entry) || isChallenge) return false
-    // It blocks other listeners, and the routes that are not attached to a Gateway in its namespace.
-    return !grants.isAttachedTo(entry, owner.namespace)
-  }
-
-  // From here on, the owner is an Ingress or a route. It blocks everything but some listeners and ACME solvers.
-  if (source !== 'listener' && !isChallenge) return true
-  // A wildcard listener takes nothing from an Ingress, which receives the requests for its own hosts first.
-  if (source === 'listener' && match !== 'exact' && isFromIngress(owner)) return false
-  // The owner trusts a namespace if it has attached a route for its name to a Gateway there.
-  if (grants.isAttachedTo(owner, entry.namespace)) return false
-  if (source !== 'route') return true
-  // Only ACME solver routes are left. If the owner holds `*.tea.example` and the solver wants `a.tea.example`, it is
-  // enough that the owner has attached a route for `a.tea.example` to a Gateway in the solver's namespace.
-  const ownerAtSolverHost = { ...owner, key: `${owner.namespace} ${entry.claim.name}` }
-  return !grants.isAttachedTo(ownerAtSolverHost, entry.namespace)
-}
-
-function isFromIngress({ claim }: ClaimEntry): boolean {
-  return claim.source !== 'route' && claim.source !== 'listener'
-}
-
 /**
  * Assigns each name to the first of `entries` that may own it. A claim that an owner blocks is rejected if
  * `rejectionMessage` returns a message for it.
@@ -302,6 +281,39 @@ function decide(
     })),
     foreignHosts: findForeignHosts(routeEntries, owners, grants),
   }
+}
+
+/** Reports whether `owner` blocks `entry`, whose name overlaps the owner's. */
+function blocksClaim(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): boolean {
+  if (grants.admits(owner, entry.namespace)) return false
+  if (owner.claim.source === 'listener') return listenerBlocks(owner, entry, grants)
+  return ingressOrRouteBlocks(owner, entry, grants)
+}
+
+/** A listener blocks other listeners, and the routes that are not attached to a Gateway in its namespace. */
+function listenerBlocks(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): boolean {
+  // An Ingress receives its requests before any listener does, so a listener never blocks one.
+  if (isFromIngress(entry) || entry.claim.isChallenge) return false
+  return !grants.isAttachedTo(entry, owner.namespace)
+}
+
+/** An Ingress or a route blocks everything but some listeners and ACME solvers. */
+function ingressOrRouteBlocks(owner: ClaimEntry, entry: ClaimEntry, grants: Grants): boolean {
+  const { source, match, isChallenge } = entry.claim
+  if (source !== 'listener' && !isChallenge) return true
+  // A wildcard listener takes nothing from an Ingress, which receives the requests for its own hosts first.
+  if (source === 'listener' && match !== 'exact' && isFromIngress(owner)) return false
+  // The owner trusts a namespace if it has attached a route for its name to a Gateway there.
+  if (grants.isAttachedTo(owner, entry.namespace)) return false
+  if (source !== 'route') return true
+  // Only ACME solver routes are left. If the owner holds `*.tea.example` and the solver wants `a.tea.example`, it is
+  // enough that the owner has attached a route for `a.tea.example` to a Gateway in the solver's namespace.
+  const ownerAtSolverHost = { ...owner, namespacedName: `${owner.namespace} ${entry.claim.name}` }
+  return !grants.isAttachedTo(ownerAtSolverHost, entry.namespace)
+}
+
+function isFromIngress({ claim }: ClaimEntry): boolean {
+  return claim.source !== 'route' && claim.source !== 'listener'
 }
 
 /**

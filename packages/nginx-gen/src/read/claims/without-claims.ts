@@ -21,22 +21,23 @@ export function ingressWithout(
   prefix: string,
 ): Ingress | undefined {
   const rejectedKeys = new Set(rejected.map(({ source, name }) => `${source} ${name}`))
-  const isHostRejected = (host: string | undefined): boolean =>
-    ['rule', 'canary'].some((source) => rejectedKeys.has(`${source} ${ingressHostPattern(host).name}`))
+  const isRejected = (source: RejectedClaim['source'], name: string): boolean => rejectedKeys.has(`${source} ${name}`)
+  const isHostRejected = (host: string | undefined): boolean => {
+    const { name } = ingressHostPattern(host)
+    return isRejected('rule', name) || isRejected('canary', name)
+  }
   const { defaultBackend, rules = [], ...spec } = ingress.spec ?? {}
   const claims = claimsOf(ingress, prefix)
   const keptRules = rules.filter(({ host }) => !isHostRejected(host))
   // A default backend can claim the catch-all host, which is the host `undefined`.
   const losesDefaultBackend = claims.some(({ path }) => path === 'spec.defaultBackend') && isHostRejected(undefined)
-  const hadHosts = rules.length > 0 || losesDefaultBackend
-  if (hadHosts && keptRules.length === 0) return undefined
-  // `server-alias` is rewritten to list only the remaining aliases.
-  const aliases = claims.filter(({ source, name }) => source === 'alias' && !rejectedKeys.has(`alias ${name}`))
-  const annotations = {
-    ...ingress.metadata?.annotations,
-    [`${prefix}/server-alias`]: aliases.map(({ name }) => name).join(),
-  }
-  if (aliases.length === 0) delete annotations[`${prefix}/server-alias`]
+  const losesEverything = rules.length > 0 ? keptRules.length === 0 : losesDefaultBackend
+  if (losesEverything) return undefined
+
+  const annotations = { ...ingress.metadata?.annotations }
+  const keptAliases = claims.filter(({ source, name }) => source === 'alias' && !isRejected('alias', name))
+  if (keptAliases.length === 0) delete annotations[`${prefix}/server-alias`]
+  else annotations[`${prefix}/server-alias`] = keptAliases.map(({ name }) => name).join()
   if (rejected.some(({ source }) => source === 'redirect')) delete annotations[`${prefix}/from-to-www-redirect`]
   return {
     ...ingress,
@@ -62,9 +63,9 @@ export function routeWithout(route: ResolvedRoute, rejected: readonly RejectedCl
   const [first] = rejected
   if (first === undefined) return route
   // A wildcard hostname is removed entirely if it covers a rejected name.
-  const hostnames = route.hostnames.filter((hostname) =>
-    rejected.every(({ name }) => name !== gatewayHostnamePattern(hostname).name && !coversHostname(hostname, name)),
-  )
+  const isRejected = (hostname: string): boolean =>
+    rejected.some(({ name }) => name === gatewayHostnamePattern(hostname).name || coversHostname(hostname, name))
+  const hostnames = route.hostnames.filter((hostname) => !isRejected(hostname))
   const rejection = { reason: 'HostnameOwned', path: first.path, message: first.message }
   const withRejection = (conditions: readonly Condition[]): readonly Condition[] => {
     if (hostnames.length > 0) return [...conditions, { ...rejection, type: 'kubewire/HostnameOwned', status: 'True' }]
@@ -92,9 +93,8 @@ export function withForeignHosts(
   route: ResolvedRoute,
   foreignHostsOf: (namespace: string) => readonly string[] | undefined,
 ): RestrictedRoute {
-  const foreignHosts = route.hostnames.includes(anyHostname)
-    ? foreignHostsOf(route.ref.namespace ?? 'default')
-    : undefined
+  if (!route.hostnames.includes(anyHostname)) return route
+  const foreignHosts = foreignHostsOf(route.ref.namespace ?? 'default')
   return foreignHosts?.length ? { ...route, foreignHosts } : route
 }
 
