@@ -97,15 +97,19 @@ export function checkAddress(
   { allowed, denied, blocked }: Pick<AccessRequirements, RangeList>,
   address: string,
 ): 'allowed' | 'denied' | 'unlisted' {
-  // nginx matches an IPv4-mapped address (`::ffff:10.0.0.1`) as IPv4 only if there is an IPv4 rule, and otherwise as
-  // IPv6. Any allow list provides such a rule, because it is followed by `deny all`.
+  // Any allow list provides an IPv4 rule, because it is followed by `deny all`.
   const hasIpv4Rule = allowed.length > 0 || hasIpv4(blocked) || hasIpv4(denied)
-  const parsed = parseIp(unmapped(address))
-  const isIpv4Mapped = parsed?.family === 4 && address.includes(':')
-  const ip = isIpv4Mapped && !hasIpv4Rule ? ipOf(6, ipv4MappedPrefix | parsed.value) : parsed
+  const ip = parseAsNginxMatches(address, hasIpv4Rule)
   if (isListed(blocked, ip) || isListed(denied, ip)) return 'denied'
   if (allowed.length === 0) return 'unlisted'
   return isListed(allowed, ip) ? 'allowed' : 'denied'
+}
+
+/** nginx matches an IPv4-mapped address (`::ffff:10.0.0.1`) as IPv4 if there is an IPv4 rule, else as IPv6. */
+function parseAsNginxMatches(address: string, hasIpv4Rule: boolean): Ip | undefined {
+  const ip = parseIp(unmapped(address))
+  const isIpv4Mapped = ip?.family === 4 && address.includes(':')
+  return isIpv4Mapped && !hasIpv4Rule ? ipOf(6, ipv4MappedPrefix | ip.value) : ip
 }
 
 /** `::ffff:0:0` as a number. */

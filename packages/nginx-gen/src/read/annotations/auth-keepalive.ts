@@ -140,8 +140,8 @@ function whyNoKeepalive(
 function endpointOf(url: string): BackendEndpoint | undefined {
   const [, scheme, host, port] = /^(https?):\/\/([^/:?#$]+)(?::([0-9]{1,5}))?(?=[/?]|$)/i.exec(url) ?? []
   if (host === undefined) return undefined
-  const fallback = scheme?.toLowerCase() === 'https' ? 443 : 80
-  return { address: host, port: port === undefined ? fallback : Number(port) }
+  const defaultPort = scheme?.toLowerCase() === 'https' ? 443 : 80
+  return { address: host, port: port === undefined ? defaultPort : Number(port) }
 }
 
 /** Renders the `upstream` block of the auth service, for the `http` context. */

@@ -169,9 +169,11 @@ function readFastcgiParams(
   // A value may refer to a named group of a regex path. Such groups are renamed in nginx.conf, so references are too.
   const entries = entriesWithCaptures(configMap?.data ?? {}, context)
   const areValid = entries.every(([key, value]) => parameterName.test(key) && isValidParameterValue(value))
-  if (!areValid)
+  if (!areValid) {
     context.refuse(fastcgiParamsConfigMap, 'the ConfigMap holds a name or value that is not a valid FastCGI parameter')
-  return areValid && protocol === 'FCGI' ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : []
+    return []
+  }
+  return protocol === 'FCGI' ? entries.sort(([a], [b]) => (a < b ? -1 : 1)) : []
 }
 
 /** Reports whether the location uses gRPC to reach its backend. The default backend always gets plain HTTP. */
@@ -179,31 +181,31 @@ export function speaksGrpc(value: UpstreamSettings, backend: string): boolean {
   return backend !== defaultBackendName && (value.protocol === 'GRPC' || value.protocol === 'GRPCS')
 }
 
-function renderPass(value: UpstreamSettings, backend: string, target: string): ConfigNode[] {
+function renderPass(value: UpstreamSettings, backend: string, upstream: string): ConfigNode[] {
   const protocol = backend === defaultBackendName ? 'HTTP' : value.protocol
   switch (protocol) {
     case 'HTTP':
-      return [directive('proxy_pass', `http://${target}`)]
+      return [directive('proxy_pass', `http://${upstream}`)]
     case 'HTTPS':
-      return [directive('proxy_pass', `https://${target}`)]
+      return [directive('proxy_pass', `https://${upstream}`)]
     case 'AUTO_HTTP':
-      return [directive('proxy_pass', `$scheme://${target}`)]
+      return [directive('proxy_pass', `$scheme://${upstream}`)]
     case 'GRPC':
-      return [directive('grpc_pass', `grpc://${target}`)]
+      return [directive('grpc_pass', `grpc://${upstream}`)]
     case 'GRPCS':
-      return [directive('grpc_pass', `grpcs://${target}`)]
+      return [directive('grpc_pass', `grpcs://${upstream}`)]
     case 'FCGI':
-      return renderFastcgi(value, target)
+      return renderFastcgi(value, upstream)
   }
 }
 
-function renderFastcgi(value: UpstreamSettings, target: string): ConfigNode[] {
+function renderFastcgi(value: UpstreamSettings, upstream: string): ConfigNode[] {
   return [
     ...standardFastcgiParams.map(([name, text]) => directive('fastcgi_param', name, interpolated(text))),
     directive('fastcgi_param', 'HTTPS', '$https', 'if_not_empty'),
     ...value.fastcgiParams.map(([name, text]) => directive('fastcgi_param', interpolated(name), interpolated(text))),
     ...(value.fastcgiIndex === undefined ? [] : [directive('fastcgi_index', interpolated(value.fastcgiIndex))]),
-    directive('fastcgi_pass', target),
+    directive('fastcgi_pass', upstream),
   ]
 }
 

@@ -153,7 +153,11 @@ function escapeRealmOff(realm: string): string {
 function withoutCostlyHashes(entries: string, context: ResolveContext): string {
   const { maxPasswordCost = budgets.passwordCost } = context.options
   const lines = entries.split('\n')
-  const kept = lines.filter((line) => line.startsWith('#') || !isTooCostly(line.split(':')[1] ?? '', maxPasswordCost))
+  const kept = lines.filter((line) => {
+    if (line.startsWith('#')) return true
+    const [, hash = ''] = line.split(':')
+    return !isTooCostly(hash, maxPasswordCost)
+  })
   if (kept.length < lines.length)
     context.warn(
       authSecret,
@@ -167,7 +171,7 @@ function withoutCostlyHashes(entries: string, context: ResolveContext): string {
  * Returns the contents of the htpasswd file from a Secret. On any error, denies the Ingress's paths and returns
  * `undefined`.
  */
-function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
+function readPasswordFile(name: string, layout: 'auth-file' | 'auth-map', context: ResolveContext): string | undefined {
   const reference = referenceOf(name, context.namespace)
   if (reference.namespace !== context.namespace && !context.settings['allow-cross-namespace-resources']) {
     context.deny(authSecret, foreignObject('Secret', name))
@@ -178,14 +182,13 @@ function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context:
     context.deny(authSecret, missingObject('Secret', name, reference))
     return undefined
   }
-  if (type === 'auth-file') {
+  if (layout === 'auth-file') {
     const text = decodeBase64(secret.data?.['auth'])
     if (text === undefined) context.deny(authSecret, `Secret ${name} has no key "auth"`)
     return text
   }
   const users = Object.entries(secret.data ?? {}).map(([user, hash]) => [user, decodeBase64(hash)?.trimEnd()] as const)
-  // A line break in a value would add further users to the file.
-  const areValid = users.every(([user, hash]) => !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash))
+  const areValid = users.every(([user, hash]) => isValidEntry(user, hash))
   if (!areValid) {
     context.deny(authSecret, `Secret ${name} holds a user or password that spans lines`)
     return undefined
@@ -194,4 +197,9 @@ function readPasswordFile(name: string, type: 'auth-file' | 'auth-map', context:
     .map(([user, hash]) => `${user}:${hash}\n`)
     .sort()
     .join('')
+}
+
+/** Reports whether a user and hash make exactly one line. A line break would add further users to the file. */
+function isValidEntry(user: string, hash: string | undefined): boolean {
+  return !/[:\s]/.test(user) && hash !== undefined && !/[\r\n\0]/.test(hash)
 }

@@ -92,7 +92,7 @@ export function renderExternalAuth(value: ExternalAuth | undefined, context: Ren
     inHttp(subrequest.http),
     at('auth', ...renderAuthRequest(value, literal(path))),
     ...value.responseHeaders.map((name, i) => requestHeader(name, word(`$authHeader${i}`))),
-    ...(value.signin === undefined ? [] : renderSignin(value, context)),
+    ...(value.signin === undefined ? [] : renderSignin(value.signin, value, context)),
   ]
   if (value.cacheKey !== undefined) placed.push(inHttp(cachePath(context.tempDir)))
   if (value.keepalive !== undefined) placed.push(inHttp(renderAuthUpstream(value.keepalive)))
@@ -124,7 +124,7 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
   const { settings } = context
   const { url, host, requestRedirect = '', setHeaders, keepalive, snippet = '' } = value
   // The global URL is not trusted if a variable can change its host or port (`fixedAuthority` is then `undefined`).
-  const isGlobal = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
+  const isFixedGlobalUrl = url === settings['global-auth-url'] && fixedAuthority(url) !== undefined
   return {
     use: 'auth',
     url,
@@ -133,7 +133,7 @@ function subrequestOf(value: ExternalAuth, context: RenderContext): Subrequest {
     // A trusted URL skips the destination check. The global URL comes from the administrator. The endpoints of a
     // keepalive upstream are already checked. A snippet may set its own `resolver` or `proxy_ssl_name`, because its
     // author counts as an administrator.
-    isTrusted: isGlobal || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
+    isTrusted: isFixedGlobalUrl || keepalive !== undefined || /\b(?:resolver|proxy_ssl_name)\s/.test(snippet),
   }
 }
 
@@ -263,8 +263,8 @@ function renderCache(value: ExternalAuth, context: RenderContext): readonly Conf
 }
 
 /** Renders the named location that redirects to the sign-in page, and the `error_page` that sends 401 there. */
-function renderSignin(value: ExternalAuth, context: RenderContext): readonly Placed[] {
-  const url = signinUrl(value.signin ?? '', value.signinRedirectParam)
+function renderSignin(signin: string, value: ExternalAuth, context: RenderContext): readonly Placed[] {
+  const url = signinUrl(signin, value.signinRedirectParam)
   const corsSettings = featureOf(context.location.features, cors)
   const children = [
     directive('internal'),
@@ -293,12 +293,12 @@ function renderSignin(value: ExternalAuth, context: RenderContext): readonly Pla
  */
 function signinUrl(signin: string, parameter: string): string {
   const query = /\?(.*)$/.exec(signin)?.[1] ?? ''
-  // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
-  const pairsWithValue = query.split('&').filter((pair) => /=./.test(pair))
-  const names = pairsWithValue.map((pair) => pair.split('=')[0])
   const redirectParameter = `${parameter}=$pass_access_scheme://$http_host$escaped_request_uri`
   if (query === '') return `${signin.replace(/\?$/, '')}?${redirectParameter}`
-  return names.includes(parameter) ? signin : `${signin}&${redirectParameter}`
+  // COMPAT: a parameter without a value counts as absent (template.go buildAuthSignURL).
+  const pairsWithValue = query.split('&').filter((pair) => /=./.test(pair))
+  const hasParameter = pairsWithValue.some((pair) => pair.split('=')[0] === parameter)
+  return hasParameter ? signin : `${signin}&${redirectParameter}`
 }
 
 /**
@@ -306,7 +306,10 @@ function signinUrl(signin: string, parameter: string): string {
  * location. A URL with a variable such as `$request_uri` is left alone, because the variable supplies the path.
  */
 function withPath(url: string): string {
-  return /^https?:\/\/[^/?]+$/i.test(url) && !/\$\{?\w*(?:uri|path)\b/.test(url) ? `${url}/` : url
+  const endsAfterAuthority = /^https?:\/\/[^/?]+$/i.test(url)
+  if (!endsAfterAuthority) return url
+  const hasPathVariable = /\$\{?\w*(?:uri|path)\b/.test(url)
+  return hasPathVariable ? url : `${url}/`
 }
 
 function usesFullForwardedFor({ settings }: RenderContext): boolean {

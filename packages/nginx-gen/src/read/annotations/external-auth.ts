@@ -228,27 +228,16 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
     if (target === undefined) return mayUseGlobalAuth ? globalAuth(context.settings) : undefined
     const host = hostOfUrl(target)
     if (host === undefined) context.deny(authUrl, `expected an http or https URL, got ${JSON.stringify(target)}`)
-    // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL even if its address would
-    // be forbidden, such as a loopback address.
-    const forbidden =
-      target === context.settings['global-auth-url'] ? undefined : whyForbiddenUrl(target, 'auth', context.options)
-    if (forbidden !== undefined) context.deny(authUrl, forbidden)
-    if (context.options.validatesAnnotations && read(authRequestRedirect)?.includes('$')) {
-      context.warn(
-        authRequestRedirect,
-        'ingress-nginx rejects variables here and serves the Ingress without authentication',
-        'authentication is enforced',
-      )
-    }
+    denyForbiddenUrl(target, context)
+    warnAboutRedirectVariables(read, context)
     const signin = read(authSignin)
-    // Rejects the Ingress if one of these values has an unknown nginx variable.
-    for (const [annotation, text] of [
-      [authUrl, target],
-      [authSignin, signin],
-      [authCacheKey, read(authCacheKey)],
-      [authRequestRedirect, read(authRequestRedirect)],
-    ] as const)
-      withKnownVariables(annotation, text, context)
+    const cacheKey = read(authCacheKey)
+    const requestRedirect = read(authRequestRedirect)
+    // Each call rejects the Ingress if the value has an unknown nginx variable.
+    withKnownVariables(authUrl, target, context)
+    withKnownVariables(authSignin, signin, context)
+    withKnownVariables(authCacheKey, cacheKey, context)
+    withKnownVariables(authRequestRedirect, requestRedirect, context)
     return {
       url: target,
       // Without a host, the paths were denied above.
@@ -258,9 +247,9 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
       signinRedirectParam: read(authSigninRedirectParam) ?? 'rd',
       // The auth response must not overwrite the header that counts proxy hops to detect loops.
       responseHeaders: (read(authResponseHeaders) ?? []).filter((name) => !hopsHeader.test(name)),
-      requestRedirect: read(authRequestRedirect),
+      requestRedirect,
       setHeaders: readHeaders(read(authProxySetHeaders), context),
-      cacheKey: read(authCacheKey),
+      cacheKey,
       cacheDurations: read(authCacheDuration) ?? ['200 202 401 5m'],
       alwaysSetCookie: read(authAlwaysSetCookie) ?? false,
       snippet: allowedSnippet(authSnippet, read(authSnippet), context),
@@ -268,6 +257,24 @@ export const externalAuth: BuiltInFamily<ExternalAuth | undefined> = {
     }
   },
   render: renderExternalAuth,
+}
+
+function denyForbiddenUrl(target: string, context: ResolveContext): void {
+  // The administrator already trusts `global-auth-url`, so an Ingress may use the same URL even if its address would be
+  // forbidden, such as a loopback address.
+  if (target === context.settings['global-auth-url']) return
+  const reason = whyForbiddenUrl(target, 'auth', context.options)
+  if (reason !== undefined) context.deny(authUrl, reason)
+}
+
+function warnAboutRedirectVariables(read: AnnotationReader, context: ResolveContext): void {
+  if (context.options.validatesAnnotations && read(authRequestRedirect)?.includes('$')) {
+    context.warn(
+      authRequestRedirect,
+      'ingress-nginx rejects variables here and serves the Ingress without authentication',
+      'authentication is enforced',
+    )
+  }
 }
 
 function globalAuth(settings: Settings): ExternalAuth | undefined {

@@ -303,9 +303,10 @@ function defaultTimeouts(
  */
 function timeoutsAsData(value: ProxyAnnotations, context: RenderContext): RouteData | undefined {
   const timeoutSeconds = [value.connectTimeout, value.sendTimeout, value.readTimeout] as const
-  const isDefaultTimeout = deepEqual(timeoutSeconds, Object.values(defaultTimeouts(context.settings)))
+  const defaults = defaultTimeouts(context.settings)
+  const areDefaults = deepEqual(timeoutSeconds, [defaults.connectTimeout, defaults.sendTimeout, defaults.readTimeout])
   const isFastCgi = featureOf(context.location.features, upstreaming).protocol === 'FCGI'
-  if (isDefaultTimeout || timeoutSeconds.includes(0) || isFastCgi) return undefined
+  if (areDefaults || timeoutSeconds.includes(0) || isFastCgi) return undefined
   return canUseRouteData(context, /^(?:proxy|grpc)_\w+_timeout$/) ? { timeoutSeconds } : undefined
 }
 

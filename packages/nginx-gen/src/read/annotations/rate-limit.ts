@@ -155,11 +155,7 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
   render: (value, context) => {
     const { settings, hasRouteData: isZoneShared = false } = context
     const keyVariable = settings['limit-conn-zone-variable']
-    // `limitsId` names the zones and variables. It is a hash of the limits, so that old and new limits get different
-    // names: during a change, nginx.conf can contain both. For a shared zone, the Ingress's id is not part of the hash.
-    const hashInput = isZoneShared ? { ...value, id: '' } : value
-    const limitsId = hashText(JSON.stringify([hashInput, keyVariable])).slice(0, 16)
-
+    const limitsId = limitsIdOf(value, { keyVariable, isZoneShared })
     const isCountedByLua = luaCountsConnections(context)
     const luaLimit = isCountedByLua ? renderLuaConnectionLimit(value, limitsId, settings) : []
     const nginxLimits = isCountedByLua ? { ...value, connections: 0 } : value
@@ -169,6 +165,22 @@ export const rateLimit: BuiltInFamily<RateLimit> = {
     const setOwner = isZoneShared ? [directive('set', '$limit_owner', perRoute('route_limit', literal(value.id)))] : []
     return [...luaLimit, at('limits', ...setOwner, ...limits), inHttp(...zones)]
   },
+}
+
+interface ZoneOptions {
+  /** The nginx variable by which clients are counted. */
+  readonly keyVariable: string
+  readonly isZoneShared: boolean
+}
+
+/**
+ * Returns the `ID` in the names of zones and variables, such as `rps_ID` and `$unlimited_ID`. It is a hash of the
+ * limits, so that old and new limits get different names: during a change, nginx.conf can contain both. For a shared
+ * zone, the Ingress's id is not part of the hash.
+ */
+function limitsIdOf(value: RateLimit, { keyVariable, isZoneShared }: ZoneOptions): string {
+  const hashInput = isZoneShared ? { ...value, id: '' } : value
+  return hashText(JSON.stringify([hashInput, keyVariable])).slice(0, 16)
 }
 
 /**
@@ -210,16 +222,16 @@ function renderLuaConnectionLimit(value: RateLimit, limitsId: string, settings: 
 }
 
 /** Defines `$unlimited_ID`, which is 1 for the clients in `limit-allowlist`. */
-function renderUnlimited(id: string, ranges: readonly string[]): ConfigNode {
+function renderUnlimited(limitsId: string, ranges: readonly string[]): ConfigNode {
   const entries = ranges.map((range) => directive(range, '1'))
-  return block('geo', ['$remote_addr', `$unlimited_${id}`], [directive('default', '0'), ...entries])
+  return block('geo', ['$remote_addr', `$unlimited_${limitsId}`], [directive('default', '0'), ...entries])
 }
 
 /** The largest value that `limit_conn` accepts. */
 const maxConnections = 65_535
 
 /** Renders the directives that enforce the limits in a location, with the zones of `renderZones`. */
-function renderLimits(value: RateLimit, id: string): ConfigNode[] {
+function renderLimits(value: RateLimit, limitsId: string): ConfigNode[] {
   // nginx rejects `burst=0`. Omitting the parameter has the same meaning: no request above the rate passes.
   const burst = (limit: number): string[] => {
     const size = limit * value.burstMultiplier
@@ -227,9 +239,9 @@ function renderLimits(value: RateLimit, id: string): ConfigNode[] {
   }
   const { connections, perSecond, perMinute, rate, rateAfter } = value
   return [
-    ...(connections > 0 ? [directive('limit_conn', `conn_${id}`, Math.min(connections, maxConnections))] : []),
-    ...(perSecond > 0 ? [directive('limit_req', `zone=rps_${id}`, ...burst(perSecond), 'nodelay')] : []),
-    ...(perMinute > 0 ? [directive('limit_req', `zone=rpm_${id}`, ...burst(perMinute), 'nodelay')] : []),
+    ...(connections > 0 ? [directive('limit_conn', `conn_${limitsId}`, Math.min(connections, maxConnections))] : []),
+    ...(perSecond > 0 ? [directive('limit_req', `zone=rps_${limitsId}`, ...burst(perSecond), 'nodelay')] : []),
+    ...(perMinute > 0 ? [directive('limit_req', `zone=rpm_${limitsId}`, ...burst(perMinute), 'nodelay')] : []),
     ...(rateAfter > 0 ? [directive('limit_rate_after', `${rateAfter}k`)] : []),
     ...(rate > 0 ? [directive('limit_rate', `${rate}k`)] : []),
   ]
@@ -244,20 +256,20 @@ function renderLimits(value: RateLimit, id: string): ConfigNode[] {
  */
 function renderZones(
   { connections, perSecond, perMinute, unlimited }: RateLimit,
-  id: string,
-  { keyVariable, isZoneShared }: { readonly keyVariable: string; readonly isZoneShared: boolean },
+  limitsId: string,
+  { keyVariable, isZoneShared }: ZoneOptions,
 ): ConfigNode[] {
   if (connections <= 0 && perSecond <= 0 && perMinute <= 0) return []
-  const key = `$limit_${id}`
-  const zoneKey = isZoneShared ? `$owned_limit_${id}` : key
+  const key = `$limit_${limitsId}`
+  const zoneKey = isZoneShared ? `$owned_limit_${limitsId}` : key
   const size = isZoneShared ? '20m' : '5m'
   const prefixedKeyEntries = [directive('default', interpolated(`$limit_owner${key}`)), directive('', literal(''))]
-  const zone = (name: string): string => `zone=${name}_${id}:${size}`
+  const zone = (name: string): string => `zone=${name}_${limitsId}:${size}`
   return [
-    renderUnlimited(id, unlimited),
+    renderUnlimited(limitsId, unlimited),
     block(
       'map',
-      [`$unlimited_${id}`, key],
+      [`$unlimited_${limitsId}`, key],
       [directive('default', literal('')), directive('0', list('', word(keyVariable)))],
     ),
     ...(isZoneShared ? [block('map', [key, zoneKey], prefixedKeyEntries)] : []),

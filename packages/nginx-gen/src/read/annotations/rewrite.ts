@@ -115,20 +115,8 @@ export const rewrite: BuiltInFamily<Rewrite> = {
       appRoot: withKnownVariables(appRoot, read(appRoot), context),
       forwardedPrefix: withKnownVariables(forwardedPrefix, read(forwardedPrefix), context),
     }
-    // `read` covers only the four annotations above, so those for affinity are taken directly from the Ingress.
-    const annotationText = (name: string): string | undefined =>
-      context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
-    if (value.usesRegex && annotationText('affinity') === 'cookie' && !annotationText('session-cookie-path'))
-      context.warn(
-        useRegex,
-        'session-cookie-path should be set when use-regex is true',
-        'the regex is the Path of the cookie',
-      )
-    for (const path of rulePaths(context)) {
-      if (!forcesRegex(value, path) || isUsablePattern(path)) continue
-      const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`
-      context.refuse(value.usesRegex ? useRegex : rewriteTarget, { message, reason: 'InvalidPathRegex' })
-    }
+    if (value.usesRegex) warnAboutCookiePath(context)
+    rejectInvalidRegexPaths(value, context)
     return value
   },
   render: (value, { location }) => {
@@ -156,6 +144,27 @@ export const rewrite: BuiltInFamily<Rewrite> = {
     }
     return placed
   },
+}
+
+/** Warns if cookie affinity would use a regex as the Path of its cookie. */
+function warnAboutCookiePath(context: ResolveContext): void {
+  // A family can `read` only its own annotations, so those for affinity are taken directly from the Ingress.
+  const annotationText = (name: string): string | undefined =>
+    context.ingress?.metadata?.annotations?.[`${context.options.annotationsPrefix}/${name}`]
+  if (annotationText('affinity') !== 'cookie' || annotationText('session-cookie-path')) return
+  context.warn(
+    useRegex,
+    'session-cookie-path should be set when use-regex is true',
+    'the regex is the Path of the cookie',
+  )
+}
+
+function rejectInvalidRegexPaths(value: Rewrite, context: ResolveContext): void {
+  for (const path of rulePaths(context)) {
+    if (!forcesRegex(value, path) || isUsablePattern(path)) continue
+    const message = `this annotation makes every path a regex, and the path ${quoteFound(path)} is not a valid regex`
+    context.refuse(value.usesRegex ? useRegex : rewriteTarget, { message, reason: 'InvalidPathRegex' })
+  }
 }
 
 /**

@@ -93,7 +93,8 @@ export const tracing: BuiltInFamily<{ readonly name: string; readonly trustsPare
     // COMPAT: the other two annotations apply only if the Ingress also sets `enable-opentelemetry` (ingress-nginx 1.15
     // annotations/opentelemetry). As an exception, `opentelemetry-trust-incoming-span: "false"` always applies.
     const ownName = enableAnnotation ? name : undefined
-    const ownTrust = enableAnnotation || trustAnnotation === false ? trustAnnotation : undefined
+    const trustAnnotationApplies = enableAnnotation || trustAnnotation === false
+    const ownTrust = trustAnnotationApplies ? trustAnnotation : undefined
     return {
       name: ownName || settings['opentelemetry-operation-name'] || '$location_path',
       trustsParent: ownTrust ?? settings['opentelemetry-trust-incoming-span'],

@@ -65,10 +65,9 @@ export function parseSettings(
     if (value === undefined) {
       // The value that replaces the invalid one, such as the valid items of a list.
       const replacement = setting.invalid?.(String(text))
-      const hasNoUsableValue = replacement === undefined || (Array.isArray(replacement) && replacement.length === 0)
-      const isProtectionInUse = setting.protective === true && isInUse(key, data)
+      const losesProtection = setting.protective === true && isInUse(key, data) && !isUsable(replacement)
       const problem = invalidValueProblem(object, key, setting, text, replacement)
-      problems.push(isProtectionInUse && hasNoUsableValue ? failClosed(problem) : problem)
+      problems.push(losesProtection ? failClosed(problem) : problem)
       if (replacement !== undefined) values[key] = replacement
       continue
     }
@@ -142,12 +141,18 @@ export function settingOf(key: string): Setting<unknown> | undefined {
   return Object.hasOwn(settings, key) ? (settings[key as keyof Settings] as Setting<unknown>) : undefined
 }
 
+/** Reports whether the replacement of an invalid value exists and is not an empty list. */
+function isUsable(replacement: unknown): boolean {
+  return Array.isArray(replacement) ? replacement.length > 0 : replacement !== undefined
+}
+
 /** Returns false if the key only configures a feature that is turned off. */
 function isInUse(key: string, data: { readonly [key: string]: string } = {}): boolean {
   const isOn = (other: string): boolean => flag.parse(String(data[other]).trim()) === true
   if (key.startsWith('global-auth-')) return Boolean(data['global-auth-url'])
   if (key === 'forwarded-for-header') return isOn('use-forwarded-headers') || isOn('enable-real-ip')
-  return key === 'modsecurity-snippet' ? isOn('enable-modsecurity') : true
+  if (key === 'modsecurity-snippet') return isOn('enable-modsecurity')
+  return true
 }
 
 /** Parses the value of one key. Returns `undefined` if it is invalid. */
@@ -155,9 +160,11 @@ export function parseSetting(setting: Setting<unknown>, text: string): unknown {
   if (text.includes(rejectedValue)) return undefined
   if (setting.value.multiline) return setting.value.parse(text)
   const trimmed = text.trim()
-  // An empty value is parsed like any other, and gives the default if it is invalid. COMPAT: for a boolean key (parsed
-  // by `flag`) it means false, because ingress-nginx decodes it with Go's mapstructure in weakly typed mode.
-  if (trimmed === '') return setting.value === flag ? false : (setting.value.parse('') ?? setting.fallback)
+  if (trimmed === '') {
+    // COMPAT: an empty boolean is false: ingress-nginx decodes it with Go's mapstructure in weakly typed mode.
+    if (setting.value === flag) return false
+    return setting.value.parse('') ?? setting.fallback
+  }
   // `false` turns off the character restrictions of `--enable-annotation-validation`, which are only for annotations.
   return parseValue(setting.value, trimmed, false)
 }

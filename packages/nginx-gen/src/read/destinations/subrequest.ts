@@ -72,21 +72,20 @@ export function renderSubrequest(
   // `options.host.hasResolver` is true in a running controller that answers nginx's DNS queries.
   const isDirect = isTrusted || needsNoLookup(url, settings['http-snippet']) || !options.host?.hasResolver
   const sniName = typeof host === 'string' ? interpolated(host) : host
-  const variable = `$${use}_${isDirect ? 'url' : 'checked_url'}`
-  const entries = isDirect
-    ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, `$${use}_target`)]
-    : resolverUrlEntries(use)
+  const targetVariable = `$${use}_target`
+  const passVariable = isDirect ? `$${use}_url` : `$${use}_checked_url`
+  const entries = isDirect ? [directive(`~*^https?://(?!unix:)${urlText}\\z`, targetVariable)] : resolverUrlEntries(use)
   return {
     isDirect,
     location: [
       ...renderHeaderCheck(headers),
       ...(isDirect ? [] : [renderDestinationResolver(options), directive('proxy_ssl_name', sniName)]),
       // With a variable, nginx resolves the name at request time, so a name that does not resolve cannot fail a reload.
-      directive('proxy_pass', variable),
+      directive('proxy_pass', passVariable),
     ],
     http: block(
       'map',
-      [`$${use}_target`, variable],
+      [targetVariable, passVariable],
       [directive('volatile'), directive('default', literal('')), ...entries],
     ),
   }
@@ -107,12 +106,12 @@ const urlText = '[^\\x00-\\x20\\x7f]*'
  * host, port, use and namespace for the controller, which resolves it (see query-name.ts).
  */
 function resolverUrlEntries(use: Subrequest['use']): readonly ConfigNode[] {
+  // `$1` to `$4` are the scheme, host, port and path. The `portPattern` `()` keeps that numbering if there is no port.
   const entry = (scheme: string, portPattern: string, port: string): ConfigNode =>
     directive(
       `~*^(${scheme})://([\\w.-]+)${portPattern}([/?]${urlText}|)\\z`,
       interpolated(`$1://${destinationName('$2', port, use, '$namespace')}:${port}$4`),
     )
-  // The groups are the scheme, host, port and path. `()` keeps that numbering for a URL without a port.
   return [entry('http', '()', '80'), entry('https', '()', '443'), entry('https?', ':(\\d{1,5})', '$3')]
 }
 
