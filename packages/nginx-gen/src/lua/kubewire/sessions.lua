@@ -167,18 +167,22 @@ local function store_decision(self, session, reason, details, now)
   set_denied_since(self, session, reason and denied_since or nil)
 end
 
+-- Makes the next query repeat the emptied sites of a failed one, except those that have a session again.
+local function restore_emptied_sites(self)
+  for _, name in ipairs(self.emptied_sites_in_flight) do
+    if self.by_site[name] then
+      self.emptied_sites[name] = nil
+    else
+      self.emptied_sites[name] = true
+    end
+  end
+end
+
 -- Applies the controller's response to the query for `submitted`. `response` is nil if the query failed. Denied
 -- sessions then stay denied, because a controller that is unreachable cannot have pushed new rules to nginx either.
 function _M:apply_response(submitted, response, now)
   if not response then
-    -- The next query must repeat the empty sites of the failed one, except those that have a session again.
-    for _, name in ipairs(self.emptied_sites_in_flight) do
-      if self.by_site[name] then
-        self.emptied_sites[name] = nil
-      else
-        self.emptied_sites[name] = true
-      end
-    end
+    restore_emptied_sites(self)
     -- Without decisions, every submitted session is marked as undecided again below.
     response = { changed = {}, refusals = {} }
   end

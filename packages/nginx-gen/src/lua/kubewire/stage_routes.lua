@@ -30,7 +30,8 @@ local function settle_one(name)
   dict:delete(prefix .. "next:" .. name)
 end
 
-local function each_key(kind, visit)
+-- Calls `visit` with the name of each entry that has a key of this kind, which is "host:" or "next:".
+local function each_name(kind, visit)
   local start = prefix .. kind
   for _, key in ipairs(dict:get_keys(0)) do
     if key:sub(1, #start) == start then
@@ -42,7 +43,7 @@ end
 -- Cleans up after an unfinished push: settles the staged entries that are active, and deletes the rest.
 local function clean_up()
   local version = dict:get(prefix .. "version") or 0
-  each_key("next:", function(name)
+  each_name("next:", function(name)
     local _, stamp = dict:get(prefix .. "next:" .. name)
     if stamp and stamp <= version then
       settle_one(name)
@@ -53,7 +54,7 @@ local function clean_up()
 end
 
 -- Returns the text of an entry, or nil. A staged value takes precedence, whatever its stamp.
-local function active_text(name)
+local function latest_text(name)
   local text = dict:get(prefix .. "next:" .. name)
   if text then
     return text ~= "" and text or nil
@@ -63,13 +64,13 @@ end
 
 -- Stages the entries that differ, with "" for a removal. A full push also removes the entries that it omits.
 -- Returns the staged names, and an error if a change or a removal could not be stored.
-local function stage(hosts, is_full_push, version)
+local function stage(hosts, is_full_push, stamp)
   local staged = {}
   local function put(name, text)
-    if (active_text(name) or "") == text then
+    if (latest_text(name) or "") == text then
       return
     end
-    local ok, err = dict:safe_set(prefix .. "next:" .. name, text, 0, version)
+    local ok, err = dict:safe_set(prefix .. "next:" .. name, text, 0, stamp)
     if not ok then
       return err
     end
@@ -83,7 +84,7 @@ local function stage(hosts, is_full_push, version)
   end
   local removal_error
   if is_full_push then
-    each_key("host:", function(name)
+    each_name("host:", function(name)
       if hosts[name] == nil then
         removal_error = removal_error or put(name, "")
       end
@@ -103,7 +104,7 @@ local function store_first_push(hosts)
       end
     end
   end
-  each_key("host:", function(name)
+  each_name("host:", function(name)
     if hosts[name] == nil or hosts[name] == cjson.null then
       dict:delete(prefix .. "host:" .. name)
     end
@@ -112,22 +113,22 @@ local function store_first_push(hosts)
 end
 
 local function apply_push(body)
-  local before = dict:get(prefix .. "version")
-  if not before then
+  local active_version = dict:get(prefix .. "version")
+  if not active_version then
     return store_first_push(body.hosts)
   end
   if dict:get(prefix .. "staging") then
     clean_up()
   end
-  local version = before + 1
+  local next_version = active_version + 1
   dict:set(prefix .. "staging", true)
-  local staged, err = stage(body.hosts, body.whole, version)
+  local staged, err = stage(body.hosts, body.whole, next_version)
   if err then
     clean_up()
     dict:delete(prefix .. "staging")
     return err
   end
-  dict:set(prefix .. "version", version)
+  dict:set(prefix .. "version", next_version)
   for i = 1, #staged do
     settle_one(staged[i])
   end
@@ -152,10 +153,10 @@ function _M.table()
   prefix = route_tables.current()
   local hosts = {}
   local function add(name)
-    hosts[name] = active_text(name)
+    hosts[name] = latest_text(name)
   end
-  each_key("host:", add)
-  each_key("next:", add)
+  each_name("host:", add)
+  each_name("next:", add)
   return hosts
 end
 
