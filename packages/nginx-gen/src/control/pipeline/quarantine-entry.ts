@@ -47,7 +47,7 @@ export function quarantineEntry(
   // If the Ingress has not changed since nginx accepted it, a change elsewhere has broken both versions.
   const isLastGoodRejected = lastGood !== undefined && isSameIngress(lastGood, ingress)
   if (isLastGoodRejected) rejected.push({ version: 'last-good', parsed })
-  const servesLastGood = lastGood !== undefined && !isLastGoodRejected && hasAllAccessChecks(lastGood, parsed, settings)
+  const servesLastGood = lastGood !== undefined && !isLastGoodRejected && mayServeLastGood(lastGood, parsed, settings)
 
   // The other Ingresses on the same hosts. A change to one of them releases the entry.
   const neighbours = groups.neighboursOf(parsed).flatMap((other) => translated.get(other)?.wanted ?? [])
@@ -67,8 +67,8 @@ export function quarantineEntry(
   ]
 }
 
-/** Reports whether the last good version has every access check of the rejected one. If not, it must not be served. */
-function hasAllAccessChecks(lastGood: Ingress, rejected: ParsedIngress, settings: PipelineSettings): boolean {
+/** The last good version must not be served if the rejected one adds a kind of access check, such as authentication. */
+function mayServeLastGood(lastGood: Ingress, rejected: ParsedIngress, settings: PipelineSettings): boolean {
   const parsedLastGood = settings.reader(lastGood, /* isLastGood */ true)
   return !gainsProtection(parsedLastGood, rejected, settings.context)
 }
