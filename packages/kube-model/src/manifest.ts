@@ -132,8 +132,8 @@ function flattenLists(
 }
 
 /**
- * Groups duplicate keys by the list item that contains them, with paths relative to that item. Duplicates in the `List`
- * itself are assigned to its first item.
+ * Groups duplicate keys by the list item that contains them, with paths relative to that item. The map's keys are the
+ * items' joined `listPath`, such as `items,2`. Duplicates in the `List` itself are assigned to its first item.
  */
 function groupByItem(
   keys: readonly RepeatedKey[],
@@ -142,16 +142,23 @@ function groupByItem(
   const groups = new Map<string, RepeatedKey[]>()
   const itemPaths = new Set(keys.length === 0 ? [] : items.map(({ listPath }) => listPath.join()))
   for (const key of keys) {
-    // Find how many leading steps of the key's path name an item: 2 for `['items', 0, 'spec']`, and 0 if the document
-    // is not a list. Each index of the path is tried as that length.
-    const prefixLength = key.path.findIndex((_, length) => itemPaths.has(key.path.slice(0, length).join()))
-    const isInItem = prefixLength >= 0
+    const prefixLength = itemPrefixLength(key.path, itemPaths)
+    const isInItem = prefixLength !== undefined
     const itemPath = isInItem ? key.path.slice(0, prefixLength).join() : (items[0]?.listPath.join() ?? '')
     const group = groups.get(itemPath) ?? []
     group.push({ ...key, path: isInItem ? key.path.slice(prefixLength) : key.path })
     groups.set(itemPath, group)
   }
   return groups
+}
+
+/**
+ * Returns how many leading steps of a path name a list item: 2 for `['items', 0, 'spec']`, and 0 if the document is not
+ * a list. Returns `undefined` if the path is not inside an item.
+ */
+function itemPrefixLength(path: FieldPath, itemPaths: ReadonlySet<string>): number | undefined {
+  for (let length = 0; length < path.length; length++) if (itemPaths.has(path.slice(0, length).join())) return length
+  return undefined
 }
 
 function manifestProblem(code: string, message: string, position: Position): Problem {

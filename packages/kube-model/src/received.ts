@@ -83,7 +83,7 @@ export function receivedObject(object: AnyObject): KubeObject {
   const kind = kindOf(object)
   const typed = kind === undefined || kind === object.kind ? object : { ...object, kind }
   const paths = [...commonStringMaps, ...(stringMapsByKind.get(kind) ?? [])]
-  const clean = withoutNulls(paths.reduce<unknown>(normalizeStringMap, typed) as KubeObject)
+  const clean = withoutNulls(paths.reduce<unknown>(withNormalizedMap, typed) as KubeObject)
   return kind === 'NetworkPolicy' ? withRenamedFrom(clean) : clean
 }
 
@@ -102,21 +102,24 @@ const stringMapsByKind = new Map<string | undefined, string[][]>([
   ['Service', [['spec', 'selector']]],
 ])
 
-/**
- * Normalizes the string map at `path`: null becomes an empty string, and `undefined` entries are removed. The exception
- * is an allow list or authentication setting (`isAccessRule`), whose removal would let everyone in. If that is
- * `undefined`, it becomes the string `(undefined)`, which is not a valid setting and so denies access.
- */
-function normalizeStringMap(value: unknown, path: readonly string[]): unknown {
+/** Returns `value` with the string map at `path` normalized. Only the objects on a changed path are copied. */
+function withNormalizedMap(value: unknown, path: readonly string[]): unknown {
   if (typeof value !== 'object' || value === null) return value
   const name = path[0]
-  if (name !== undefined) {
-    const inner: unknown = Reflect.get(value, name)
-    const clean = normalizeStringMap(inner, path.slice(1))
-    return clean === inner ? value : { ...value, [name]: clean }
-  }
-  if (Object.values(value).every((text) => text != null)) return value
-  const kept = Object.entries(value).filter(([key, text]) => text !== undefined || isAccessRule(key))
+  if (name === undefined) return normalizeStringMap(value)
+  const inner: unknown = Reflect.get(value, name)
+  const clean = withNormalizedMap(inner, path.slice(1))
+  return clean === inner ? value : { ...value, [name]: clean }
+}
+
+/**
+ * Replaces null with an empty string, and removes `undefined` entries. The exception is an allow list or authentication
+ * setting (`isAccessRule`), whose removal would let everyone in. If that is `undefined`, it becomes the string
+ * `(undefined)`, which is not a valid setting and so denies access.
+ */
+function normalizeStringMap(map: object): object {
+  if (Object.values(map).every((text) => text != null)) return map
+  const kept = Object.entries(map).filter(([key, text]) => text !== undefined || isAccessRule(key))
   return Object.fromEntries(kept.map(([key, text]) => [key, text === undefined ? '(undefined)' : (text ?? '')]))
 }
 
@@ -152,13 +155,13 @@ export function receivedObjects(
     if (kind !== undefined && sizeError === undefined) objects.push(receivedObject(object))
     else {
       const { name, namespace } = object.metadata ?? {}
-      const number = firstIndex + objects.length + problems.length
+      const index = firstIndex + objects.length + problems.length
       problems.push({
         code: 'MODEL_NOT_AN_OBJECT',
         severity: 'error',
         object: {
           kind: kind ?? 'Object',
-          name: name ?? `number ${number}`,
+          name: name ?? `number ${index}`,
           ...(namespace == null ? {} : { namespace }),
         },
         path: sizeError === undefined ? 'kind' : '',

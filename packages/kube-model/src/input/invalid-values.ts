@@ -57,15 +57,15 @@ function whyInvalid(stored: KubeObject, decoded: DecodedFields): readonly Object
 }
 
 function valueErrors(object: KubeObject): readonly ObjectFault[] {
-  const stored = object as unknown as ApiObject
+  const apiObject = object as unknown as ApiObject
   // The `undefined` argument is a context that these validators do not use.
   switch (object.kind) {
     case 'ConfigMap':
-      return validateConfigMap(stored, undefined)
+      return validateConfigMap(apiObject, undefined)
     case 'Secret':
-      return [...validateSecret(stored, undefined), ...base64Errors(object)]
+      return [...validateSecret(apiObject, undefined), ...base64Errors(object)]
     case 'IngressClass':
-      return validateIngressClass(stored, undefined)
+      return validateIngressClass(apiObject, undefined)
     default:
       // `checkObject` validates Services, EndpointSlices and Ingresses. Its errors for loopback endpoints are dropped,
       // because a proxy that runs without a cluster may have its backends on the same host.

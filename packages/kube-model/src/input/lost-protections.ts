@@ -36,26 +36,41 @@ export function lostProtections(
   const queue = rejectedFields(decoded, parentPath)
   // Guards against circular and shared values.
   const seen = new Set<unknown>()
-  for (const { steps, value } of queue) {
+  for (const field of queue) {
+    const { steps, value } = field
     // Find the protection that this field's name resembles. Ignore one that is also set in the right place.
-    const key = candidateNames({ steps, value }, parentPath)
+    const key = candidateNames(field, parentPath)
       .map((name) => resembledKey(name, keys))
       .find((match) => match !== undefined && !intendedParent[match])
     // An empty list restricts nothing, so nothing is lost with it.
     const isEmpty = value === undefined || (Array.isArray(value) && value.length === 0)
     if (key !== undefined && !isEmpty) {
-      const isMisplaced = steps.slice(0, -1).join() !== parentPath.join()
-      const isMisspelt = key !== steps.at(-1)
-      if (isMisplaced) errors.push({ steps, message: `expected it under ${parentPath.join('.')}` })
-      else if (isMisspelt) errors.push({ steps, message: `unknown field, did you mean ${key}?` })
+      const error = placementError(steps, parentPath, key)
+      if (error !== undefined) errors.push(error)
     } else if (typeof value === 'object' && value !== null && !seen.has(value)) {
-      // A protection may be nested in this field, so queue its children.
+      // A protection may be nested in this field.
       seen.add(value)
-      for (const [name, child] of Object.entries(value))
-        queue.push({ steps: [...steps.slice(0, maxSteps), Array.isArray(value) ? Number(name) : name], value: child })
+      for (const child of childFields(steps, value)) queue.push(child)
     }
   }
   return errors
+}
+
+/** Returns an error if the field at `steps` is not directly under `parentPath`, or is not spelt as `key`. */
+function placementError(steps: FieldPath, parentPath: readonly string[], key: string): UnusableObject | undefined {
+  const isMisplaced = steps.slice(0, -1).join() !== parentPath.join()
+  if (isMisplaced) return { steps, message: `expected it under ${parentPath.join('.')}` }
+  return key === steps.at(-1) ? undefined : { steps, message: `unknown field, did you mean ${key}?` }
+}
+
+/** Bounds the path in an error: a deeper field is reported with this many leading steps, followed by its own name. */
+const maxSteps = 20
+
+function childFields(steps: FieldPath, parent: object): readonly RejectedField[] {
+  return Object.entries(parent).map(([name, value]) => ({
+    steps: [...steps.slice(0, maxSteps), Array.isArray(parent) ? Number(name) : name],
+    value,
+  }))
 }
 
 /** Returns the names under which a field might have been meant to set a protection. */
@@ -73,9 +88,6 @@ function resembledKey(name: string, keys: readonly string[]): string | undefined
   const maxEdits = name.length > 12 ? 2 : 0
   return nearestWord(name.trim(), keys, maxEdits)
 }
-
-/** Bounds the path in an error: a deeper field is reported with this many leading steps, followed by its own name. */
-const maxSteps = 20
 
 /** The maps in which both keys and values must follow the rules for labels. */
 const labelMaps = [

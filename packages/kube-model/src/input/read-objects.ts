@@ -69,8 +69,10 @@ export function readObjects(
   const { items, texts, problems } = sourceItems(source, before?.texts)
   const readings = readItems(items, before?.readings ?? [], checks)
   const allowsFastPath = !options.isPreview && problems.length === 0
-  const replaced = allowsFastPath && before?.isPlain ? replacedObjects(before, readings) : undefined
-  if (before && replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
+  if (allowsFastPath && before?.isPlain) {
+    const replaced = replacedObjects(before, readings)
+    if (replaced) return { ...before, objects: replaced, readings, texts, hasSameNames: true }
+  }
 
   const { latest, skipped, invalid, problems: itemProblems } = resolveDuplicates(readings)
   const objects: KubeObject[] = []
@@ -80,11 +82,12 @@ export function readObjects(
     if (isOtherGroup) others.push(object)
     else objects.push(object)
   }
-  const unread = [
-    ...texts.flatMap(({ broken: invalidDocuments }) => invalidDocuments),
+  const unread: Unread[] = texts.flatMap(({ broken: invalidDocuments }) => invalidDocuments)
+  for (const reading of skipped) {
     // A skipped version no longer matters once a later, usable version has replaced it.
-    ...skipped.flatMap(({ identity, unread }) => (latest.get(identity)?.object ? [] : (unread ?? []))),
-  ]
+    const isReplaced = latest.get(reading.identity)?.object !== undefined
+    if (reading.unread !== undefined && !isReplaced) unread.push(reading.unread)
+  }
   const complete = options.isPreview ? assumeObjects(objects, options) : { objects, problems: [] }
   return {
     objects: complete.objects,
@@ -134,16 +137,16 @@ function resolveDuplicates(readings: readonly ItemResult[]): Pick<ReadObjects, '
 function replacedObjects(before: ReadObjects, readings: readonly ItemResult[]): readonly KubeObject[] | undefined {
   if (readings.length !== before.readings.length) return undefined
   const objects = [...before.objects]
-  let index = 0
+  let objectIndex = 0
   for (let at = 0; at < readings.length; at++) {
     const old = before.readings[at]
     const current = readings[at]
     if (old === current) continue
     if (!old?.object || !current?.object || old.identity !== current.identity) return undefined
     // The objects are in the order of the readings, so the search can resume at the previous position.
-    index = objects.indexOf(old.object, index)
-    if (index < 0 || hasProblems(old) || hasProblems(current)) return undefined
-    objects[index] = current.object
+    objectIndex = objects.indexOf(old.object, objectIndex)
+    if (objectIndex < 0 || hasProblems(old) || hasProblems(current)) return undefined
+    objects[objectIndex] = current.object
   }
   return objects
 }

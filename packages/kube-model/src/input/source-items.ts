@@ -36,23 +36,32 @@ export interface SourceItems {
  * Flattens an input into items. A text that equals the one at the same index in `previousTexts` is not parsed again.
  */
 export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedManifestText[] = []): SourceItems {
-  const { items, texts, problems }: SourceItems = { items: [], texts: [], problems: [] }
+  const items: Item[] = []
+  const texts: ParsedManifestText[] = []
+  const problems: Problem[] = []
   const ancestors = new Set<object>()
   const add = (source: ObjectSource): void => {
     if (typeof source === 'string') {
-      const earlier = previousTexts[texts.length]
-      const text = earlier?.text === source ? earlier : parseText(source, texts.length + 1)
-      texts.push(text)
-      add(text.parsed)
+      addText(source)
     } else if (typeof source !== 'object' || source === null) {
       // An empty object stands in for a value such as null, so that it is later reported as having no kind.
       items.push({ given: {} })
-    } else if (Symbol.iterator in source) addAll(source)
-    else if (isParsed(source)) addParsed(source)
-    else if ('items' in source && Array.isArray(source.items)) {
+    } else if (Symbol.iterator in source) {
+      addIterable(source)
+    } else if (isParsed(source)) {
+      addParsed(source)
+    } else if ('items' in source && Array.isArray(source.items)) {
       for (const given of source.items)
         items.push({ given: given ?? {}, listKind: source.kind, listVersion: source.apiVersion })
-    } else items.push({ given: source })
+    } else {
+      items.push({ given: source })
+    }
+  }
+  const addText = (text: string): void => {
+    const earlier = previousTexts[texts.length]
+    const parsedText = earlier?.text === text ? earlier : parseText(text, texts.length + 1)
+    texts.push(parsedText)
+    addParsed(parsedText.parsed)
   }
   const addParsed = (parsed: ParsedSource): void => {
     for (const problem of parsed.problems) problems.push(problem)
@@ -62,7 +71,7 @@ export function sourceItems(root: ObjectSource, previousTexts: readonly ParsedMa
     const positions = new Map(parsed.placed?.map(({ object, positionOf }) => [object, positionOf]))
     for (const given of parsed.objects) items.push({ given: given ?? {}, positionOf: positions.get(given) })
   }
-  const addAll = (parts: Uint8Array | Iterable<ObjectSource>): void => {
+  const addIterable = (parts: Uint8Array | Iterable<ObjectSource>): void => {
     // Bytes are iterable too, but they hold one text, not a list of inputs.
     if (ArrayBuffer.isView(parts)) add(decodeText(parts as Uint8Array))
     else if (!ancestors.has(parts)) {

@@ -120,12 +120,7 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
   const exact = kind === 'Pod' ? pods.filter((pod) => pod.name === name) : []
   const owned = pods.filter(({ origin, labels }) => {
     // `origin` names the Pod or workload in the input that this Pod comes from, such as `Deployment shop/tea`.
-    const source = byRef.get(origin) ?? {}
-    const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
-    // A Deployment owns its Pods only through a ReplicaSet, whose name is `DEPLOYMENT-TEMPLATEHASH`.
-    const isOfDeployment =
-      kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${labels['pod-template-hash']}`)
-    return isOfDeployment || owners.some((owner) => owner.name === name && (kind === 'Pod' || owner.kind === kind))
+    return belongsTo(kind, name, byRef.get(origin) ?? {}, labels['pod-template-hash'])
   })
   return [...new Set([...exact, ...owned])].map(
     ({ name: podName, namespace, labels, origin, nodeName, ipv4, ipv6 }) => ({
@@ -138,4 +133,14 @@ function podsNamed(kind: string, name: string, objects: readonly KubeObject[]): 
       },
     }),
   )
+}
+
+/**
+ * Reports whether `source`, a Pod or workload, is the named object or is owned by it. The kind `Pod` matches any kind.
+ */
+function belongsTo(kind: string, name: string, source: KubeObject, podTemplateHash: string | undefined): boolean {
+  const owners = [refOf(source), ...(source.metadata?.ownerReferences ?? [])]
+  // A Deployment owns its Pods only through a ReplicaSet, whose name is `DEPLOYMENT-TEMPLATEHASH`.
+  if (kind === 'Deployment' && owners.some((owner) => owner.name === `${name}-${podTemplateHash}`)) return true
+  return owners.some((owner) => owner.name === name && (kind === 'Pod' || owner.kind === kind))
 }
