@@ -7,6 +7,7 @@ import { groupBy } from '@kubewire/kube-model'
 import { isInside } from './kustomizations.ts'
 import { filesAt, isDirectory, readFileText } from './read-file.ts'
 
+/** Matches `# Source: CHART/PATH`, and captures `PATH`. */
 const sourceLine = /^# Source: [^/]+\/(.+)$/
 
 /**
@@ -64,27 +65,47 @@ function includedBy(text: string, definitions: ReadonlyMap<string, readonly Defi
  */
 export function templateLocator(chart: string, output: string): NonNullable<ManifestFile['locate']> {
   if (!isDirectory(chart)) return () => ({ file: chart, line: 1 })
-  const keyOf = (line = ''): string | undefined => /^[\s-]*([^\s:]+):/.exec(line)?.[1]
   const lines = output.split('\n')
   // Read the templates now: `chart` may be in a temporary checkout that is removed before the function is called.
-  const documents = lines.flatMap((line, start) => {
-    const [, path] = sourceLine.exec(line) ?? []
-    if (path === undefined) return []
-    const file = join(chart, path)
-    const isTemplateFile = isInside(file, chart) && existsSync(file) && !isDirectory(file)
-    return {
-      start,
-      file: isTemplateFile ? file : undefined,
-      keys: isTemplateFile ? readFileText(file).split('\n').map(keyOf) : [],
-    }
-  })
+  const documents = documentsIn(lines, chart)
   return (line) => {
-    // `start` counts from 0 and `line` from 1, so a document begins at the `---` above its `# Source` comment.
-    const { file = join(chart, 'Chart.yaml'), keys = [] } = documents.findLast(({ start }) => start <= line) ?? {}
-    const key = keyOf(lines[line - 1])
+    const document = documents.findLast(({ firstLine }) => firstLine <= line)
+    const { file = join(chart, 'Chart.yaml'), keys = [] } = document ?? {}
+    const key = yamlKeyOf(lines[line - 1])
     if (key === undefined) return { file, line: 1 }
     const index = keys.indexOf(key)
     const isUnique = index >= 0 && index === keys.lastIndexOf(key)
     return { file, line: isUnique ? index + 1 : 1 }
   }
+}
+
+/** A YAML document in Helm's output. */
+interface OutputDocument {
+  /** The line of the `---` above its `# Source` comment, counted from 1. */
+  readonly firstLine: number
+  /** Its template, if that is a file in the chart. */
+  readonly file: string | undefined
+  /** The YAML key on each line of the template. */
+  readonly keys: readonly (string | undefined)[]
+}
+
+function documentsIn(lines: readonly string[], chart: string): readonly OutputDocument[] {
+  const documents: OutputDocument[] = []
+  for (const [index, line] of lines.entries()) {
+    const [, path] = sourceLine.exec(line) ?? []
+    if (path === undefined) continue
+    const file = join(chart, path)
+    const isTemplateFile = isInside(file, chart) && existsSync(file) && !isDirectory(file)
+    documents.push({
+      // The comment's 0-based index is the 1-based number of the line above it.
+      firstLine: index,
+      file: isTemplateFile ? file : undefined,
+      keys: isTemplateFile ? readFileText(file).split('\n').map(yamlKeyOf) : [],
+    })
+  }
+  return documents
+}
+
+function yamlKeyOf(line = ''): string | undefined {
+  return /^[\s-]*([^\s:]+):/.exec(line)?.[1]
 }

@@ -37,8 +37,11 @@ export function configAt(path: string): Config | undefined {
   const location = { directory, root: repositoryRoot(directory) }
   const checkPathsInside = (settings: ProjectSettings): readonly SchemaError[] =>
     namedPaths(settings)
-      .filter(({ text }) => !staysInside(location, text))
-      .map(({ path, text }) => ({ path, message: `expected a path in the repository, found ${quoteFound(text)}` }))
+      .filter(({ path }) => !staysInside(location, path))
+      .map(({ field, path }) => ({
+        path: field,
+        message: `expected a path in the repository, found ${quoteFound(path)}`,
+      }))
   return { ...location, settings: readYamlFile(configSchema, file, checkPathsInside) }
 }
 
@@ -98,27 +101,22 @@ export function declaredPaths({ sources, config }: Environment): readonly string
     .map((path) => join(config.directory, path))
 }
 
-/**
- * Returns the file paths that the settings name. In each entry, `text` is the file path as written, and `path` is the
- * YAML field that has it, such as `['lint', 'baseline']`.
- */
-function namedPaths({
-  environments,
-  diff,
-  lint,
-}: ProjectSettings): readonly { readonly path: SchemaError['path']; readonly text: string }[] {
-  return [
-    ...Object.entries(environments).flatMap(([name, { sources }]) =>
-      sources.flatMap((source, at) =>
-        [pathOfSource(source), ...(source.values ?? [])].map((text) => ({
-          path: ['environments', name, 'sources', at],
-          text,
-        })),
-      ),
-    ),
-    ...(diff?.accepted === undefined ? [] : [{ path: ['diff', 'accepted'], text: diff.accepted }]),
-    ...(lint?.baseline === undefined ? [] : [{ path: ['lint', 'baseline'], text: lint.baseline }]),
-  ]
+/** A file path as it is written in the settings, and the YAML field that has it, such as `['lint', 'baseline']`. */
+interface NamedPath {
+  readonly field: SchemaError['path']
+  readonly path: string
+}
+
+function namedPaths({ environments, diff, lint }: ProjectSettings): readonly NamedPath[] {
+  const named: NamedPath[] = []
+  for (const [name, { sources }] of Object.entries(environments))
+    for (const [at, source] of sources.entries()) {
+      const field = ['environments', name, 'sources', at]
+      for (const path of [pathOfSource(source), ...(source.values ?? [])]) named.push({ field, path })
+    }
+  if (diff?.accepted !== undefined) named.push({ field: ['diff', 'accepted'], path: diff.accepted })
+  if (lint?.baseline !== undefined) named.push({ field: ['lint', 'baseline'], path: lint.baseline })
+  return named
 }
 
 /**

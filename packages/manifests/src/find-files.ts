@@ -175,15 +175,15 @@ function readRepository(
  */
 export function otherValuesFiles(chart: string, root: string): readonly Skipped[] {
   const keys = valueKeysOf(chart)
-  const filesIn = (directory: string): readonly string[] =>
+  const yamlFilesIn = (directory: string): readonly string[] =>
     entriesOf(directory).flatMap((entry) => {
       const name = join(directory, entry.name)
       const path = relative(chart, name) + (entry.isDirectory() ? '/' : '')
       if (isReadByHelm(path) || isChartTest(path) || ['.git', 'node_modules'].includes(entry.name)) return []
-      if (entry.isDirectory()) return filesIn(name)
+      if (entry.isDirectory()) return yamlFilesIn(name)
       return /\.ya?ml$/.test(name) ? name : []
     })
-  return filesIn(chart).flatMap((name) => {
+  return yamlFilesIn(chart).flatMap((name) => {
     const text = readFileText(name)
     // A file counts as a values file if its path says so, or if its keys resemble those of the chart's values.
     if (!relative(chart, name).includes('values') && knownKeyCount(text, keys) === 0) return []
@@ -210,16 +210,18 @@ export function walk(
     for (const entry of entriesOf(directory)) {
       const name = join(directory, entry.name)
       if (excluded.ignores(relative(root, name) + (entry.isDirectory() ? '/' : ''))) continue
-      if (!entry.isDirectory()) {
-        // These are the extensions that kubectl reads from a directory.
-        if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(readDiscoveredFile(name, root))
-        else if (entry.isFile()) otherFiles.push(name)
-      } else if (!values.recursive) found.hasSubdirectories = true
-      else if (isChart(name)) {
-        tree.charts.push(name)
-        tree.files.push(...releaseFiles(name, root).filter((file) => !excluded.ignores(relative(root, file.name))))
-      } else visit(name)
+      if (entry.isDirectory()) visitSubdirectory(name)
+      // These are the extensions that kubectl reads from a directory.
+      else if (/\.(?:ya?ml|json)$/.test(name)) tree.files.push(readDiscoveredFile(name, root))
+      else if (entry.isFile()) otherFiles.push(name)
     }
+  }
+  const visitSubdirectory = (directory: string): void => {
+    if (!values.recursive) found.hasSubdirectories = true
+    else if (isChart(directory)) {
+      tree.charts.push(directory)
+      tree.files.push(...releaseFiles(directory, root).filter((file) => !excluded.ignores(relative(root, file.name))))
+    } else visit(directory)
   }
   visit(root)
   for (const entry of generatorSources(otherFiles, root)) found.skipped.push(entry)

@@ -12,7 +12,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
   const { targetNamespace, patches, components, namePrefix, nameSuffix, postBuild, commonMetadata } = spec
   const { substitute, substituteFrom, substituteStrategy } = fieldsOf(postBuild)
   // By default, Flux skips substitution if no variable is configured, so `${name:=default}` stays as it is.
-  const substitutes = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
+  const isSubstituting = substituteStrategy === 'Always' || !isEmpty(substitute) || !isEmpty(substituteFrom)
   const referencedVariables = listOf(substituteFrom)
     .map(fieldsOf)
     .map(({ kind, name }) => dataOf(find(kind, name, namespace)))
@@ -40,7 +40,7 @@ export function fluxKustomization({ ref, namespace }: Owner, spec: Fields, find:
       ...metadataEdits(commonMetadata),
     }),
     ignoresMissing: spec['ignoreMissingComponents'] === true,
-    variables: substitutes ? Object.assign({}, ...referencedVariables, substitute) : undefined,
+    variables: isSubstituting ? Object.assign({}, ...referencedVariables, substitute) : undefined,
   }
 }
 
@@ -193,13 +193,10 @@ export function substituted(
       if (value === undefined && variables === undefined) return whole
       return expandVariable(value, operation) ?? whole
     })
+  const disablesSubstitution = /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m
   return text
     .split(/^(?=---)/m)
-    .map((document) =>
-      /^ {2,4}kustomize\.toolkit\.fluxcd\.io\/substitute: *["']?disabled/m.test(document)
-        ? document
-        : replace(document),
-    )
+    .map((document) => (disablesSubstitution.test(document) ? document : replace(document)))
     .join('')
 }
 
@@ -224,13 +221,13 @@ export function unresolvedVariables(text: string): readonly string[] {
   // Skip snippet annotations, which use the same syntax for nginx variables.
   const withoutSnippets = (key: string, value: unknown): unknown => (key.endsWith('-snippet') ? undefined : value)
   if (!text.includes('${')) return []
-  return text
-    .split(/^---/m)
-    .filter((document) => document.includes('${') && networkingKind.test(document))
-    .flatMap((document) => [
-      ...JSON.stringify(parseOrText(document), withoutSnippets).matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g),
-    ])
-    .map(([, name = '']) => name)
+  const names: string[] = []
+  for (const document of text.split(/^---/m)) {
+    if (!document.includes('${') || !networkingKind.test(document)) continue
+    const json = JSON.stringify(parseOrText(document), withoutSnippets)
+    for (const [, name = ''] of json.matchAll(/(?<!\$)\$\{([A-Za-z_]\w*)/g)) names.push(name)
+  }
+  return names
 }
 
 const networkingKind = /^ {0,2}"?kind"?: *["']?(?:Service|Ingress|Gateway|\w+Route|NetworkPolicy)\b/m

@@ -78,12 +78,7 @@ export function withEdits({ file, fields }: Kustomization, edits: Fields): Kusto
 export function kustomizationOf(file: string, fields: Fields): Kustomization {
   const directory = dirname(file)
   const paths = pathsIn(fields)
-  const isRemote = (path: unknown): boolean => {
-    if (typeof path !== 'string') return false
-    // Matches `https://…`, `git@…`, `git::…`, and a host name without a scheme, as in `github.com/org/repo`.
-    const looksLikeUrl = /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path)
-    return looksLikeUrl && !existsSync(resolve(directory, path))
-  }
+  const isRemote = (path: unknown): boolean => isRemotePath(path, directory)
   const charts = chartsOf(fields, directory)
   const remoteResources = resourceFields.flatMap((key) => stringsOf(fields[key])).filter(isRemote)
   const otherRemotes = paths.filter((path) => isRemote(path) && !remoteResources.includes(path))
@@ -106,6 +101,14 @@ export function kustomizationOf(file: string, fields: Fields): Kustomization {
   }
 }
 
+/** Reports whether a path looks like a URL, and does not exist relative to `directory`. */
+function isRemotePath(path: unknown, directory: string): boolean {
+  if (typeof path !== 'string') return false
+  // Matches `https://…`, `git@…`, `git::…`, and a host name without a scheme, as in `github.com/org/repo`.
+  const looksLikeUrl = /:\/\/|^git(?:@|::)|^[\w-]+(?:\.[\w-]+)+[:/]/.test(path)
+  return looksLikeUrl && !existsSync(resolve(directory, path))
+}
+
 /** An `entry` of `helmCharts`. `path` is where kustomize looks for the chart before it downloads it. */
 interface Chart {
   readonly entry: unknown
@@ -125,19 +128,25 @@ function chartsOf(fields: Fields, directory: string): readonly Chart[] {
 
 /** Returns the paths and URLs in a kustomization's fields, as they are written. */
 function pathsIn(fields: Fields): readonly string[] {
-  // Returns the strings under `entryKeys` in each entry of the fields `keys`.
-  const inEntries = (keys: readonly string[], entryKeys: readonly string[]): readonly string[] => {
-    const entries = keys.flatMap((key) => [fields[key] ?? []].flat())
-    return entries.flatMap((entry) => entryKeys.flatMap((key) => stringsOf(fieldsOf(entry)[key])))
-  }
-  const generatorFiles = inEntries(['configMapGenerator', 'secretGenerator'], ['files', 'envs', 'env'])
+  const generatorFiles = stringsInEntries(fields, ['configMapGenerator', 'secretGenerator'], ['files', 'envs', 'env'])
   const values = [
     ...pathFields.flatMap((key) => stringsOf(fields[key])),
-    ...inEntries(['patches', 'patchesJson6902', 'replacements', 'openapi'], ['path']),
+    ...stringsInEntries(fields, ['patches', 'patchesJson6902', 'replacements', 'openapi'], ['path']),
     // A generator's file may be written as `KEY=PATH`.
     ...generatorFiles.map((entry) => entry.replace(/^[^=/]*=/, '')),
-    ...inEntries(['helmCharts'], ['valuesFile', 'additionalValuesFiles']),
+    ...stringsInEntries(fields, ['helmCharts'], ['valuesFile', 'additionalValuesFiles']),
   ]
   // A value with a line break is inline YAML.
   return values.filter((value) => !value.includes('\n'))
+}
+
+/** Returns the strings under `entryKeys` in each entry of the fields `fieldNames`, such as each `patches[].path`. */
+function stringsInEntries(
+  fields: Fields,
+  fieldNames: readonly string[],
+  entryKeys: readonly string[],
+): readonly string[] {
+  // A field is a list of entries or, like `openapi`, a single one.
+  const entries = fieldNames.flatMap((name) => fields[name] ?? [])
+  return entries.flatMap((entry) => entryKeys.flatMap((key) => stringsOf(fieldsOf(entry)[key])))
 }

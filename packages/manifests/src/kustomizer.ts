@@ -144,15 +144,15 @@ export function createKustomizer(workspace: Workspace, root: string, allowsDownl
         copyInto(copy, requireInsideRepository(path, kustomization, root))
       const target = join(copy, kustomization.file)
       mkdirSync(dirname(target), { recursive: true })
-      if (withIncluded(kustomization).some((part) => withRemoteParts.includes(part)))
-        writeFileSync(target, JSON.stringify(newFieldsOf(kustomization)))
+      const includesOmittedPart = withIncluded(kustomization).some((included) => withRemoteParts.includes(included))
+      if (includesOmittedPart) writeFileSync(target, JSON.stringify(newFieldsOf(kustomization)))
       else if (kustomization === edited) writeFileSync(target, JSON.stringify(kustomization.fields))
       else copyInto(copy, kustomization.file)
     }
-    const text = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
+    const waitForOutput = startKustomize(workspace, directory, join(copy, resolve(directory)), options)
     return () => {
       try {
-        return text()
+        return waitForOutput()
       } catch (error) {
         // Show the original paths in the message.
         throw error instanceof InputError ? new InputError(error.message.replaceAll(copy, '')) : error
@@ -262,23 +262,26 @@ function withoutAbsentTargets(
   retry: (absentWorkloads: readonly string[]) => Rendering,
 ): string {
   const absentWorkloads: string[] = []
-  for (let text = firstAttempt; ; text = retry(absentWorkloads)) {
+  let attempt = firstAttempt
+  for (;;) {
     try {
-      return text()
+      return attempt()
     } catch (error) {
       // kustomize reports one unmatched `replicas` entry at a time, with this message.
-      const [, name] = /resource with name (\S+) does not match/.exec(String(error)) ?? []
-      const isFirstPatchFailure = text === firstAttempt && /no matches for|no resource matches/.test(String(error))
-      if (name !== undefined && !absentWorkloads.includes(name)) absentWorkloads.push(name)
-      else if (!isFirstPatchFailure) throw error
+      const [, workload] = /resource with name (\S+) does not match/.exec(String(error)) ?? []
+      const isNewAbsentWorkload = workload !== undefined && !absentWorkloads.includes(workload)
+      const isFirstPatchFailure = attempt === firstAttempt && /no matches for|no resource matches/.test(String(error))
+      if (!isNewAbsentWorkload && !isFirstPatchFailure) throw error
+      if (isNewAbsentWorkload) absentWorkloads.push(workload)
+      attempt = retry(absentWorkloads)
     }
   }
 }
 
-function once(text: Rendering): Rendering {
+function once(waitForOutput: Rendering): Rendering {
   let result: string | undefined
   return () => {
-    result ??= text()
+    result ??= waitForOutput()
     return result
   }
 }

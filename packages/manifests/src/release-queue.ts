@@ -63,13 +63,16 @@ export class ReleaseQueue {
    * @param mustGoFirst - identifies a release that modifies other releases, and must be rendered before them
    */
   take(mustGoFirst: (ready: ReadyRelease) => boolean): readonly ReadyRelease[] {
-    const ranked = this.#waiting.flatMap((entry) => {
+    const ranked: { readonly entry: Entry; readonly releases: ReadyRelease[]; readonly rank: number }[] = []
+    for (const entry of this.#waiting) {
       const { releases, missingWeight } = this.#releasesOf(entry)
       // Objects that define no release, such as sources, leave the queue here.
-      if (releases.length === 0) return []
-      if (releases.some(mustGoFirst)) return { entry, releases, rank: firstRank }
-      return { entry, releases, rank: entry.object.kind === 'HelmRelease' ? lastRank : missingWeight }
-    })
+      if (releases.length === 0) continue
+      let rank = missingWeight
+      if (releases.some(mustGoFirst)) rank = firstRank
+      else if (entry.object.kind === 'HelmRelease') rank = lastRank
+      ranked.push({ entry, releases, rank })
+    }
     const lowest = ranked.reduce((min, { rank }) => Math.min(min, rank), lastRank)
     this.#waiting = ranked.filter(({ rank }) => rank > lowest).map(({ entry }) => entry)
     return ranked.filter(({ rank }) => rank === lowest).flatMap(({ releases }) => releases)

@@ -167,10 +167,11 @@ export function kustomizationPart(
   )
   if (components.some((entry) => !isInside(resolve(directory, entry), repository.root)))
     throw new InputError('a component is outside the repository')
-  const { text, omitted, resources } = repository.kustomizer.start(
-    directory,
-    edits && { ...edits, ...generatedFields, components },
-  )
+  const {
+    text: waitForOutput,
+    omitted,
+    resources,
+  } = repository.kustomizer.start(directory, edits && { ...edits, ...generatedFields, components })
   const roots = ['.', ...components, ...stringsOf(generatedFields?.['resources'])].map((entry) =>
     resolve(directory, entry),
   )
@@ -178,7 +179,7 @@ export function kustomizationPart(
     inputPath: resolve(directory),
     reads: roots.flatMap((path) => (isDirectory(path) ? repository.kustomizer.pathsOf(path) : path)),
     file: () => ({
-      ...renderedFile(repository, directory, text()),
+      ...renderedFile(repository, directory, waitForOutput()),
       ...sourcePositionsOf({ resources }, shownPath(repository, directory)),
     }),
     // `omitted` lists the remote bases and charts that were not downloaded. `part` is the URL or chart name, and
@@ -204,30 +205,31 @@ export function chartPart(repository: Repository, directory: string | undefined,
   const { helm, remote, postRenderers = [] } = release
   const repositoryValuesFiles = valuesFilesOf(repository, release)
   const inlineValuesFiles = (helm?.values ?? []).map((text) => workspace.file('values.yaml', text))
-  const values = [...repositoryValuesFiles, ...inlineValuesFiles]
+  const valuesFiles = [...repositoryValuesFiles, ...inlineValuesFiles]
   const { source, missingDependencies } =
     directory === undefined ? { source: undefined, missingDependencies: [] } : prepareLocalChart(repository, directory)
   const namespace = helm?.namespace ?? release.namespace ?? repository.namespace ?? ''
-  const waitForHelm = startChart(workspace, directory ?? release.name, { ...helm, values, namespace }, remote ?? source)
+  const chartOptions = { ...helm, values: valuesFiles, namespace }
+  const waitForHelm = startChart(workspace, directory ?? release.name, chartOptions, remote ?? source)
   // A post-renderer is a set of kustomization fields, which is applied to the chart's output.
   const postRender = (text: string, fields: Fields): string => {
-    const file = workspace.file('chart.yaml', text)
-    return kustomizer.start(dirname(file), { ...fields, resources: [basename(file)] }).text()
+    const resource = workspace.file('chart.yaml', text)
+    return kustomizer.start(dirname(resource), { ...fields, resources: [basename(resource)] }).text()
   }
   const inputPath = resolve(directory ?? join(tree.directory, release.name.replaceAll(/[ /]/g, '-')))
   const file = (): ManifestFile => {
     const text = postRenderers.reduce(postRender, waitForHelm())
+    const rendered = renderedFile(repository, inputPath, text)
     // Objects are located in their templates or, for a remote chart, at the Flux or Argo CD object.
+    if (directory !== undefined) return { ...rendered, locate: templateLocator(shownPath(repository, directory), text) }
     const { position } = release
-    const locate =
-      directory === undefined ? position && (() => position) : templateLocator(shownPath(repository, directory), text)
-    return { ...renderedFile(repository, inputPath, text), ...(locate && { locate }) }
+    return position === undefined ? rendered : { ...rendered, locate: () => position }
   }
   // A dependency that is missing from `charts/` is still rendered if it is elsewhere in the repository, at its `path`.
   // The others are reported as skipped.
   const skipped = missingDependencies
     .filter(({ path }) => path === undefined)
-    .flatMap((dependency) => skippedDependency(repository, release, dependency, inputPath, values) ?? [])
+    .flatMap((dependency) => skippedDependency(repository, release, dependency, inputPath, valuesFiles) ?? [])
   const reads = [inputPath, ...repositoryValuesFiles, ...missingDependencies.flatMap(({ path }) => path ?? [])]
   return { inputPath, reads, file, skipped, templates: () => templatesOf(inputPath, tree.directory, waitForHelm()) }
 }

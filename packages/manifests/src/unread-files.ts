@@ -61,37 +61,44 @@ export function unreadFiles(
     if (named.has(chart) || parentChart === undefined) return true
     return isInside(chart, join(parentChart, 'charts')) && isRendered(parentChart)
   }
+  // A file that is neither a test, a template nor a manifest may be values. Its name or its keys decide.
+  const looksLikeValues = (file: string, text: string, chart: string | undefined): boolean => {
+    const pathInChart = chart === undefined ? '' : relative(chart, file)
+    if (isChartTest(pathInChart) || pathInChart.startsWith('templates/')) return false
+    if (/^(?:apiVersion|kind):/m.test(text)) return false
+    if (isNamedValues(file) || networkingValue.test(text)) return true
+    // `knownKeyCount` is 0 unless most of the file's top-level keys are values that the chart defines or reads.
+    const possibleCharts = chart ? [chart] : charts
+    return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
+  }
 
-  return allFiles
-    .filter((file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)))
-    .flatMap((file) => {
-      const id = relative(config.root, file)
-      const chart = charts.find((directory) => isInside(file, directory))
-      const pathInChart = chart === undefined ? '' : relative(chart, file)
-      // The file is in a directory that was read. In a chart, that does not yet mean that Helm read the file.
-      if (used.has(file)) {
-        if (chart === undefined) return []
-        if (isReadByHelm(pathInChart) && isRendered(chart)) return []
-      }
-      const text = textAt(file)
-      // Hidden files, such as CI configuration, are ignored unless they look like manifests or values.
-      const isHidden = /(?:^|\/)\./.test(id)
-      const isNamedValues = basename(file).includes('values')
-      const looksDeployable = hasKind.test(text) || isNamedValues
-      if (isHidden && !looksDeployable) return []
-      if (isExcluded(file)) return []
-      // A file that is neither a test, a template nor a manifest may be values. Its name or its keys decide.
-      const isValues = (): boolean => {
-        if (isChartTest(pathInChart) || pathInChart.startsWith('templates/')) return false
-        if (/^(?:apiVersion|kind):/m.test(text)) return false
-        if (isNamedValues || networkingValue.test(text)) return true
-        // `knownKeyCount` is 0 unless most of the file's top-level keys are values that the chart defines or reads.
-        const possibleCharts = chart ? [chart] : charts
-        return possibleCharts.some((candidate) => knownKeyCount(text, keysOf(candidate)) > 0)
-      }
-      // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
-      const isInUsedChart = used.has(file) && chart !== undefined
-      const isReadAsFile = isInUsedChart && isRendered(chart) && usesHelmFiles(chart)
-      return isReadAsFile && !isValues() ? [] : { id, text, isValues }
-    })
+  const candidates = allFiles.filter(
+    (file) => /\.ya?ml$/.test(file) && !named.has(file) && isWanted(relative(config.root, file)),
+  )
+  const unread: UnreadFile[] = []
+  for (const file of candidates) {
+    const chart = charts.find((directory) => isInside(file, directory))
+    // A file in a directory that was read counts as read. In a chart, Helm must also have read the file.
+    if (used.has(file) && chart === undefined) continue
+    const isInUsedChart = used.has(file) && chart !== undefined
+    if (isInUsedChart && isReadByHelm(relative(chart, file)) && isRendered(chart)) continue
+    const id = relative(config.root, file)
+    const text = textAt(file)
+    if (isUnrelatedHiddenFile(id, text) || isExcluded(file)) continue
+    const isValues = (): boolean => looksLikeValues(file, text, chart)
+    // A template may read any file of its chart through `.Files`, so in such a chart only values files are unread.
+    if (isInUsedChart && isRendered(chart) && usesHelmFiles(chart) && !isValues()) continue
+    unread.push({ id, text, isValues })
+  }
+  return unread
+}
+
+/** Reports whether a file is hidden and looks like neither a manifest nor values, as with CI configuration. */
+function isUnrelatedHiddenFile(id: string, text: string): boolean {
+  const isHidden = /(?:^|\/)\./.test(id)
+  return isHidden && !hasKind.test(text) && !isNamedValues(id)
+}
+
+function isNamedValues(path: string): boolean {
+  return basename(path).includes('values')
 }
