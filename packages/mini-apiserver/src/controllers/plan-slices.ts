@@ -170,18 +170,20 @@ function endpointOf(
 // Returns the topology hints for `spec.trafficDistribution` (KEP-3015): the endpoint's zone and, for `PreferSameNode`,
 // also its node.
 function hintsFor(distribution: string, nodeName: string, zone: string | undefined): JsonObject {
-  const zones = zone === undefined ? {} : { forZones: [{ name: zone }] }
-  if (distribution === 'PreferClose' || distribution === 'PreferSameZone')
-    return zone === undefined ? {} : { hints: zones }
-  if (distribution !== 'PreferSameNode' || nodeName === '') return {}
-  return { hints: { ...zones, forNodes: [{ name: nodeName }] } }
+  const zoneHints = zone === undefined ? {} : { forZones: [{ name: zone }] }
+  const prefersZone = distribution === 'PreferClose' || distribution === 'PreferSameZone'
+  if (prefersZone && zone !== undefined) return { hints: zoneHints }
+  if (distribution === 'PreferSameNode' && nodeName !== '')
+    return { hints: { ...zoneHints, forNodes: [{ name: nodeName }] } }
+  return {}
 }
 
 /** Returns the IPs in a Pod's status: `podIPs`, or `podIP` if that list is empty. */
 function addressesOf(status: JsonObject): string[] {
-  const list = objectsAt(status, 'podIPs').map((entry) => textAt(entry, 'ip'))
-  const single = textAt(status, 'podIP')
-  return list.length > 0 || single === '' ? list : [single]
+  const podIPs = objectsAt(status, 'podIPs').map((entry) => textAt(entry, 'ip'))
+  if (podIPs.length > 0) return podIPs
+  const podIP = textAt(status, 'podIP')
+  return podIP === '' ? [] : [podIP]
 }
 
 // Resolves the Service's ports for one Pod. A named target port that the Pod does not have is omitted.

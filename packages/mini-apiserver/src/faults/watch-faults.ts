@@ -28,22 +28,31 @@ export type FrameFilter = (frame: WatchEvent) => void
 /** Creates the filter for a rule. The first `rule.frames` frames pass unchanged. */
 export function watchFault(rule: FaultRule, next: FaultOutput): FrameFilter {
   const { kind, frames = 0 } = rule
-  let passedFrames = 0
-  const endsStream = streamEndingFaults.includes(kind)
-  let hasEnded = false
   const applyFault = filterOf(rule, next)
+  if (streamEndingFaults.includes(kind)) return endingAfter(frames, next, applyFault)
+  let passedFrames = 0
+  return (frame) => {
+    if (passedFrames < frames) {
+      passedFrames++
+      next.frame(frame)
+    } else applyFault(frame)
+  }
+}
+
+/** Returns a filter that passes `frames` frames on, and then calls `endStream` without waiting for another frame. */
+function endingAfter(frames: number, next: FaultOutput, endStream: FrameFilter): FrameFilter {
+  let passedFrames = 0
+  let hasEnded = false
   return (frame) => {
     if (hasEnded) return
     if (passedFrames < frames) {
       passedFrames++
       next.frame(frame)
-      // After the last frame that may pass, a fault in `streamEndingFaults` acts at once. It ignores its argument, so
-      // the frame is not sent twice. Any other fault waits for the next frame.
-      const endsNow = passedFrames >= frames && endsStream
-      if (!endsNow) return
     }
-    applyFault(frame)
-    hasEnded = endsStream
+    if (passedFrames < frames) return
+    // `endStream` ignores its argument, so the frame is not sent twice.
+    endStream(frame)
+    hasEnded = true
   }
 }
 

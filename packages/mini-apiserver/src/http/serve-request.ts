@@ -85,7 +85,7 @@ function faultContextOf(message: IncomingMessage, url: URL): Parameters<FaultRul
 
 /** Applies delays, clock skew, and the faults that prevent a response. Returns true if no response must be sent. */
 async function applyConnectionFaults({ rules, message, response, state }: RequestContext): Promise<boolean> {
-  const delayMs = Math.max(0, ...rules.filter(isRequestDelay).map(({ afterMs = 0 }) => afterMs))
+  const delayMs = Math.max(0, ...rules.filter(delaysRequest).map(({ afterMs = 0 }) => afterMs))
   if (delayMs > 0) await new Promise<void>((resolve) => state.clock.after(delayMs, resolve))
   if (rules.some(({ kind }) => kind === 'refuseConnection')) {
     message.socket.resetAndDestroy()
@@ -102,10 +102,9 @@ async function applyConnectionFaults({ rules, message, response, state }: Reques
  * the connection or replace the response: `throttle` with a 429, `expired` with a 410, `garbage` with a web page, etc.
  * Watch faults are not listed, because they apply their delay to the stream instead.
  */
-function isRequestDelay({ kind }: FaultRule): boolean {
-  return ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection'].includes(
-    kind,
-  )
+function delaysRequest({ kind }: FaultRule): boolean {
+  const kinds = ['throttle', 'serverError', 'unauthorized', 'forbidden', 'expired', 'garbage', 'refuseConnection']
+  return kinds.includes(kind)
 }
 
 async function responseOf({ state, options, message, url, rules }: RequestContext): Promise<ApiResponse> {
@@ -171,11 +170,11 @@ function write(
   { message, response, rules, state }: RequestContext,
   { status, headers, body }: RenderedResponse,
 ): number {
-  const isEmpty = message.method === 'HEAD' || status === 304
+  const omitsBody = message.method === 'HEAD' || status === 304
   response.writeHead(status, { ...headers, ...(status === 304 ? {} : { 'content-length': body.length }) })
   const slow = rules.find(({ kind }) => kind === 'slowBody')
-  if (slow && !isEmpty) writeSlowly(response, body, slow, state)
-  else response.end(isEmpty ? undefined : body)
+  if (slow && !omitsBody) writeSlowly(response, body, slow, state)
+  else response.end(omitsBody ? undefined : body)
   // Drain a request body that was never read, as after an early rejection, so that it does not block the connection.
   if (!message.readableEnded) message.resume()
   return status

@@ -5,6 +5,7 @@ import { parseIp } from '@kubewire/kube-model'
 import {
   type ApiObject,
   invalidValue,
+  type JsonObject,
   notSupported,
   numberAt,
   objectsAt,
@@ -78,37 +79,45 @@ export const endpoints: ApiKind = defineKind({
 })
 
 function validateEndpoints(object: ApiObject): FieldError[] {
-  return objectsAt(object, 'subsets').flatMap((subset, i) => {
-    const path = `subsets[${i}]`
-    const ports = objectsAt(subset, 'ports')
-    const causes: FieldError[] = []
-    const lists = ['addresses', 'notReadyAddresses'].map((key) => [key, objectsAt(subset, key)] as const)
-    if (lists.every(([, list]) => list.length === 0)) {
-      causes.push(required(path, 'must specify `addresses` or `notReadyAddresses`'))
+  return objectsAt(object, 'subsets').flatMap((subset, i) => [
+    ...validateAddresses(subset, `subsets[${i}]`),
+    ...validatePorts(subset, `subsets[${i}]`),
+  ])
+}
+
+function validateAddresses(subset: JsonObject, path: string): FieldError[] {
+  const keys = ['addresses', 'notReadyAddresses']
+  if (keys.every((key) => objectsAt(subset, key).length === 0))
+    return [required(path, 'must specify `addresses` or `notReadyAddresses`')]
+  const causes: FieldError[] = []
+  for (const key of keys) {
+    for (const [i, address] of objectsAt(subset, key).entries()) {
+      const ip = textAt(address, 'ip')
+      // An endpoint must not have a "special" address: an unspecified, loopback or link-local one.
+      const problem = parseIp(ip)
+        ? specialAddressProblem(ip)
+        : 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
+      if (problem !== undefined) causes.push(invalidValue(`${path}.${key}[${i}].ip`, ip, problem))
     }
-    for (const [key, list] of lists) {
-      list.forEach((address, j) => {
-        const ip = textAt(address, 'ip')
-        // An endpoint must not have a "special" address: an unspecified, loopback or link-local one.
-        const problem = parseIp(ip)
-          ? specialAddressProblem(ip)
-          : 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'
-        if (problem !== undefined) causes.push(invalidValue(`${path}.${key}[${j}].ip`, ip, problem))
-      })
+  }
+  return causes
+}
+
+function validatePorts(subset: JsonObject, path: string): FieldError[] {
+  const ports = objectsAt(subset, 'ports')
+  const causes: FieldError[] = []
+  for (const [i, port] of ports.entries()) {
+    const number = numberAt(port, 'port') ?? 0
+    const field = `${path}.ports[${i}]`
+    if (ports.length > 1 && textAt(port, 'name') === '') causes.push(required(`${field}.name`))
+    if (number < 1 || number > 65535) {
+      causes.push(invalidValue(`${field}.port`, number, 'must be between 1 and 65535, inclusive'))
     }
-    ports.forEach((port, j) => {
-      const number = numberAt(port, 'port') ?? 0
-      const field = `${path}.ports[${j}]`
-      if (ports.length > 1 && textAt(port, 'name') === '') causes.push(required(`${field}.name`))
-      if (number < 1 || number > 65535) {
-        causes.push(invalidValue(`${field}.port`, number, 'must be between 1 and 65535, inclusive'))
-      }
-      const protocol = textAt(port, 'protocol')
-      if (!['SCTP', 'TCP', 'UDP'].includes(protocol))
-        causes.push(notSupported(`${field}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
-    })
-    return causes
-  })
+    const protocol = textAt(port, 'protocol')
+    if (!['SCTP', 'TCP', 'UDP'].includes(protocol))
+      causes.push(notSupported(`${field}.protocol`, protocol, ['SCTP', 'TCP', 'UDP']))
+  }
+  return causes
 }
 
 function printSubsets(object: ApiObject): string {
