@@ -39,22 +39,22 @@ export function runLint(
 ): readonly RuleFinding[] {
   const { isComplete, today = '', onRule } = options
   const objects = input.objects.map(withDefaultNamespace)
-  const findings = rules.flatMap(({ id, severity, check }) => {
+  const findings: RuleFinding[] = []
+  for (const { id, severity, check } of rules) {
     onRule?.(id)
-    return check(input.snapshot, objects).flatMap(
-      ({ ifIncomplete, needsComplete, ...lintFinding }): readonly RuleFinding[] => {
-        const mayBeIncomplete = !isComplete || isHiddenByRbac(input, id, lintFinding.object.namespace)
-        // A finding that depends on a missing object has `needsComplete` if it should be dropped for an incomplete
-        // input, or `ifIncomplete` with the text of the note that replaces it.
-        if (needsComplete && mayBeIncomplete) return []
-        const caveat = ifIncomplete ?? placeholderCaveat(lintFinding.message)
-        const note = mayBeIncomplete && caveat !== undefined ? ({ severity: 'note', message: caveat } as const) : {}
-        const ref = printRef(lintFinding.object)
-        const position = input.positionOf?.(ref, lintFinding.path) ?? input.positions.get(ref)
-        return [{ rule: id, severity, ...lintFinding, ...note, ...(position === undefined ? {} : { position }) }]
-      },
-    )
-  })
+    // A finding that depends on a missing object has `needsComplete` if it should be dropped for an incomplete input,
+    // or `ifIncomplete` with the text of the note that replaces it.
+    for (const { ifIncomplete, needsComplete, ...lintFinding } of check(input.snapshot, objects)) {
+      const mayBeIncomplete = !isComplete || isHiddenByRbac(input, id, lintFinding.object.namespace)
+      if (needsComplete && mayBeIncomplete) continue
+      let finding: RuleFinding = { rule: id, severity, ...lintFinding }
+      const noteText = ifIncomplete ?? placeholderCaveat(lintFinding.message)
+      if (mayBeIncomplete && noteText !== undefined) finding = { ...finding, severity: 'note', message: noteText }
+      const ref = printRef(lintFinding.object)
+      const position = input.positionOf?.(ref, lintFinding.path) ?? input.positions.get(ref)
+      findings.push(position === undefined ? finding : { ...finding, position })
+    }
+  }
   return suppressFindings(findings, objects, today)
 }
 

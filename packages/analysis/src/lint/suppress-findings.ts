@@ -27,11 +27,12 @@ export function suppressFindings(
   return findings.map((finding) => {
     const text = annotations.get(printRef(finding.object))?.[`${suppressionPrefix}${finding.rule}`]
     if (text === undefined) return finding
-    const { until, reason } = readSuppression(text)
-    if (until === '')
+    const suppression = readSuppression(text)
+    if (suppression === undefined)
       return { ...finding, message: `${finding.message}; its suppression is not "until YYYY-MM-DD: REASON"` }
-    if (until < today) return { ...finding, message: `${finding.message}; its suppression expired on ${until}` }
-    return { ...finding, suppression: { until, reason } }
+    if (suppression.until < today)
+      return { ...finding, message: `${finding.message}; its suppression expired on ${suppression.until}` }
+    return { ...finding, suppression }
   })
 }
 
@@ -43,11 +44,12 @@ export function suppressionProblems(objects: readonly KubeObject[], ruleIds: rea
   return objects.flatMap((object) =>
     Object.entries(object.metadata?.annotations ?? {}).flatMap(([key, text]): Problem[] => {
       if (!key.startsWith(suppressionPrefix)) return []
-      const isKnown = ruleIds.includes(key.slice(suppressionPrefix.length))
-      if (isKnown && readSuppression(text).until !== '') return []
-      const message = isKnown
+      const ruleId = key.slice(suppressionPrefix.length)
+      const isKnownRule = ruleIds.includes(ruleId)
+      if (isKnownRule && readSuppression(text) !== undefined) return []
+      const message = isKnownRule
         ? `expected "until YYYY-MM-DD: REASON", found ${quoteFound(text)}`
-        : `expected the name of a rule after ${suppressionPrefix}, found ${quoteFound(key.slice(suppressionPrefix.length))}`
+        : `expected the name of a rule after ${suppressionPrefix}, found ${quoteFound(ruleId)}`
       const path = `metadata.annotations["${key}"]`
       const fallback = 'no finding is suppressed'
       return [
@@ -64,10 +66,12 @@ export function suppressionProblems(objects: readonly KubeObject[], ruleIds: rea
   )
 }
 
-/** Parses `until YYYY-MM-DD: REASON`. Both fields are empty if the text is malformed or the date does not exist. */
-function readSuppression(text: string): { readonly until: string; readonly reason: string } {
-  const [, until = '', reason = ''] = /^until (\d{4}-\d{2}-\d{2}): *(\S.*)$/s.exec(text) ?? []
+/** Parses `until YYYY-MM-DD: REASON`. Returns `undefined` if the text is malformed or the date does not exist. */
+function readSuppression(text: string): { readonly until: string; readonly reason: string } | undefined {
+  const [, until, reason] = /^until (\d{4}-\d{2}-\d{2}): *(\S.*)$/s.exec(text) ?? []
+  if (until === undefined || reason === undefined) return undefined
   const day = new Date(`${until}T00:00:00Z`)
-  const isDay = !Number.isNaN(day.getTime()) && day.toISOString().startsWith(until)
-  return isDay ? { until, reason } : { until: '', reason: '' }
+  // `Date` turns February 30 into a day of March, so the date must also print as it was written.
+  const isRealDate = !Number.isNaN(day.getTime()) && day.toISOString().startsWith(until)
+  return isRealDate ? { until, reason } : undefined
 }

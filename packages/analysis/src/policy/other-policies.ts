@@ -20,7 +20,7 @@ export const otherPolicyKinds: readonly { group: string; kind: string; plural: s
   }).flatMap(([group, kinds]) =>
     kinds.split(' ').map((entry) => {
       const kind = entry.replace('*', '')
-      return { group, kind, plural: kind.toLowerCase().replace(/y$/, 'ies'), isNamespaced: entry === kind }
+      return { group, kind, plural: kind.toLowerCase().replace(/y$/, 'ies'), isNamespaced: !entry.startsWith('*') }
     }),
   )
 
@@ -62,7 +62,8 @@ export function couldApply(
   // A Cilium policy may have a list `specs` as well as, or instead of, `spec`.
   const { spec, specs } = policy as { readonly spec?: OtherSpec; readonly specs?: readonly OtherSpec[] }
   try {
-    return [spec ?? [], specs ?? []].flat().some((one) => specApplies(group, one, pod, direction, environment))
+    const allSpecs = [spec ?? [], specs ?? []].flat()
+    return allSpecs.some((one) => specApplies(group, one, pod, direction, environment))
   } catch {
     // These objects are not validated against a schema. Assume that a malformed one applies.
     return true
@@ -110,14 +111,19 @@ function calicoSpecApplies(spec: OtherSpec, pod: KnownPod, direction: Direction)
   const defaultTypes = ['ingress', 'egress'].filter((type) => spec[type] !== undefined)
   if (!spec['egress']) defaultTypes.push('ingress')
   const { types = defaultTypes } = spec
-  // Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match.
-  const terms = typeof spec.selector === 'string' && !/[|!(]/.test(spec.selector) ? spec.selector.split('&&') : []
-  const isRuledOut = terms.some((term) => {
+  return calicoSelectorMayMatch(spec.selector, pod) && types.some((type) => type.toLowerCase() === direction)
+}
+
+/** Only `key == 'value'` terms joined by `&&` are understood. Any other Calico selector may match. */
+function calicoSelectorMayMatch(selector: OtherSpec['selector'], pod: KnownPod): boolean {
+  if (typeof selector !== 'string' || /[|!(]/.test(selector)) return true
+  for (const term of selector.split('&&')) {
     const [, key = '', value] = /^\s*([\w./-]+)\s*==\s*['"]([^'"]*)['"]\s*$/.exec(term) ?? []
     // Calico derives the `projectcalico.org/` labels itself, so the Pod does not carry them.
-    return value !== undefined && !key.includes('projectcalico.org/') && pod.labels[key] !== value
-  })
-  return !isRuledOut && types.some((type) => type.toLowerCase() === direction)
+    if (value === undefined || key.includes('projectcalico.org/')) continue
+    if (pod.labels[key] !== value) return false
+  }
+  return true
 }
 
 function ciliumSpecApplies(spec: OtherSpec, pod: KnownPod, direction: Direction): boolean {

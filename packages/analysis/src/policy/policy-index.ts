@@ -81,6 +81,11 @@ export const networkPolicies: (objects: readonly KubeObject[]) => readonly Netwo
   ).values(),
 ])
 
+/** Returns a key of the index, such as `shop app=tea`. Policies without `matchLabels` have a key without a label. */
+function labelKey(namespace: string | undefined, label?: readonly [key: string, value: string]): string {
+  return `${namespace} ${label?.join('=') ?? ''}`
+}
+
 /**
  * Builds the index. Policies are grouped by namespace and first selector label, so that a lookup checks few of them.
  *
@@ -89,10 +94,9 @@ export const networkPolicies: (objects: readonly KubeObject[]) => readonly Netwo
  */
 export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   const all = networkPolicies(input.objects)
-  // The key is `NAMESPACE KEY=VALUE`. A policy without `matchLabels` has an empty label.
   const byLabel = groupBy(all, ({ metadata, spec }) => {
-    const [firstLabel = []] = Object.entries(spec?.podSelector?.matchLabels ?? {})
-    return `${metadata?.namespace} ${firstLabel.join('=')}`
+    const [firstLabel] = Object.entries(spec?.podSelector?.matchLabels ?? {})
+    return labelKey(metadata?.namespace, firstLabel)
   })
   // Policies of other APIs, such as CiliumNetworkPolicy or AdminNetworkPolicy. They are recognized but not evaluated.
   const otherPolicies = input.objects.filter(isOtherPolicy).map(withDefaultNamespace)
@@ -100,11 +104,12 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   // The kinds that RBAC did not allow to be listed in all namespaces.
   const partlyRead = kinds.filter((kind) => input.partial?.[kind] !== undefined)
   const environment = environmentOf(input, isComplete)
-  const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] =>
-    // The empty label finds the policies that have no `matchLabels`.
-    [[], ...Object.entries(labels)]
-      .flatMap((label) => byLabel.get(`${namespace} ${label.join('=')}`) ?? [])
+  const isolating = ({ namespace, labels }: KnownPod, direction: Direction): readonly NetworkPolicy[] => {
+    const keys = [labelKey(namespace), ...Object.entries(labels).map((label) => labelKey(namespace, label))]
+    return keys
+      .flatMap((key) => byLabel.get(key) ?? [])
       .filter((policy) => selects(policy.spec?.podSelector, labels) && rulesOf(policy, direction) !== undefined)
+  }
   // Policies with a field that the API does not define, such as a misspelt one.
   const malformed = all.filter((policy) => unknownField(policy) !== undefined)
   // Sources that were skipped, such as a Helm chart that was not rendered. `policiesIn` is the namespace in which such
@@ -147,7 +152,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
    * Returns an undecided result for each malformed, unrendered or generated NetworkPolicy that could select the Pod.
    * The caller needs these only if no known rule allows the connection, because NetworkPolicies are additive.
    */
-  const unreadablePolicies = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
+  const undecidedByUnreadable = ({ namespace, labels }: KnownPod, direction: Direction): readonly PartialDecision[] => [
     ...malformed
       .filter(({ metadata, spec }) => metadata?.namespace === namespace && selects(spec?.podSelector, labels))
       .map((undecidedPolicy) => ({
@@ -164,7 +169,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
       })),
   ]
 
-  /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `other` is its peer. */
+  /** Decides by the NetworkPolicies alone. `policies` are those that select `pod`, and `other` is the other end. */
   const decideByRules = (
     pod: KnownPod,
     other: Peer,
@@ -174,8 +179,8 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
   ): PartialDecision => {
     const results = rules.map(({ peers, ports }) => allMatch([peers, ports]))
     if (results.includes(true)) return { isAllowed: true }
-    const [unread] = unreadablePolicies(pod, direction)
-    if (unread !== undefined) return unread
+    const [undecided] = undecidedByUnreadable(pod, direction)
+    if (undecided !== undefined) return undecided
     if (policies.length === 0) return { isAllowed: true }
     // No rule allows the connection for certain, so look for an undecided one.
     const undecidedIndex = results.findIndex((one) => one !== false)
@@ -193,7 +198,7 @@ export function policyIndex(input: Input, isComplete = false): PolicyIndex {
     if (selectedEnd.kind !== 'pod') return { isAllowed: true, isolating: [], rules: [] }
     const { pod } = selectedEnd
     const policies = isolating(pod, direction)
-    // A malformed policy still isolates the Pod, but its rules are not trusted; see `unreadablePolicies`.
+    // A malformed policy still isolates the Pod, but its rules are not trusted; see `undecidedByUnreadable`.
     const rules = policies
       .filter((policy) => unknownField(policy) === undefined)
       .flatMap((policy) =>

@@ -57,22 +57,29 @@ spec: {podSelector: {}, policyTypes: [Egress], egress: [{ports: [{port: 443}]}]}
 // Reports whether a rule might allow DNS. Clusters run their DNS Pods in different places, so any peer that could be a
 // DNS server counts.
 function mayAllowDns({ peers, ports }: PolicyRule): boolean {
-  const hasPort = ports.some(({ protocol, port = 53, endPort }) => {
-    const covers = (wanted: number): boolean =>
-      typeof port === 'string' || (wanted >= port && wanted <= (endPort ?? port))
-    // Some DNS Pods, such as OpenShift's, listen on port 5353. A named port counts too, since it could be 53 or 5353.
-    return protocol === 'UDP' && (covers(53) || covers(5353))
-  })
-  const mayBeDns = peers.some(({ ipBlock, namespaceSelector, podSelector }) => {
-    if (ipBlock !== undefined) return true
-    // Such a peer selects Pods in the policy's own namespace, which is assumed not to run the DNS Pods.
-    if (namespaceSelector === undefined) return false
-    const name =
-      namespaceSelector.matchLabels?.['kubernetes.io/metadata.name'] ?? namespaceSelector.matchLabels?.['name']
-    const selectsOtherApp =
-      Object.keys(podSelector?.matchLabels ?? {}).length > 0 && !/dns/.test(JSON.stringify(podSelector))
-    const mayBeDnsNamespace = name === undefined || /kube-system|dns/.test(name)
-    return mayBeDnsNamespace && !selectsOtherApp
-  })
-  return (ports.length === 0 || hasPort) && (peers.length === 0 || mayBeDns)
+  const allowsDnsPort = ports.length === 0 || ports.some(mayBeDnsPort)
+  const allowsDnsServer = peers.length === 0 || peers.some(mayBeDnsServer)
+  return allowsDnsPort && allowsDnsServer
+}
+
+/**
+ * Some DNS Pods, such as OpenShift's, listen on port 5353. A named port counts too, since it could be 53 or 5353. An
+ * entry without `port` allows every port, including 53.
+ */
+function mayBeDnsPort({ protocol, port = 53, endPort }: PolicyRule['ports'][number]): boolean {
+  if (protocol !== 'UDP') return false
+  if (typeof port === 'string') return true
+  return [53, 5353].some((dnsPort) => dnsPort >= port && dnsPort <= (endPort ?? port))
+}
+
+function mayBeDnsServer({ ipBlock, namespaceSelector, podSelector }: PolicyRule['peers'][number]): boolean {
+  if (ipBlock !== undefined) return true
+  // Such a peer selects Pods in the policy's own namespace, which is assumed not to run the DNS Pods.
+  if (namespaceSelector === undefined) return false
+  const { matchLabels } = namespaceSelector
+  const namespace = matchLabels?.['kubernetes.io/metadata.name'] ?? matchLabels?.['name']
+  const mayBeDnsNamespace = namespace === undefined || /kube-system|dns/.test(namespace)
+  const hasPodLabels = Object.keys(podSelector?.matchLabels ?? {}).length > 0
+  const mayBeDnsPod = !hasPodLabels || /dns/.test(JSON.stringify(podSelector))
+  return mayBeDnsNamespace && mayBeDnsPod
 }

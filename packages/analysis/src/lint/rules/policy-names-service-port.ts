@@ -40,39 +40,46 @@ spec: {podSelector: {matchLabels: {app: tea}}, ingress: [{ports: [{port: 80}]}]}
     const served = [...services].flatMap((service) => podsOf(pods, service).map((pod) => ({ pod, service })))
     const servedByPod = groupBy(served, ({ pod }) => pod)
     const servicesOf = (pod: KnownPod): Service[] => (servedByPod.get(pod) ?? []).map(({ service }) => service)
-    return policies.flatMap((policy) =>
-      (['ingress', 'egress'] as const).flatMap((direction) =>
-        (rulesOf(policy, direction) ?? []).flatMap((rule) => {
-          if (rule.ports.length === 0) return []
-          const targets = destinationSelectors(policy, direction, rule).flatMap((selector) =>
-            pods.select(policy.metadata?.namespace, selector),
-          )
-          return checkRule(policy, rule, targets, servicesOf)
-        }),
-      ),
-    )
+    const findings: LintFinding[] = []
+    for (const policy of policies) {
+      for (const direction of ['ingress', 'egress'] as const) {
+        for (const rule of rulesOf(policy, direction) ?? []) {
+          if (rule.ports.length === 0) continue
+          const selectors = destinationSelectors(policy, direction, rule)
+          const destinations = selectors.flatMap((selector) => pods.select(policy.metadata?.namespace, selector))
+          findings.push(...checkRule(policy, rule, destinations, servicesOf))
+        }
+      }
+    }
+    return findings
   },
 }
 
-/** Returns a finding for each mistaken port of a rule. `targets` are the rule's destination Pods. */
-function checkRule(
-  policy: NetworkPolicy,
-  rule: PolicyRule,
-  targets: readonly KnownPod[],
-  servicesOf: (pod: KnownPod) => readonly Service[],
-): readonly LintFinding[] {
-  return rule.ports.flatMap(({ port }, portIndex) => {
-    // If any selected Pod declares the port, the rule is probably meant for that Pod.
-    if (targets.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port))) return []
-    const message = targets.map((pod) => describeMistake(rule, portIndex, pod, servicesOf(pod))).find(Boolean)
-    return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
-  })
+/** Returns the Pods that a Service selects. */
+function podsOf(pods: PodIndex, { metadata, spec }: Service): readonly KnownPod[] {
+  const matchLabels = spec?.selector ?? {}
+  return Object.keys(matchLabels).length === 0 ? [] : pods.select(metadata?.namespace, { matchLabels })
 }
 
 /** Returns the selectors of a rule's destination Pods. For egress, only peers in the policy's own namespace count. */
 function destinationSelectors(policy: NetworkPolicy, direction: Direction, rule: PolicyRule): readonly LabelSelector[] {
   if (direction === 'ingress') return [policy.spec?.podSelector ?? {}]
   return rule.peers.filter((peer) => peer.namespaceSelector === undefined).flatMap((peer) => peer.podSelector ?? [])
+}
+
+/** Returns a finding for each mistaken port of a rule. */
+function checkRule(
+  policy: NetworkPolicy,
+  rule: PolicyRule,
+  destinations: readonly KnownPod[],
+  servicesOf: (pod: KnownPod) => readonly Service[],
+): readonly LintFinding[] {
+  return rule.ports.flatMap(({ port }, portIndex) => {
+    // If any selected Pod declares the port, the rule is probably meant for that Pod.
+    if (destinations.some((pod) => declaredPorts(pod).some((one) => one.port === port || one.name === port))) return []
+    const message = destinations.map((pod) => describeMistake(rule, portIndex, pod, servicesOf(pod))).find(Boolean)
+    return message === undefined ? [] : [finding(policy, `${rule.path}.ports[${portIndex}].port`, message)]
+  })
 }
 
 /**
@@ -103,9 +110,4 @@ function describeMistake(
   const peer = { kind: 'pod', pod } as const
   if (matchPorts(rule, { from: peer, to: peer, port: podPort, protocol }) === true) return undefined
   return `${port} is a port of Service ${keyOf(servicePort.service)}; its Pods get these connections on port ${podPort}, which the rule does not allow`
-}
-
-function podsOf(pods: PodIndex, { metadata, spec }: Service): readonly KnownPod[] {
-  const matchLabels = spec?.selector ?? {}
-  return Object.keys(matchLabels).length === 0 ? [] : pods.select(metadata?.namespace, { matchLabels })
 }

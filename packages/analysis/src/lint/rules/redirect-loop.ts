@@ -34,9 +34,9 @@ spec:
     if (redirecting.length === 0) return []
     const simulate = (request: SimulatedRequest): RequestOutcome => outcomeOf(snapshot, request)
     return redirecting.flatMap((ingress) => {
-      const findings = startingRequestsOf(ingress).flatMap(({ request, path }): LintFinding[] => {
+      const findings = startingRequestsOf(ingress).flatMap(({ request, field }): LintFinding[] => {
         const urls = loopFrom(request, simulate)
-        return urls === undefined ? [] : [finding(ingress, path, `redirect loop: ${urls.join(' → ')}`)]
+        return urls === undefined ? [] : [finding(ingress, field, `redirect loop: ${urls.join(' → ')}`)]
       })
       // Several requests may lead into the same loop, so report only the first finding for each Ingress.
       return findings.slice(0, 1)
@@ -55,8 +55,8 @@ const redirectAnnotations = [
 
 interface Start {
   readonly request: SimulatedRequest
-  /** The field path of the Ingress rule that the request was derived from. */
-  readonly path: string
+  /** The Ingress field that the request was derived from, such as `spec.rules[0].http.paths[1]`. */
+  readonly field: string
 }
 
 /**
@@ -64,14 +64,15 @@ interface Start {
  * wildcard host is replaced by an example: `*.example.org` becomes `any.example.org`.
  */
 function startingRequestsOf({ spec }: Ingress): Start[] {
-  return (spec?.rules ?? []).flatMap(({ host = 'unknown.example.org', http }, ruleIndex) =>
-    (http?.paths ?? []).flatMap(({ path = '/' }, pathIndex) =>
-      [...new Set([path, '/'])].map((target) => ({
-        request: { scheme: 'http', host: host.replace(/^\*/, 'any'), path: target },
-        path: `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`,
-      })),
-    ),
-  )
+  const starts: Start[] = []
+  for (const [ruleIndex, { host = 'unknown.example.org', http }] of (spec?.rules ?? []).entries()) {
+    for (const [pathIndex, { path: declaredPath = '/' }] of (http?.paths ?? []).entries()) {
+      const field = `spec.rules[${ruleIndex}].http.paths[${pathIndex}]`
+      for (const path of new Set([declaredPath, '/']))
+        starts.push({ request: { scheme: 'http', host: host.replace(/^\*/, 'any'), path }, field })
+    }
+  }
+  return starts
 }
 
 /**
@@ -83,21 +84,26 @@ function loopFrom(
   simulate: (request: SimulatedRequest) => RequestOutcome,
 ): readonly string[] | undefined {
   const urls = [urlOf(start)]
-  for (let request = start; urls.length < 10; ) {
-    const outcome = simulate(request)
-    // A redirect is a response from nginx itself (the kind `answer`) that has a Location header.
-    if (outcome.kind !== 'answer' || outcome.location === undefined) return undefined
-    const target = URL.canParse(outcome.location, urlOf(request))
-      ? new URL(outcome.location, urlOf(request))
-      : undefined
-    if (target === undefined || !/^https?:$/.test(target.protocol)) return undefined
-    const scheme = target.protocol === 'https:' ? 'https' : 'http'
-    request = { scheme, host: target.host, path: `${target.pathname}${target.search}` }
+  let request = start
+  while (urls.length < 10) {
+    const redirected = redirectedRequest(request, simulate(request))
+    if (redirected === undefined) return undefined
+    request = redirected
     const loopStart = urls.indexOf(urlOf(request))
     urls.push(urlOf(request))
     if (loopStart >= 0) return urls.slice(loopStart)
   }
   return undefined
+}
+
+/** Returns the client's next request, or `undefined` if the outcome is not a redirect to an HTTP(S) URL. */
+function redirectedRequest(request: SimulatedRequest, outcome: RequestOutcome): SimulatedRequest | undefined {
+  // A redirect is a response from nginx itself (the kind `answer`) that has a Location header.
+  if (outcome.kind !== 'answer' || outcome.location === undefined) return undefined
+  if (!URL.canParse(outcome.location, urlOf(request))) return undefined
+  const { protocol, host, pathname, search } = new URL(outcome.location, urlOf(request))
+  if (protocol !== 'http:' && protocol !== 'https:') return undefined
+  return { scheme: protocol === 'https:' ? 'https' : 'http', host, path: `${pathname}${search}` }
 }
 
 function urlOf({ scheme, host, path }: SimulatedRequest): string {
