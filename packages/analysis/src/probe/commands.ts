@@ -93,7 +93,7 @@ export function socketsCommand(settings: ProbeSettings, pod: KnownPod, container
 
 /** Returns the command that runs a check on this machine. */
 export function localCommand(settings: ProbeSettings, check: ProbeCheck): ProbeCommand {
-  return { node: () => ['-e', settings.scripts.node, '--', ...requestArgs(settings), ...checkArgs(check)] }
+  return { node: () => nodeArgs(settings, check) }
 }
 
 /**
@@ -102,13 +102,15 @@ export function localCommand(settings: ProbeSettings, check: ProbeCheck): ProbeC
  */
 export function forwardCommand(settings: ProbeSettings, pod: KnownPod, check: ProbeCheck): ProbeCommand {
   return {
-    kubectl: [...kubectl(settings, pod), 'port-forward', '--address=127.0.0.1', `pod/${pod.name}`, `:${check.port}`],
-    // `printCommand` passes no port, and shows the placeholder.
-    node: (port = 'LOCAL_PORT') => [
-      ...['-e', settings.scripts.node, '--', ...requestArgs(settings)],
-      // `checkArgs` starts with kind, address and port. Replace the port with the local one that kubectl chose.
-      ...checkArgs({ ...check, address: '127.0.0.1' }).with(2, port),
+    kubectl: [
+      ...commonFlags(settings, pod),
+      'port-forward',
+      '--address=127.0.0.1',
+      `pod/${pod.name}`,
+      `:${check.port}`,
     ],
+    // `printCommand` passes no port, and shows the placeholder.
+    node: (localPort = 'LOCAL_PORT') => nodeArgs(settings, { ...check, address: '127.0.0.1', port: localPort }),
   }
 }
 
@@ -131,8 +133,10 @@ export function debugCommands(
   const running = `--for=jsonpath={.status.ephemeralContainerStatuses[?(@.name=="${container}")].state.running.startedAt}`
   return {
     container,
-    add: { kubectl: [...kubectl(settings, pod), 'debug', `pod/${pod.name}`, ...flags, profile, '--', 'sleep', '60'] },
-    wait: { kubectl: [...kubectl(settings, pod), 'wait', `pod/${pod.name}`, running, '--timeout=15s'] },
+    add: {
+      kubectl: [...commonFlags(settings, pod), 'debug', `pod/${pod.name}`, ...flags, profile, '--', 'sleep', '60'],
+    },
+    wait: { kubectl: [...commonFlags(settings, pod), 'wait', `pod/${pod.name}`, running, '--timeout=15s'] },
   }
 }
 
@@ -156,8 +160,10 @@ export function printCommand(options: ProbeOptions, { kubectl: args, node }: Pro
     // The headers are one argument with several lines. Each line is escaped alone, and a quoted newline joins them.
     return arg.split('\n').map(escapeLine).map(shellArg).join("'\n'")
   }
-  const programs = [args && ['kubectl', ...args], node && ['node', ...node()]]
-  return programs.flatMap((argv) => argv?.map(quote).join(' ') ?? []).join(' & ')
+  const programs: (readonly string[])[] = []
+  if (args) programs.push(['kubectl', ...args])
+  if (node) programs.push(['node', ...node()])
+  return programs.map((argv) => argv.map(quote).join(' ')).join(' & ')
 }
 
 /** Returns the host of a Host header, without its port or IPv6 brackets. */
@@ -182,15 +188,22 @@ function exec(
   const defaultContainer =
     names.find((name) => name === preferred) ?? names.find((name) => !meshContainers.includes(name))
   const targetArgs = [`pod/${pod.name}`, `--container=${container ?? defaultContainer ?? ''}`]
-  return { kubectl: [...kubectl(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
+  return { kubectl: [...commonFlags(settings, pod), 'exec', ...targetArgs, '--', ...argv] }
 }
 
 /**
  * Returns the common kubectl flags. Object names are always attached to a flag or to `pod/`, so that kubectl cannot
  * mistake one for a flag.
  */
-function kubectl({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownPod): readonly string[] {
+function commonFlags({ kubectlFlags = [] }: ProbeSettings, { namespace }: KnownPod): readonly string[] {
   return [...kubectlFlags, `--namespace=${namespace}`]
+}
+
+/** A check whose port may be text: the local port that kubectl chose for a port-forward, or its placeholder. */
+type ScriptCheck = Omit<ProbeCheck, 'port'> & { readonly port: number | string }
+
+function nodeArgs(settings: ProbeSettings, check: ScriptCheck): readonly string[] {
+  return ['-e', settings.scripts.node, '--', ...requestArgs(settings), ...checkArgs(check)]
 }
 
 function requestArgs({ method, headers }: ProbeSettings): readonly string[] {
@@ -206,7 +219,7 @@ function isUserAgent(line: string): boolean {
  * Returns the six script arguments of a check: kind, address, port, Host header, request path and TLS server name. The
  * host and path may come from an annotation or a redirect, so they are sanitized to prevent request injection.
  */
-function checkArgs({ kind, address, port, host, path, serverName }: ProbeCheck): readonly string[] {
+function checkArgs({ kind, address, port, host, path, serverName }: ScriptCheck): readonly string[] {
   const encode = (text: string): string =>
     [...new TextEncoder().encode(text)].map((byte) => `%${byte.toString(16).padStart(2, '0').toUpperCase()}`).join('')
   const isValidHost = host === '' || /^(?:\w[\w.-]*|\[[\da-f:.]+\])(?::\d+)?$/i.test(host)

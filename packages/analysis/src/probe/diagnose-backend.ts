@@ -59,8 +59,8 @@ export function diagnoseBackend(
   const objects = pod ? [pod.ref] : []
   // Trust a real response over the socket list, but not a 5xx: a sidecar accepts connections even for a process that is
   // not listening.
-  const isAccepted = direct?.status !== undefined && direct.status < 500
-  const socketFailure = sockets && !isAccepted ? diagnoseSockets(name, backend, sockets, direct) : undefined
+  const hasRealResponse = direct?.status !== undefined && direct.status < 500
+  const socketFailure = sockets && !hasRealResponse ? diagnoseSockets(name, backend, sockets, direct) : undefined
   if (socketFailure !== undefined) return socketFailure
   // `readiness` is set for a Pod that is not ready, which gets only the request of its readiness probe.
   if (pod && backend.readiness) return diagnoseReadiness(pod, backend.readiness, sockets, observations.readiness)
@@ -100,12 +100,10 @@ function mostInformativeReply(
   direct: ProbeReply | undefined,
   forwarded: ProbeReply | undefined,
 ): ProbeReply | undefined {
+  if (isConnected(direct) && direct?.status !== undefined) return direct
   const candidates = [direct, forwarded].filter(isConnected)
   return (
-    candidates.find((one) => one?.status !== undefined && one === direct) ??
-    candidates.find((one) => one?.peerProtocol) ??
-    candidates.find((one) => one?.outcome !== 'open') ??
-    candidates[0]
+    candidates.find((one) => one?.peerProtocol) ?? candidates.find((one) => one?.outcome !== 'open') ?? candidates[0]
   )
 }
 
@@ -152,25 +150,25 @@ export function diagnoseReply(
   const { otherScheme, otherHost } = observations
   const isPlain = check.kind === 'http'
   const peerProtocol = reply.peerProtocol ?? protocolFromRetry(isPlain, otherScheme)
-  const port = `on port ${check.port}`
+  const onPort = `on port ${check.port}`
   if (peerProtocol === 'plain' || peerProtocol === 'h2' || (peerProtocol === 'tls' && isPlain)) {
     const { speaks, but, clientFix, backendProtocol, gatewayFix } = protocolMismatches[peerProtocol]
     let fix = route === undefined ? clientFix : gatewayFix
     if (route?.kind === 'Ingress')
       fix = `set the backend protocol to ${backendProtocol}; for ingress-nginx, with the annotation backend-protocol`
-    return fails(stage, { what: `${name} ${speaks} ${port}, ${but}`, object: route ?? object, fix })
+    return fails(stage, { what: `${name} ${speaks} ${onPort}, ${but}`, object: route ?? object, fix })
   }
   // Mutual TLS.
   if (peerProtocol === 'mutual')
     return unknown(stage, {
-      what: `${name} requires a client certificate ${port}`,
+      what: `${name} requires a client certificate ${onPort}`,
       object,
       fix: 'try the request with the certificate',
     })
   if (outcome === 'silent') return noResponseHop(responder, check, otherScheme)
   if (status === undefined)
     return fails(stage, {
-      what: `${name} accepts the connection ${port}, but closes it without an HTTP response`,
+      what: `${name} accepts the connection ${onPort}, but closes it without an HTTP response`,
       object,
       fix: 'see its logs; if the port is not for HTTP/1.1, correct the port or ask for HOST:PORT',
     })
@@ -294,19 +292,19 @@ function notListening(name: string, backend: ProbeBackend, sockets: readonly Lis
   const what = `${name} does not listen on ${protocol} port ${check.port}`
   // The object and field that set the port: normally the Service's `targetPort`.
   const portSource = portField(backend)
-  const samePort = sockets?.find(({ port }) => port === check.port)
-  if (samePort !== undefined)
+  const otherProtocolSocket = sockets?.find(({ port }) => port === check.port)
+  if (otherProtocolSocket !== undefined)
     return fails('backend', {
-      what: `${what}, but on ${samePort.protocol} port ${check.port}`,
+      what: `${what}, but on ${otherProtocolSocket.protocol} port ${check.port}`,
       object: portSource.object,
       field: portSource.field.replace('targetPort', 'protocol'),
-      fix: `use the protocol ${samePort.protocol}`,
+      fix: `use the protocol ${otherProtocolSocket.protocol}`,
     })
-  const others = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
+  const otherPortSockets = (sockets ?? []).filter((one) => one.protocol === protocol).sort((a, b) => a.port - b.port)
   // Joins up to eight distinct items for a message. Without items, the result is an empty string.
   const list = (items: readonly unknown[]): string => [...new Set(items)].slice(0, 8).join(', ')
-  const nonLoopbackPorts = list(others.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
-  const allPorts = list(others.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
+  const nonLoopbackPorts = list(otherPortSockets.filter(({ ip }) => !isLoopback(ip)).map(({ port }) => port))
+  const allPorts = list(otherPortSockets.map(({ ip, port }) => (isLoopback(ip) ? joinHostPort(ip.text, port) : port)))
   const declared = list((pod ? declaredPorts(pod) : []).map(({ port }) => port).filter((port) => port !== check.port))
   const wanted = nonLoopbackPorts ? `port ${nonLoopbackPorts}` : 'the port of the process'
   // The client connected to a loopback address, so the backend is the client's own Pod.

@@ -47,21 +47,21 @@ export function diagnosePath(
   const works = last !== undefined && isSuccess(last.reply) && isEndToEnd(observations, last)
   // For a destination outside the cluster, direct connections may be blocked on purpose, with an HTTP proxy as the
   // intended route.
-  const proxy =
-    clientPath.service === undefined && clientPath.backendCount === 0 ? diagnoseProxy(observations) : undefined
-  if (proxy !== undefined) return { hops: [proxy], works: false, notes: [] }
+  const isOutsideCluster = clientPath.service === undefined && clientPath.backendCount === 0
+  const proxyHop = isOutsideCluster ? diagnoseHttpProxy(observations) : undefined
+  if (proxyHop !== undefined) return { hops: [proxyHop], works: false, notes: [] }
   const hopPerBackend = diagnoseEachBackend(observations, backends, candidateCauses)
   const pathPerBackend = hopPerBackend.map((hop) => [hop])
   const { hops: backendHops, notes } = works
     ? combineDespiteSuccess(observations, hopPerBackend)
     : { hops: combineShares(pathPerBackend, 'endpoints'), notes: [] }
   const dnsHop = diagnoseName(plan.context, observations)
-  const connection = diagnoseConnection(plan, observations, dnsHop, backendHops, backends, candidateCauses)
+  const connectionHops = diagnoseConnection(plan, observations, dnsHop, backendHops, backends, candidateCauses)
   // If the cluster IP is unreachable too, list the DNS failure last: a broken kube-proxy or network also breaks the
   // cluster DNS.
   const isDnsSecondary =
     dnsHop?.verdict === 'fails' && observations.clusterIp !== undefined && !isConnected(observations.clusterIp)
-  const hops = [...connection, ...backendHops]
+  const hops = [...connectionHops, ...backendHops]
   if (isDnsSecondary) hops.push(dnsHop)
   else if (dnsHop !== undefined) hops.unshift(dnsHop)
   return { hops, works, notes }
@@ -164,16 +164,18 @@ function diagnoseConnection(
     limits: backend.limits,
   }))
   const badReplyHop = (exchange: ProbeExchange): Hop | undefined =>
-    diagnoseAnswer(observations, exchange, backendHops, backendReplies, candidateCauses)
+    diagnoseBadReply(observations, exchange, backendHops, backendReplies, candidateCauses)
   // `controllerReply` is the controller's reply through a port-forward. It says more than a bare TCP connection.
   const prefersPortForward = last?.reply.outcome === 'open' && observations.controllerReply !== undefined
   if (last !== undefined && isConnected(last.reply) && !prefersPortForward) {
-    const certificate = settings.isInsecure ? undefined : diagnoseCertificate(context, exchanges, candidateCauses.route)
+    const certificateHop = settings.isInsecure
+      ? undefined
+      : diagnoseCertificate(context, exchanges, candidateCauses.route)
     const replyHop = badReplyHop(last) ?? diagnoseRedirect(exchanges, candidateCauses)
-    const hops = [replyHop, diagnoseProxy(observations)].filter((hop) => hop !== undefined)
+    const hops = [replyHop, diagnoseHttpProxy(observations)].filter((hop) => hop !== undefined)
     // Report a certificate problem only if nothing else failed, so that it cannot hide a failure that affects every
     // client.
-    return certificate && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificate] : hops
+    return certificateHop && verdictOf([...hops, ...backendHops]) === 'reaches' ? [certificateHop] : hops
   }
   return diagnoseWithoutResponse(context, observations, dnsHop, backendHops, candidateCauses, badReplyHop)
 }
@@ -192,11 +194,11 @@ function diagnoseWithoutResponse(
 ): readonly Hop[] {
   const { clientPath, exchanges, controllerReply } = observations
   // If the name did not resolve, check the connection to the Service's cluster IP instead.
-  const byAddress = clientPath.clusterIp &&
+  const clusterIpExchange = clientPath.clusterIp &&
     observations.clusterIp && { check: clientPath.clusterIp, reply: observations.clusterIp }
-  const attempt = dnsHop?.verdict === 'fails' ? byAddress : exchanges.at(-1)
+  const attempt = dnsHop?.verdict === 'fails' ? clusterIpExchange : exchanges.at(-1)
   const { check, name: controllerName, pod } = clientPath.controller ?? {}
-  const unconnected =
+  const unconnectedHop =
     attempt && !isConnected(attempt.reply)
       ? diagnoseUnconnected(context, observations, attempt, backendHops, candidateCauses)
       : undefined
@@ -207,10 +209,10 @@ function diagnoseWithoutResponse(
       object: clientPath.service ? refOf(clientPath.service, 'Service') : pod?.ref,
       fix: "connect to a port of the controller, or correct its Service's targetPort",
     }
-    return [unconnected ? fails('service', finding) : unknown('service', finding)]
+    return [unconnectedHop ? fails('service', finding) : unknown('service', finding)]
   }
   const controllerHop = check && controllerReply && badReplyHop({ check, reply: controllerReply })
-  return [unconnected, controllerHop].filter((hop) => hop !== undefined)
+  return [unconnectedHop, controllerHop].filter((hop) => hop !== undefined)
 }
 
 /**
@@ -284,7 +286,7 @@ function serviceRulesHop(
  * Returns a hop for a bad reply that the backends' own hops do not explain. `backendReplies` has the backends' replies
  * to direct requests.
  */
-function diagnoseAnswer(
+function diagnoseBadReply(
   { clientPath }: PathObservations,
   { check, reply }: ProbeExchange,
   backendHops: readonly Hop[],
@@ -295,7 +297,7 @@ function diagnoseAnswer(
   const { controller, service } = clientPath
   const { status } = reply
   // After a redirect the backends were checked with a different path, so their results do not explain this reply.
-  const isRedirected = check.path !== (clientPath.destination ?? check).path
+  const isRedirected = clientPath.destination !== undefined && check.path !== clientPath.destination.path
   const backendVerdict = verdictOf(backendHops)
   const hasBackendFailure = backendVerdict === 'fails' || backendVerdict === 'partly'
   // First look for two specific causes: a backend's response that exceeds the controller's limits, and a rejected TLS
@@ -360,7 +362,7 @@ function diagnoseRedirect(exchanges: readonly ProbeExchange[], { route }: Candid
  * Returns an `unknown` hop if the application may use an HTTP proxy for this destination, because the probe bypasses
  * that proxy.
  */
-function diagnoseProxy({ clientPath, lookup }: PathObservations): Hop | undefined {
+function diagnoseHttpProxy({ clientPath, lookup }: PathObservations): Hop | undefined {
   const { client, destination } = clientPath
   // `noProxy` has the entries of NO_PROXY, and is set only if the container has an HTTP proxy configured.
   if (lookup?.noProxy === undefined || client === 'here') return undefined

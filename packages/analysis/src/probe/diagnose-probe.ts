@@ -55,8 +55,8 @@ export function diagnoseProbe(
   session: Pick<ProbeSession, 'gaps' | 'changes'>,
 ): Probed {
   const candidateCauses = candidateCausesOf(predicted)
-  const diagnoses = observations.clientPaths.map((clientPath) =>
-    diagnosePath(plan, clientPath, observations.backends, candidateCauses),
+  const diagnoses = observations.clientPaths.map((pathObservations) =>
+    diagnosePath(plan, pathObservations, observations.backends, candidateCauses),
   )
   const works = diagnoses.length > 0 && diagnoses.every((one) => one.works)
   // Take the worst client's path. If only some clients fail, the verdict is normally `partly`.
@@ -74,7 +74,8 @@ export function diagnoseProbe(
     ...revised.notes,
   ]
   const merged = merge(revised.hops, observed)
-  const hops = works || verdictOf(merged) !== 'reaches' ? merged : [...merged, unconfirmed(session.gaps)]
+  const isUnconfirmed = !works && verdictOf(merged) === 'reaches'
+  const hops = isUnconfirmed ? [...merged, unconfirmedHop(session.gaps)] : merged
   const verdict = verdictOf(hops)
   const deciding = decidingHop(hops) as ProbedHop | undefined
   // If every hop passes, none decides, and the summary describes the first client's last request instead.
@@ -128,7 +129,7 @@ export function printProbed(probed: Probed, options: { readonly isVerbose?: bool
 /**
  * Returns the `unknown` hop for a connection in which nothing failed, but which was not observed to work end to end.
  */
-function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
+function unconfirmedHop(gaps: ReadonlySet<string>): ProbedHop {
   const { edits: _, ...hop }: UntriedHop = unknown('client', {
     what: 'predicted only: the configuration allows it, but the connection was not seen to its end',
     fix:
@@ -141,7 +142,8 @@ function unconfirmed(gaps: ReadonlySet<string>): ProbedHop {
 
 /** Picks from the prediction the unevaluated policy and the Ingress or route that could explain an observed failure. */
 function candidateCausesOf({ hops }: Diagnosis): CandidateCauses {
-  const unevaluated = hops.flatMap(({ verdict, cause }) => (verdict === 'unknown' && cause?.object) || [])
+  const undecidedHops = hops.filter(({ verdict }) => verdict === 'unknown')
+  const unevaluated = undecidedHops.flatMap(({ cause }) => cause?.object ?? [])
   return {
     policy: unevaluated.find(({ kind }) => /Policy$|^VirtualService$/.test(kind)),
     route: hops.flatMap(({ objects }) => objects).findLast(({ kind }) => /^Ingress$|Route$/.test(kind)),
@@ -198,23 +200,23 @@ function revisePrediction(
 /** Orders the remaining predicted hops and the observed ones into one path. */
 function merge(kept: readonly ProbedHop[], observed: readonly UntriedHop[]): readonly ProbedHop[] {
   const observedHops = observed.map(({ edits: _, ...hop }): ProbedHop => ({ ...hop, basis: 'observed' }))
-  const failure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
+  const predictedFailure = kept.find(({ verdict }) => verdict === 'fails' || verdict === 'partly')
   // The observed DNS lookup goes first if it passed, or if it is the first observed hop and no failure was predicted.
   const isLeadingDnsHop = (hop: Hop): boolean => {
     if (hop.stage !== 'dns') return false
-    return hop.verdict === 'reaches' || (failure === undefined && hop === observedHops[0])
+    return hop.verdict === 'reaches' || (predictedFailure === undefined && hop === observedHops[0])
   }
   // A predicted failure names the field to fix, so it comes first. An observed failure follows it only if it may be a
   // separate problem.
   const isSeparateProblem = ({ verdict, stage }: Hop): boolean => {
     if (verdict === 'reaches') return false
-    return stage === 'backend' || (stage === 'dns' && failure?.stage !== 'dns')
+    return stage === 'backend' || (stage === 'dns' && predictedFailure?.stage !== 'dns')
   }
   const trailing = observedHops.filter((hop) => !isLeadingDnsHop(hop))
   return [
     ...observedHops.filter(isLeadingDnsHop),
     ...kept,
-    ...(failure ? trailing.filter(isSeparateProblem) : trailing),
+    ...(predictedFailure ? trailing.filter(isSeparateProblem) : trailing),
   ]
 }
 

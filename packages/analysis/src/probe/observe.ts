@@ -116,12 +116,12 @@ async function observePath(
 ): Promise<PathObservations> {
   const { client, caller, controller } = clientPath
   const first = await results.reply(client, clientPath.destination)
-  const lookup = await results.output(client, clientPath.lookup)
+  const lookupOutput = await results.output(client, clientPath.lookup)
   const direct = new Map<ProbeBackend, ProbeReply | undefined>()
   for (const backend of clientPath.backends) direct.set(backend, await results.reply(caller, backend.check))
   return {
     clientPath,
-    lookup: lookup === '' ? undefined : parseLookup(lookup),
+    lookup: lookupOutput === '' ? undefined : parseLookup(lookupOutput),
     exchanges: await followRedirects(session, clientPath, first),
     clusterIp: await results.reply(client, clientPath.clusterIp),
     direct,
@@ -135,11 +135,8 @@ async function observePath(
 export function printProbe(plan: ProbePlan): string {
   const { settings, clientPaths } = plan
   const batches = [...batchesOf(clientPaths)]
-  const backends = backendsOf(clientPaths).flatMap(({ pod, ...rest }) => (pod ? [{ ...rest, pod }] : []))
-  const pods = new Set([
-    ...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)),
-    ...backends.map(({ pod }) => pod),
-  ])
+  const backendPods = backendsOf(clientPaths).flatMap(({ pod }) => pod ?? [])
+  const pods = new Set([...batches.flatMap(([origin]) => (origin === 'here' ? [] : origin)), ...backendPods])
   // `section` prints commands that always run. `conditional` prints commands that may run, commented out.
   const section = (title: string, commands: readonly ProbeCommand[]): string =>
     commands.length === 0
@@ -159,21 +156,12 @@ export function printProbe(plan: ProbePlan): string {
     ),
     section(
       'The listening sockets.',
-      backends.map(({ pod }) => socketsCommand(settings, pod)),
+      backendPods.map((pod) => socketsCommand(settings, pod)),
     ),
-    conditional('Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.', [
-      ...clientPaths.flatMap(({ controller }) =>
-        controller?.pod && controller.check ? forwardCommand(settings, controller.pod, controller.check) : [],
-      ),
-      ...backends.flatMap(({ pod, readiness }) =>
-        readiness?.check ? forwardCommand(settings, pod, readiness.check) : [],
-      ),
-      ...backends.flatMap(({ pod, check, skipsRequest }) => {
-        if (skipsRequest) return []
-        const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]
-        return variants.map((one) => forwardCommand(settings, pod, one))
-      }),
-    ]),
+    conditional(
+      'Only where a connection fails or cannot be tried. kubectl chooses LOCAL_PORT.',
+      possibleForwards(plan),
+    ),
     conditional(
       'Only for at most two Pods that lack a program; their command is then repeated there. The container stays in the spec.',
       (settings.image ? [...pods] : []).flatMap((pod) => {
@@ -182,6 +170,23 @@ export function printProbe(plan: ProbePlan): string {
       }),
     ),
   ].join('')
+}
+
+/** Returns every port-forward that a probe may need: to controllers, for readiness probes, and then to backends. */
+function possibleForwards({ settings, clientPaths }: ProbePlan): readonly ProbeCommand[] {
+  const commands: ProbeCommand[] = []
+  const add = (pod: KnownPod | undefined, check: ProbeCheck | undefined): void => {
+    if (pod && check) commands.push(forwardCommand(settings, pod, check))
+  }
+  const backends = backendsOf(clientPaths)
+  for (const { controller } of clientPaths) add(controller?.pod, controller?.check)
+  for (const { pod, readiness } of backends) add(pod, readiness?.check)
+  for (const { pod, check, skipsRequest } of backends) {
+    if (skipsRequest) continue
+    const variants = check.kind === 'tcp' ? [check] : [check, withOtherScheme(check), withOtherHost(check)]
+    for (const variant of variants) add(pod, variant)
+  }
+  return commands
 }
 
 /**
@@ -250,8 +255,11 @@ async function observeBackend(
   const [knownSockets, direct] = await Promise.all([listSockets({ mayAddContainer: false }), directReplies])
   if (skipsRequest) {
     const sockets = knownSockets ?? (await listSockets({ mayAddContainer: true }))
-    const isOpen = sockets?.some(({ port }) => port === readiness?.port) ?? true
-    return { sockets, readiness: isOpen && readiness?.check ? await session.forward(pod, readiness.check) : undefined }
+    const mayListen = sockets?.some(({ port }) => port === readiness?.port) ?? true
+    return {
+      sockets,
+      readiness: mayListen && readiness?.check ? await session.forward(pod, readiness.check) : undefined,
+    }
   }
   const isHttp = check.kind !== 'tcp'
   const allDirectSucceeded = direct.every((reply) => isSuccess(reply) && (!isHttp || reply?.status))

@@ -217,7 +217,7 @@ function clientPathOf(
   steps: readonly AnyStep[],
 ): ClientPath {
   // An external client without an address means that `--from` was omitted.
-  const client = from.kind === 'address' && from.ip === undefined ? 'here' : runningPod(from)
+  const client = from.kind === 'address' && from.ip === undefined ? 'here' : realPod(from)
   const routeIndex = steps.findIndex(({ hop }) => hop === 'route')
   const stepsBeforeRoute = routeIndex < 0 ? steps : steps.slice(0, routeIndex)
   const call = stepsBeforeRoute.find((step) => step.hop === 'service')?.stepInput
@@ -233,14 +233,14 @@ function clientPathOf(
   }
   const isTcp = (call?.protocol ?? target.protocol) === 'TCP'
   const isName = !target.isService && target.ip === undefined
-  const clusterAddress = call?.via === 'clusterIP' && client !== 'here' ? serviceAddress(call) : undefined
+  const clusterHostPort = call?.via === 'clusterIP' && client !== 'here' ? clusterIpHostPort(call) : undefined
   // A `svc/…` destination is not an address. A Pod connects to the cluster IP instead, and this machine to the load
   // balancer or node port.
-  const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterAddress
+  const serviceHostPort = client === 'here' && call ? externalHostPort(context, call) : clusterHostPort
   const serviceRequest = serviceHostPort && { ...request, ...serviceHostPort }
   const destination = target.isService ? serviceRequest : request
   const backends = backendsOf(context, request, steps)
-  const caller = backends.length === 0 ? undefined : runningPod(route ? route.controller : from)
+  const caller = backends.length === 0 ? undefined : realPod(route ? route.controller : from)
   const resolved = stepsBeforeRoute.flatMap((step) => (step.hop === 'address' ? step.stepInput.ip.text : []))
   return {
     client,
@@ -248,7 +248,7 @@ function clientPathOf(
     addresses: resolved,
     destination: isTcp ? destination : undefined,
     service: call?.service,
-    clusterIp: isTcp && isName && clusterAddress ? { ...request, ...clusterAddress, kind: 'tcp' } : undefined,
+    clusterIp: isTcp && isName && clusterHostPort ? { ...request, ...clusterHostPort, kind: 'tcp' } : undefined,
     controller: route && controllerOf(context, route, request, stepsBeforeRoute),
     caller: caller && !isMeshed(caller) ? caller : undefined,
     backends,
@@ -256,14 +256,14 @@ function clientPathOf(
   }
 }
 
-/** Returns the peer's Pod if it is a real Pod object, rather than one inferred from a workload. Ignores its phase. */
-function runningPod(peer: Peer): KnownPod | undefined {
+/** Returns the peer's Pod if it is a Pod object, in any phase, rather than one inferred from a workload. */
+function realPod(peer: Peer): KnownPod | undefined {
   return peer.kind === 'pod' && peer.pod.ref.kind === 'Pod' ? peer.pod : undefined
 }
 
 type HostPort = Pick<ProbeCheck, 'address' | 'port'>
 
-function serviceAddress({ service, port }: ServiceCall): HostPort | undefined {
+function clusterIpHostPort({ service, port }: ServiceCall): HostPort | undefined {
   const ip = parseIp(service.spec?.clusterIP ?? '')
   return ip && { address: ip.text, port }
 }
@@ -288,7 +288,7 @@ function controllerOf(
   stepsBeforeRoute: readonly AnyStep[],
 ): FrontController {
   const { entryPoint, controller } = route
-  const pod = runningPod(controller)
+  const pod = realPod(controller)
   const service = pod && frontService(context, [pod], request.port)
   const servicePort = service?.spec?.ports?.find(({ port }) => port === request.port)
   // The controller Pod's port: from the predicted path, else from its Service's endpoints, else the client's port.
@@ -323,7 +323,7 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
     if (step.hop !== 'policy' || step.stepInput.directions.join() === 'egress') continue
     const { flow, call } = step.stepInput
     const { to, port, protocol } = flow
-    const pod = runningPod(to)
+    const pod = realPod(to)
     const isPodOrEndpoint = pod !== undefined || call !== undefined
     if (to.ip === undefined || !isPodOrEndpoint) continue
     // Skip an endpoint that is not the final destination, such as an ingress controller.
@@ -343,8 +343,8 @@ function backendsOf(context: ExplainContext, request: ProbeCheck, steps: readonl
     })
   }
   // A path that ends at a Service without reaching an endpoint may have unready Pods to examine.
-  const call = steps.findLast((step) => step.hop === 'service')?.stepInput
-  return backends.size === 0 && call ? unreadyBackend(context, request, call) : [...backends.values()]
+  const lastCall = steps.findLast((step) => step.hop === 'service')?.stepInput
+  return backends.size === 0 && lastCall ? unreadyBackend(context, request, lastCall) : [...backends.values()]
 }
 
 /** Returns the client's request as a backend receives it, after the rewrites of the controller (`route`), if any. */
@@ -378,18 +378,18 @@ function forwardedRequest(
  */
 function unreadyBackend(context: ExplainContext, request: ProbeCheck, call: ServiceCall): readonly ProbeBackend[] {
   const { service, protocol } = call
-  const port = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
+  const servicePort = service.spec?.ports?.find((one) => one.port === call.port && (one.protocol ?? 'TCP') === protocol)
+  if (servicePort === undefined) return []
   // Mark every endpoint as ready, so that `endpointsOf` returns the unready ones too.
   const slices = slicesFor(context, service).map((slice) => ({
     ...slice,
     endpoints: (slice.endpoints ?? []).map((one) => ({ ...one, conditions: { ready: true } })),
   }))
-  return (port ? endpointsOf(context, slices, port) : [])
-    .flatMap(({ peer, ip, port }) => {
-      const pod = runningPod(peer)
-      const check = { ...request, address: ip.text, port }
-      if (pod?.isReady !== false) return []
-      return { pod, ip, protocol, check, call, isGuess: false, skipsRequest: true, readiness: readinessOf(pod, ip) }
-    })
-    .slice(0, 1)
+  for (const { peer, ip, port } of endpointsOf(context, slices, servicePort)) {
+    const pod = realPod(peer)
+    if (pod?.isReady !== false) continue
+    const check = { ...request, address: ip.text, port }
+    return [{ pod, ip, protocol, check, call, isGuess: false, skipsRequest: true, readiness: readinessOf(pod, ip) }]
+  }
+  return []
 }

@@ -75,39 +75,51 @@ export async function probeIn(
 }
 
 /** Fakes the result of one command. A check without a scripted output succeeds. */
-function resultOf(
-  { outputs = {}, errors = {}, sockets = ['tcp 00000000:1F90'] }: ProbeFixture,
-  command: ProbeCommand,
-): ProbeCommandResult {
-  const { kubectl = [], node } = command
-  const find = (table: typeof outputs, line: string): string | undefined =>
-    Object.entries(table).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
-  const outputOf = (origin: string, args: readonly string[]): string => {
-    const [kind = '', address, port, host = '', path, serverName = ''] = args
-    const suffix = serverName === hostNameOf(host) ? [] : ['as', serverName]
-    const scripted = find(outputs, [origin, kind, address, port, host, path, ...suffix].join(' '))
-    return scripted ?? { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[kind] ?? answer(200)
-  }
-  const stderr = find(errors, kubectl.slice(0, 6).join(' '))
+function resultOf(fixture: ProbeFixture, { kubectl = [], node }: ProbeCommand): ProbeCommandResult {
+  const stderr = firstMatch(fixture.errors, kubectl.slice(0, 6).join(' '))
   if (stderr !== undefined)
     return { stdout: '', stderr, failure: stderr === 'deadline' || stderr === 'no-kubectl' ? stderr : 'exit' }
   // A command with `node` runs the Node.js script on this machine, through a port-forward if it also has `kubectl`.
-  // `node(localPort)` returns the arguments: `-e`, the script, `--`, the method, the headers, and then the check. The
-  // port is arbitrary here.
-  if (node) return { stdout: outputOf(kubectl.length > 0 ? 'forward' : 'here', node('1').slice(5)), stderr: '' }
-  // The probe lists a Pod's sockets with grep on /proc/net. State `0A` is TCP LISTEN, and `07` is unconnected UDP.
+  if (node) {
+    const origin = kubectl.length > 0 ? 'forward' : 'here'
+    const anyLocalPort = '1'
+    const [_flag, _script, _dashes, _method, _headers, ...checkArgs] = node(anyLocalPort)
+    return { stdout: checkOutput(fixture, origin, checkArgs), stderr: '' }
+  }
+  if (kubectl.includes('grep')) return { stdout: socketsOutput(fixture), stderr: '' }
+  if (kubectl.includes('exec')) return { stdout: shellScriptOutput(fixture, kubectl), stderr: '' }
+  return { stdout: '', stderr: '' }
+}
+
+/** Fakes grep on /proc/net, which lists a Pod's sockets. State `0A` is TCP LISTEN, and `07` is unconnected UDP. */
+function socketsOutput({ sockets = ['tcp 00000000:1F90'] }: ProbeFixture): string {
   const rows = sockets.map((socket) => {
     const [table = '', address] = socket.split(' ')
     return `/proc/net/${table}:   0: ${address} 00000000:0000 ${table.startsWith('tcp') ? '0A' : '07'} 0`
   })
-  if (kubectl.includes('grep')) return { stdout: ['/proc/net/tcp: sl local_address', ...rows].join('\n'), stderr: '' }
-  // `kubectl exec` runs the shell script in a Pod. The script's name (`kubewire-probe`), the method and the headers are
-  // followed by six arguments for each check.
-  const args = kubectl.includes('exec') ? kubectl.slice(kubectl.indexOf('kubewire-probe') + 3) : []
-  const origin = kubectl.find((arg) => arg.startsWith('pod/'))?.slice(4) ?? ''
-  // The script prefixes each line of output with the index of its check.
-  const checks = Array.from({ length: args.length / 6 }, (_, index) =>
-    outputOf(origin, args.slice(6 * index, 6 * index + 6)).replaceAll(/^/gm, `${index} `),
-  )
-  return { stdout: checks.join('\n'), stderr: '' }
+  return ['/proc/net/tcp: sl local_address', ...rows].join('\n')
+}
+
+/** Fakes the shell script that `kubectl exec` runs in a Pod. It prefixes each line with the index of its check. */
+function shellScriptOutput(fixture: ProbeFixture, kubectl: readonly string[]): string {
+  const podName = kubectl.find((arg) => arg.startsWith('pod/'))?.slice('pod/'.length) ?? ''
+  const [_scriptName, _method, _headers, ...args] = kubectl.slice(kubectl.indexOf('kubewire-probe'))
+  const argsPerCheck = 6
+  const outputs = Array.from({ length: args.length / argsPerCheck }, (_, index) => {
+    const checkArgs = args.slice(index * argsPerCheck, (index + 1) * argsPerCheck)
+    return checkOutput(fixture, podName, checkArgs).replaceAll(/^/gm, `${index} `)
+  })
+  return outputs.join('\n')
+}
+
+function checkOutput({ outputs }: ProbeFixture, origin: string, checkArgs: readonly string[]): string {
+  const [kind = '', address, port, host = '', path, serverName = ''] = checkArgs
+  const suffix = serverName === hostNameOf(host) ? [] : ['as', serverName]
+  const scripted = firstMatch(outputs, [origin, kind, address, port, host, path, ...suffix].join(' '))
+  return scripted ?? { resolve: '10.96.0.80 STREAM', tcp: 'Connected' }[kind] ?? answer(200)
+}
+
+/** Returns the value of the first key that, as a regular expression, matches the line. */
+function firstMatch(table: ProbeFixture['outputs'], line: string): string | undefined {
+  return Object.entries(table ?? {}).find(([pattern]) => new RegExp(pattern).test(line))?.[1]
 }
