@@ -68,7 +68,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
   // Prints an object's spec or data as declared.
   const declaredSection = (object: KubeObject): Section => {
     const { spec, data } = object as { spec?: object; data?: object }
-    return [nameOfObject(object), [...fieldLines(spec ?? data ?? {}), ...annotations(object), ...errorsOf(object)]]
+    return [nameOfObject(object), [...fieldLines(spec ?? data ?? {}), ...printAnnotations(object), ...errorsOf(object)]]
   }
   // `rejected`: the controller ignores the whole Ingress. `denied`: it keeps the paths, but denies their requests.
   const refusalOf = (ingress: Ingress): 'rejected' | 'denied' | undefined => {
@@ -86,7 +86,7 @@ export function printRoutes(input: Input, options: IngressOptions = {}): string 
       ingressSection(ingress, pathsOf(ingress), refusalOf(ingress)),
     ),
     ...routesOf(snapshot).map(
-      (route): Section => [nameOfObject(route), [...routeLines(route), ...annotations(route), ...errorsOf(route)]],
+      (route): Section => [nameOfObject(route), [...routeLines(route), ...printAnnotations(route), ...errorsOf(route)]],
     ),
     ...[...(snapshot.gateways ?? []), ...(snapshot.listenerSets ?? [])].map(declaredSection),
     ...[...configMaps].map(declaredSection),
@@ -163,14 +163,14 @@ function fieldLines(value: object): readonly string[] {
 }
 
 /** Prints the annotations that may affect traffic, such as those of ingress controllers and external-dns. */
-function annotations(object: KubeObject): readonly string[] {
+function printAnnotations(object: KubeObject): readonly string[] {
   return fieldLines(trafficAnnotations(object))
 }
 
 function ingressSection(
   ingress: Ingress,
   served: readonly ServedPath[],
-  outcome: 'rejected' | 'denied' | undefined,
+  refusal: 'rejected' | 'denied' | undefined,
 ): Section {
   const hostPathOf = ({ host, path }: Pick<IngressPathRule, 'host' | 'path'>): string => `${host || '*'}${path || '/'}`
   const byField = groupBy(served, ({ field }) => field)
@@ -185,17 +185,18 @@ function ingressSection(
     return `${host || '*'}${path} (${pathType}) → ${to}${note}`
   })
   return [
-    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${outcome ? `, ${outcome} by the controller` : ''}`,
-    [...paths.sort(), ...fieldLines({ tls: ingress.spec?.tls }), ...annotations(ingress)],
+    `Ingress ${keyOf(ingress)}, class ${classOf(ingress) ?? '(default)'}${refusal ? `, ${refusal} by the controller` : ''}`,
+    [...paths.sort(), ...fieldLines({ tls: ingress.spec?.tls }), ...printAnnotations(ingress)],
   ]
 }
 
 function routeLines(route: GatewayRoute): readonly string[] {
   const { parentRefs = [], hostnames = ['*'], rules = [], ...rest } = route.spec ?? {}
-  // `parentKey` is `Kind namespace/name`, or empty for a parent of another API group.
-  const parents = parentRefs.map((one) =>
-    [parentKey(refOf(route), one) || `${one.kind} ${one.name}`, one.sectionName ?? [], one.port ?? []].flat().join(' '),
-  )
+  const parents = parentRefs.map((parentRef) => {
+    // `parentKey` is `Kind namespace/name`, or empty for a parent of another API group.
+    const parent = parentKey(refOf(route), parentRef) || `${parentRef.kind} ${parentRef.name}`
+    return [parent, parentRef.sectionName ?? [], parentRef.port ?? []].flat().join(' ')
+  })
   return [
     ...parents.map((parent) => `on ${parent}`),
     `hosts: ${hostnames.toSorted().join(', ')}`,
@@ -228,7 +229,7 @@ function ruleLines({ matches = [{}], backendRefs = [], ...settings }: RouteRule)
  */
 function serviceSections(service: Service): readonly Section[] {
   const { type = 'ClusterIP', ports = [], clusterIP: _ip, clusterIPs: _ips, ...spec } = service.spec ?? {}
-  const annotationLines = annotations(service)
+  const annotationLines = printAnnotations(service)
   const isExposed = type !== 'ClusterIP' || spec.externalIPs?.length
   const hasTrafficSettings = spec.sessionAffinity === 'ClientIP' || annotationLines.length > 0
   if (!isExposed && !hasTrafficSettings) return []

@@ -1,7 +1,7 @@
 // The public `explainDns` function, behind `kubewire dns explain`. It simulates one lookup against manifests, and adds
 // hints on why a name does not resolve.
 
-import type { ClusterSnapshot } from '@kubewire/kube-model'
+import type { ClusterSnapshot, Explanation } from '@kubewire/kube-model'
 import { createExplainContext } from '../engine/explain-context.ts'
 import { type Corefile, corefileOf, plainListener, startClusterDns } from '../input/cluster-dns.ts'
 import { type Source, toInput } from '../input/to-input.ts'
@@ -46,18 +46,13 @@ export async function explainDns(source: Source, lookup: DnsLookup): Promise<Exp
     const explanation = explainNameAnswer(answer)
     // The client's search list can turn one name into several queries. The hints are about the last one.
     const lastAttempt = answer.tried.at(-1)
-    const hints =
-      lastAttempt === undefined
-        ? []
-        : [
-            ...aliasHints(lastAttempt.explanation),
-            ...(await serverBlockHints(listener, snapshot, lastAttempt.query, lastAttempt.explanation)),
-            ...(await nameHints(
-              createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile }),
-              name,
-              lastAttempt.explanation,
-            )),
-          ]
+    const hints: Explanation[] = []
+    if (lastAttempt !== undefined) {
+      hints.push(...aliasHints(lastAttempt.explanation))
+      hints.push(...(await serverBlockHints(listener, snapshot, lastAttempt.query, lastAttempt.explanation)))
+      const context = createExplainContext({ ...input, snapshot }, { corefile: lookup.corefile })
+      hints.push(...(await nameHints(context, name, lastAttempt.explanation)))
+    }
     const isNotFound = lastAttempt?.explanation.outcome === 'failure'
     // Manifest files, unlike a live cluster, may lack a Service that exists.
     const isServiceMissing = !input.isCluster && isNotFound && namesOnlyMissingServices(answer.tried, snapshot)

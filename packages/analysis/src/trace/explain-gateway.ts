@@ -83,18 +83,24 @@ export function explainGateway(
         what: `spec.rules[${rule.index}]: ${printMatch(match)}`,
         origin: [route],
       })),
-      ...branches.flatMap((branch) =>
-        branches.length === 1
-          ? branchSteps(model, request, branch)
-          : {
-              where: 'share',
-              what: printBranch(branch),
-              probability: branch.probability,
-              steps: branchSteps(model, request, branch),
-            },
-      ),
+      ...outcomeSteps(model, request, branches),
     ],
   }
+}
+
+/** Returns the steps of a single branch as they are, and groups those of several under one `share` step each. */
+function outcomeSteps(
+  model: Model,
+  request: SimulatedRequest,
+  branches: readonly GatewayBranch[],
+): readonly Explanation[] {
+  if (branches.length === 1) return branches.flatMap((branch) => branchSteps(model, request, branch))
+  return branches.map((branch) => ({
+    where: 'share',
+    what: printBranch(branch),
+    probability: branch.probability,
+    steps: branchSteps(model, request, branch),
+  }))
 }
 
 /** Prints the conditions of a route match on one line, such as `PathPrefix /api, method GET`. */
@@ -212,24 +218,20 @@ export function routeHints(
       ? `yields to an Ingress on a shared address; use --gateway to trace ${listener}`
       : `is not served: ${obstacle}`
   }
-  return routes
-    .filter(({ hostnames }) =>
-      // If the request is served, skip routes without hostnames, which match every host.
-      hostnames.some((name) => (name === anyHostname ? !isServed : coversHostname(name, host))),
-    )
-    .flatMap((route) => {
-      const attached = listenersForHost.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
-      // The listeners need no explanation if a Gateway serves the request, or if the route is attached to the listener
-      // that got it.
-      const omitsListeners = gatewayTrace !== undefined && (isServed || attached.includes(gatewayTrace.listener))
-      const reasons = [...attachmentProblems(snapshot, route), ...(omitsListeners ? [] : attached.map(whyUnused))]
-      return [...new Set(reasons)].map((reason) => ({
-        where: 'why',
-        what: `${printRef(route.ref)} ${reason}`,
-        origin: [route.ref],
-      }))
-    })
-    .slice(0, 10)
+  const hints: Explanation[] = []
+  for (const route of routes) {
+    // If the request is served, skip routes without hostnames, which match every host.
+    const isForHost = route.hostnames.some((name) => (name === anyHostname ? !isServed : coversHostname(name, host)))
+    if (!isForHost) continue
+    const attached = listenersForHost.filter((listener) => listener.routes.some(({ ref }) => ref === route.ref))
+    // The listeners need no explanation if a Gateway serves the request, or if the route is attached to the listener
+    // that got it.
+    const omitsListeners = gatewayTrace !== undefined && (isServed || attached.includes(gatewayTrace.listener))
+    const reasons = [...attachmentProblems(snapshot, route), ...(omitsListeners ? [] : attached.map(whyUnused))]
+    for (const reason of new Set(reasons))
+      hints.push({ where: 'why', what: `${printRef(route.ref)} ${reason}`, origin: [route.ref] })
+  }
+  return hints.slice(0, 10)
 }
 
 /** Says why a route does not attach to its parents, or is partly invalid. Each text follows the route's name. */

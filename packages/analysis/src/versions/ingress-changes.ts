@@ -13,8 +13,8 @@ import { applicableChanges, type RunningVersion } from './running-version.ts'
 import type { VersionChange } from './version-changes.ts'
 
 /**
- * Returns the relevant changes, each with the Ingresses that need its setting. Skips a change whose ConfigMap key or
- * flag is already set, whatever the value.
+ * Returns the relevant changes, each with the Ingresses that need its setting. The list is empty if that cannot be
+ * tested. Skips a change whose setting no Ingress needs, or is already set, whatever the value.
  */
 export function ingressChanges(
   input: Input,
@@ -32,20 +32,24 @@ export function ingressChanges(
   const lines = [data, ...[...ingresses.values()].map(({ metadata }) => metadata?.annotations ?? {})]
     .flatMap(Object.entries)
     .map(([name, value]) => `${name.replace(`${translation.value.options.annotationsPrefix}/`, '')}: ${value}`)
-  // The setting is either a key of the ConfigMap, or a flag, which shows as a controller option.
-  const isSet = (change: VersionChange): boolean =>
-    Object.hasOwn(data, change.setting?.[0] ?? '') || Object.keys(flagsOf([change])).some((name) => name in options)
+  const isSet = (change: VersionChange): boolean => {
+    const isKeySet = Object.hasOwn(data, change.setting?.[0] ?? '')
+    // A flag shows as a controller option.
+    return isKeySet || Object.keys(flagsOf([change])).some((name) => name in options)
+  }
   const unset = applicableChanges('ingress-nginx', version, lines.join('\n')).filter((change) => !isSet(change))
-  // Some settings make the controller accept what it would otherwise reject, so a translation can test which Ingresses
-  // need them. They are the settings of the changes without `symptoms`, a pattern for the differences in output that a
-  // change causes. A testable change is returned only if an Ingress needs it. Any other is returned with an empty list.
+  // A setting that makes the controller accept what it would otherwise reject can be tested by a translation. The other
+  // settings change the output, and their changes have `symptoms`, a pattern for those differences.
   const testable = unset.filter(({ setting, symptoms }) => setting && !symptoms)
   const ingressesNeeding = settingTester(input, controller, ingresses, testable)
   const relevant = new Map<VersionChange, readonly string[]>()
   for (const change of unset) {
-    const isTestable = testable.includes(change)
-    const affected = isTestable ? ingressesNeeding(change) : []
-    if (!isTestable || affected.length > 0) relevant.set(change, affected)
+    if (!testable.includes(change)) {
+      relevant.set(change, [])
+      continue
+    }
+    const affected = ingressesNeeding(change)
+    if (affected.length > 0) relevant.set(change, affected)
   }
   return relevant
 }
@@ -63,9 +67,9 @@ function settingTester(
 ): (change: VersionChange) => readonly string[] {
   // A problem has an `effect` if something is rejected, denied or ignored. If no problem has one, the extra
   // translations are skipped.
-  const hasErrors = controller.translation.problems.some(({ effect }) => effect !== undefined)
+  const hasEffects = controller.translation.problems.some(({ effect }) => effect !== undefined)
   const problemsWith = (applied: readonly VersionChange[]): readonly Problem[] =>
-    hasErrors ? withSettings(input, controller, applied).translation.problems : []
+    hasEffects ? withSettings(input, controller, applied).translation.problems : []
   const problemKey = ({ object, path, code, effect, needsSetting }: Problem): string =>
     [printRef(object), path, code, effect, needsSetting].join()
   // The problems that remain with all `testable` settings applied. An Ingress needs a setting if omitting only that
@@ -96,8 +100,8 @@ export function withSettings(
   // A `setting` is a name and a value. The name of a flag starts with `--`.
   const configMapEntries = changes.flatMap(({ setting }) => (setting && !setting[0].startsWith('--') ? [setting] : []))
   const data = { ...Object.fromEntries(configMapEntries), ...configMapNamed(input.snapshot, configMap)?.data }
-  const settings: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
-  const { configMaps } = snapshotOf([...input.snapshot.configMaps, settings])
+  const extendedConfigMap: ConfigMap = { kind: 'ConfigMap', metadata: { name, namespace }, data }
+  const { configMaps } = snapshotOf([...input.snapshot.configMaps, extendedConfigMap])
   return findController(
     { ...input, snapshot: { ...input.snapshot, configMaps } },
     { ...flagsOf(changes), ...options, configMap },

@@ -29,27 +29,22 @@ export function packetHints(input: Input, settings: ProxySettings, packet: Packe
   const call = serviceCallOf(context, packet)
   if (call === undefined) return []
   const port = portOf(call.service, call.port, call.protocol)
-  const backends = port === undefined ? [] : endpointsOf(context, slicesFor(context, call.service), port)
-  // The other nodes that have an endpoint.
-  const otherNodes = [...new Set(backends.flatMap(({ nodeName }) => nodeName ?? []))].filter((name) => name !== node)
-  return [
-    // `follow` checks the connection against the objects, in stages, beginning at the Service. `failureStep` reports
-    // the first problem at the stage `service`, or also at the stage `backend` if the Service has no endpoints.
-    ...failureStep(
-      follow(context, [next('service', { ...call, node })]),
-      'service',
-      ...(backends.length === 0 ? ['backend' as const] : []),
-    ),
-    ...otherNodes
-      .sort()
-      .slice(0, maxNodes)
-      .flatMap((other) => outcomeOnNode(input.snapshot, { ...settings, node: other }, packet)),
-  ]
+  const endpoints = port === undefined ? [] : endpointsOf(context, slicesFor(context, call.service), port)
+  // `follow` checks the connection against the objects, in stages, beginning at the Service. `failureStep` reports the
+  // first problem at one of the given stages.
+  const hops = follow(context, [next('service', { ...call, node })])
+  const causeSteps = endpoints.length === 0 ? failureStep(hops, 'service', 'backend') : failureStep(hops, 'service')
+  const endpointNodes = new Set(endpoints.flatMap(({ nodeName }) => nodeName ?? []))
+  const otherNodes = [...endpointNodes].filter((name) => name !== node).sort()
+  const otherNodeSteps = otherNodes
+    .slice(0, maxNodes)
+    .flatMap((other) => outcomeOnNode(input.snapshot, { ...settings, node: other }, packet))
+  return [...causeSteps, ...otherNodeSteps]
 }
 
 /**
- * Finds the Service whose address or node port the packet is sent to. Services can share an external address, so one
- * with the matching port is preferred.
+ * Finds the Service to which the packet is sent. Services can share an external address, so the order of preference
+ * is a Service with this address and port, then one with this node port, then one with this address alone.
  */
 function serviceCallOf(
   context: ExplainContext,
@@ -57,17 +52,16 @@ function serviceCallOf(
 ): ServiceCall | undefined {
   const protocol = packet.protocol.toUpperCase()
   const call = { from: peerAt(context, source), protocol, ip }
-  const addressed = servicesAt(context, ip.text)
-  // The order of preference is a Service with this address and port, then a node port, then this address alone.
-  const owner = addressed.find((one) => portOf(one, port, protocol))
-  if (owner === undefined && isNode(context, { kind: 'address', ip }))
+  const withAddress = servicesAt(context, ip.text)
+  const withAddressAndPort = withAddress.find((one) => portOf(one, port, protocol))
+  if (withAddressAndPort === undefined && isNode(context, { kind: 'address', ip }))
     for (const service of sortedObjects(context.snapshot.services)) {
       const servicePort = service.spec?.ports?.find(
         (one) => one.nodePort === port && (one.protocol ?? 'TCP') === protocol,
       )
       if (servicePort !== undefined) return { ...call, service, port: servicePort.port, via: 'nodePort' }
     }
-  const service = owner ?? addressed[0]
+  const service = withAddressAndPort ?? withAddress[0]
   if (service === undefined || service.spec?.type === 'ExternalName') return undefined
   return { ...call, service, port, via: externalAddresses(service).includes(ip.text) ? 'loadBalancer' : 'clusterIP' }
 }
