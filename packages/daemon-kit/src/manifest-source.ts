@@ -76,6 +76,9 @@ interface DirectoryState {
   readonly changed: Subject<void>
 }
 
+/** Matches one term of a field selector: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. */
+const fieldTerm = /^([^=!]+)(==|=|!=)(.*)$/
+
 function manifestSource<T extends KubeObject>(
   state: DirectoryState,
   resource: Resource<T>,
@@ -147,29 +150,30 @@ async function* watchEvents<T extends KubeObject>(
   signal: AbortSignal,
 ): AsyncGenerator<WatchFrame<T>, void, undefined> {
   // The version up to which the consumer has seen all changes.
-  let version = Number(options.resourceVersion ?? state.directory.version)
+  let seenVersion = Number(options.resourceVersion ?? state.directory.version)
   if (options.sendInitialEvents === true) {
-    version = state.directory.version
+    seenVersion = state.directory.version
     for (const object of current()) yield { type: 'ADDED', object }
-    yield { type: 'BOOKMARK', resourceVersion: String(version), isInitialEventsEnd: true }
+    yield { type: 'BOOKMARK', resourceVersion: String(seenVersion), isInitialEventsEnd: true }
   }
   const untilMs = Date.now() + (options.timeoutSeconds ?? 300) * 1000
   while (!signal.aborted && Date.now() < untilMs) {
-    // Versions are consecutive, so the history must reach back to `version + 1`.
-    const oldest = state.history[0]?.version ?? state.directory.version + 1
-    const isHistoryIncomplete = version < oldest - 1 && version < state.directory.version
+    // Versions are consecutive, so the history must reach back to the one after `seenVersion`.
+    const oldestKept = state.history[0]?.version ?? state.directory.version + 1
+    const isHistoryIncomplete = seenVersion < state.directory.version && seenVersion + 1 < oldestKept
     if (isHistoryIncomplete) {
       yield { type: 'ERROR', status: { code: 410, reason: 'Expired', message: 'too old resource version' } }
       return
     }
-    for (const change of state.history.filter((entry) => entry.version > version)) {
-      version = change.version
-      const event = eventOf(select(change.before), select(change.after), version)
+    for (const change of state.history.filter((entry) => entry.version > seenVersion)) {
+      seenVersion = change.version
+      const event = eventOf(select(change.before), select(change.after), seenVersion)
       if (event !== undefined) yield event
     }
     // If more changes arrived while the consumer was reading, send them without waiting.
-    if (state.directory.version > version) continue
-    if (!(await nextChange(state.changed, signal, untilMs - Date.now()))) return
+    if (state.directory.version > seenVersion) continue
+    const hasChanged = await nextChange(state.changed, signal, untilMs - Date.now())
+    if (!hasChanged) return
   }
 }
 
@@ -215,15 +219,11 @@ function scopeFilter<T extends KubeObject>(
     fields.every((field) => matchesField(field, object))
 }
 
-const fieldTerm = /^([^=!]+)(==|=|!=)(.*)$/
-
-// Evaluates one field selector term: `a.b.c=x`, `a.b.c==x` or `a.b.c!=x`. Any path to a string or a number is
-// supported.
+/** Evaluates one `fieldTerm`. Any path to a string or a number is supported. */
 function matchesField(field: string, object: KubeObject): boolean {
   const [, path = '', operator, wanted] = fieldTerm.exec(field) ?? []
-  const found = path
-    .split('.')
-    .reduce<unknown>((value, key) => (value as { [key: string]: unknown } | undefined)?.[key], object)
+  let found: unknown = object
+  for (const key of path.split('.')) found = (found as { [key: string]: unknown } | undefined)?.[key]
   const isEqual = String(found ?? '') === wanted
   return operator === '!=' ? !isEqual : isEqual
 }
