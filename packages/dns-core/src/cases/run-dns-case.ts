@@ -18,13 +18,13 @@ export async function runDnsCase(
   bench: CaseServerBench,
   file: Pick<CaseFile, 'data'>,
 ): Promise<readonly ProbeResult[]> {
-  const scenario = readDnsCase(file.data)
+  const dnsCase = readDnsCase(file.data)
   let server: CaseServer
   try {
-    server = await bench.start(scenario)
+    server = await bench.start(dnsCase)
   } catch (cause) {
     const detail = `the server did not start: ${cause instanceof Error ? cause.message : String(cause)}`
-    const allQueries = [...scenario.queries, ...scenario.steps.flatMap((step) => step.queries ?? [])]
+    const allQueries = [...dnsCase.queries, ...dnsCase.steps.flatMap((step) => step.queries ?? [])]
     return allQueries.map((query, i) => ({
       probe: `queries[${i}] ${query.q}`,
       outcome: 'failed',
@@ -35,8 +35,8 @@ export async function runDnsCase(
     // A query can expect the SOA serial to have increased or stayed the same since the last reply to the same question.
     // This map holds those last serials by `q`, the question in the form `NAME TYPE`.
     const serials = new Map<string, number | undefined>()
-    const results = await runQueries(server, scenario.queries, '', serials)
-    for (const [stepIndex, step] of scenario.steps.entries()) {
+    const results = await runQueries(server, dnsCase.queries, '', serials)
+    for (const [stepIndex, step] of dnsCase.steps.entries()) {
       await bench.live?.pause(stepTimes.pauseBeforeChangeMs)
       await server.change(step)
       results.push(...(await runStepQueries(bench, server, step.queries ?? [], `steps[${stepIndex}].`, serials)))
@@ -99,19 +99,19 @@ async function runQueries(
 async function runQuery(
   server: CaseServer,
   query: DnsCaseQuery,
-  prefix: string,
+  queryPath: string,
   serials: Map<string, number | undefined>,
 ): Promise<ProbeResult> {
-  const name = `${prefix} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
+  const label = `${queryPath} ${query.q}${query.transport === 'tcp' ? ' over tcp' : ''}`
   // A malformed `expect`, such as one with only unknown keys, fails without sending the query.
   const problem = expectProblem(query.expect, expectKeys)
-  if (problem !== undefined) return { probe: name, outcome: 'failed', detail: problem }
+  if (problem !== undefined) return { probe: label, outcome: 'failed', detail: problem }
   let reply: SeenReply | undefined
   try {
     reply = await server.ask(query)
   } catch (cause) {
     return {
-      probe: name,
+      probe: label,
       outcome: 'failed',
       detail: cause instanceof Error ? (cause.stack ?? cause.message) : String(cause),
     }
@@ -119,8 +119,8 @@ async function runQuery(
   const serial = serialOf(reply)
   const differences = [...compareReply(query.expect, reply), ...compareSerial(query, serials.get(query.q), serial)]
   serials.set(query.q, serial)
-  if (differences.length === 0) return { probe: name, outcome: 'passed' }
-  return { probe: name, outcome: 'failed', detail: differences.join('; ') }
+  if (differences.length === 0) return { probe: label, outcome: 'passed' }
+  return { probe: label, outcome: 'failed', detail: differences.join('; ') }
 }
 
 function compareSerial(query: DnsCaseQuery, before: number | undefined, now: number | undefined): string[] {

@@ -86,8 +86,7 @@ export function createClusterReader(
   const listeners: (() => void)[] = []
   // Set by `start`, after the plugin's `create` has returned.
   let startWatch: StartWatch | undefined
-  // Reports readiness: whether every kind that blocks readiness has received its initial list.
-  const hasSynced = (): boolean => stores.every((store) => store.hasSynced || !store.blocksReadiness)
+  const isReady = (): boolean => stores.every((store) => store.hasSynced || !store.blocksReadiness)
   const storeOf = (kind: string): KindStore => {
     const store = stores.find(({ resource }) => resource.kind === kind)
     if (store === undefined) throw new Error(`expected a kind that is listed in watch, got ${JSON.stringify(kind)}`)
@@ -112,7 +111,7 @@ export function createClusterReader(
     // Delete the objects through the sink, so that the indexes and listeners follow.
     for (const id of store.objects.keys()) sinkOf(store).apply(id, undefined)
     // An on-demand watch delays readiness only during startup. A new object must not make a running server unready.
-    store.blocksReadiness = isNeeded && !hasSynced()
+    store.blocksReadiness = isNeeded && !isReady()
     store.hasSynced = false
     store.watch = isNeeded ? startWatch?.(store.resource, sinkOf(store)) : undefined
   }
@@ -162,7 +161,7 @@ export function createClusterReader(
       startWatch = watch
       for (const store of stores) if (!store.resource.onlyFor) store.watch = watch(store.resource, sinkOf(store))
     },
-    hasSynced,
+    hasSynced: isReady,
     onChange: (listener) => void listeners.push(listener),
     close() {
       for (const { watch } of stores) watch?.close()

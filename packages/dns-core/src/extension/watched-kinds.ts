@@ -56,8 +56,11 @@ const olderVersions: { readonly [kind: string]: readonly string[] } = {
 export function resourcesOf(watches: readonly PluginWatch[]): readonly WatchedResource[] {
   if (!Array.isArray(watches)) throw new Error("expected watch to be a list of kinds, such as ['ConfigMap']")
   const resources = watches.map(resourceOf)
-  const duplicate = resources.find(({ kind }, at) => resources.findIndex((other) => other.kind === kind) < at)
-  if (duplicate !== undefined) throw new Error(`expected each kind once in watch, got ${duplicate.kind} twice`)
+  const seenKinds = new Set<string>()
+  for (const { kind } of resources) {
+    if (seenKinds.has(kind)) throw new Error(`expected each kind once in watch, got ${kind} twice`)
+    seenKinds.add(kind)
+  }
   return resources
 }
 
@@ -99,6 +102,6 @@ function resourceOf(watch: PluginWatch): WatchedResource {
     throw new Error(`expected one of ${known}, or { apiVersion, kind, plural }, got ${JSON.stringify(kind)}`)
   }
   // API paths use the plural in lower case: `configMaps` becomes `configmaps`.
-  const name = collectionNameOf({ kind, group }) ?? ''
-  return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: name.toLowerCase() }
+  const collectionName = collectionNameOf({ kind, group }) ?? ''
+  return { ...scope, group, versions: ['v1', ...(olderVersions[kind] ?? [])], plural: collectionName.toLowerCase() }
 }
