@@ -45,15 +45,16 @@ export const transfer: PluginDefinition<readonly TransferRule[]> = definePlugin(
 })
 
 function configureRule(input: ConfigureInput, directive: Directive): TransferRule {
-  const to = (directive.block ?? []).filter((line) => line.name.text === 'to').flatMap((line) => line.args)
-  if (to.length === 0) input.fail("'to' is required", directive.end)
-  const addresses = to.map(({ text }) => {
+  const lines = directive.block ?? []
+  const toArgs = lines.filter((line) => line.name.text === 'to').flatMap((line) => line.args)
+  if (toArgs.length === 0) input.fail("'to' is required", directive.end)
+  const addresses = toArgs.map(({ text }) => {
     const address = withoutPort(text)
     if (text !== '*' && parseGoIp(address) === undefined) input.failPlain(`must specify an IP address: \`${address}'`)
     return address
   })
   // `source` is only validated. This plugin sends no NOTIFY messages.
-  const source = (directive.block ?? []).find((line) => line.name.text === 'source')?.args[0]
+  const source = lines.find((line) => line.name.text === 'source')?.args[0]
   if (source !== undefined && parseGoIp(source.text) === undefined) {
     input.fail(`invalid source address ${JSON.stringify(source.text)}`, source)
   }
@@ -98,7 +99,7 @@ function ruleFor(rules: readonly TransferRule[], name: Name): TransferRule | und
     rules.flatMap((rule) => rule.zones),
     name,
   )
-  return rules.find((rule) => zone !== undefined && rule.zones.includes(zone))
+  return zone === undefined ? undefined : rules.find((rule) => rule.zones.includes(zone))
 }
 
 /** Returns the transfer of the `records` that `plugin` listed. The first of them must be the zone's SOA. */
@@ -125,26 +126,26 @@ function sendZone(plugin: Plugin, records: readonly DnsRecord[], query: Query, p
     'info',
     `Outgoing transfer of ${all.length} records of zone "${query.name}" to ${query.client.address} for ${serial} SOA serial`,
   )
-  return { kind: 'stream', replies: batches(all).map((batch) => authoritativeReply(batch)) }
+  return { kind: 'stream', replies: splitIntoMessages(all).map((message) => authoritativeReply(message)) }
 }
 
 const scratch = new Uint8Array(65_535)
 
 /** Splits records into messages. Each record is encoded into `scratch` only to measure it. */
-function batches(records: readonly DnsRecord[]): DnsRecord[][] {
-  const out: DnsRecord[][] = []
-  let batch: DnsRecord[] = []
-  let bytes = 0
+function splitIntoMessages(records: readonly DnsRecord[]): DnsRecord[][] {
+  const fullMessages: DnsRecord[][] = []
+  let message: DnsRecord[] = []
+  let messageBytes = 0
   for (const record of records) {
     // `offsets: undefined` disables name compression, so this is the most space that the record can need.
-    const length = writeRecord({ bytes: scratch, limit: scratch.length, offsets: undefined }, 0, record)
-    if (batch.length > 0 && bytes + length > maxMessageBytes) {
-      out.push(batch)
-      batch = []
-      bytes = 0
+    const recordBytes = writeRecord({ bytes: scratch, limit: scratch.length, offsets: undefined }, 0, record)
+    if (message.length > 0 && messageBytes + recordBytes > maxMessageBytes) {
+      fullMessages.push(message)
+      message = []
+      messageBytes = 0
     }
-    batch.push(record)
-    bytes += length
+    message.push(record)
+    messageBytes += recordBytes
   }
-  return [...out, batch]
+  return [...fullMessages, message]
 }

@@ -171,42 +171,6 @@ export function createResolver(objects: ObjectSource, options: ResolverOptions =
   return resolver
 }
 
-function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
-  // Answers one message. If it is not a valid query, `query` is absent, and there is an error response or none.
-  const exchange = async (
-    bytes: Uint8Array,
-    client: ResolverClient,
-  ): Promise<{ query?: Query; responses: Uint8Array[] }> => {
-    const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
-    const decoded = decodeQuery(bytes, {
-      transport,
-      client: { address, port },
-      local: { address: '192.0.2.53', port: 53 },
-    })
-    if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }
-    const { query } = decoded
-    return { query, responses: (await server.answer(query)).map((reply) => encodeReply(query, reply)) }
-  }
-  return {
-    problems,
-    answerBytes: async (bytes, client = {}) =>
-      (await exchange(bytes, client)).responses.map((message) => Buffer.from(message)),
-    async answer(packet, client = {}) {
-      if (typeof packet !== 'object' || packet instanceof Uint8Array)
-        throw new Error(
-          'expected a packet of dns-packet, such as { questions: [{ type, name }] } or the result of decode()',
-        )
-      // Pass a copy, because `encode` adds the missing sections to its argument.
-      const { query, responses } = await exchange(dnsPacket.encode({ ...packet }), client)
-      const [first, ...laterMessages] = responses.map(toPacket)
-      if (first === undefined) return undefined
-      // A zone transfer has several messages, whose answers are joined.
-      const response = { ...first, answers: [first, ...laterMessages].flatMap(({ answers }) => answers) }
-      return query?.transport === 'udp' ? truncatePacket(response, replyLimit(query)) : response
-    },
-  }
-}
-
 /**
  * Warns about each assumed Namespace, but only if the input has other Namespaces. An input without any has probably
  * omitted that kind on purpose.
@@ -225,6 +189,45 @@ function missingNamespaces(
     message: 'the objects have other Namespaces, but not this one',
     fallback: 'it is assumed to exist; a cluster would not answer for its Services',
   }))
+}
+
+function resolverOf(server: OfflineServer, problems: readonly Problem[]): Resolver & WireResolver {
+  return {
+    problems,
+    answerBytes: async (bytes, client = {}) =>
+      (await answerMessage(server, bytes, client)).responses.map((message) => Buffer.from(message)),
+    async answer(packet, client = {}) {
+      if (typeof packet !== 'object' || packet instanceof Uint8Array)
+        throw new Error(
+          'expected a packet of dns-packet, such as { questions: [{ type, name }] } or the result of decode()',
+        )
+      // Pass a copy, because `encode` adds the missing sections to its argument.
+      const { query, responses } = await answerMessage(server, dnsPacket.encode({ ...packet }), client)
+      const [first, ...laterMessages] = responses.map(toPacket)
+      if (first === undefined) return undefined
+      // A zone transfer has several messages, whose answers are joined.
+      const response = { ...first, answers: [first, ...laterMessages].flatMap(({ answers }) => answers) }
+      return query?.transport === 'udp' ? truncatePacket(response, replyLimit(query)) : response
+    },
+  }
+}
+
+/** Answers one message. If it is not a valid query, `query` is absent, and there is an error response or none. */
+async function answerMessage(
+  server: OfflineServer,
+  bytes: Uint8Array,
+  client: ResolverClient,
+): Promise<{ query?: Query; responses: Uint8Array[] }> {
+  const { address = '192.0.2.1', port = 53_000, transport = 'tcp' } = client
+  const decoded = decodeQuery(bytes, {
+    transport,
+    client: { address, port },
+    local: { address: '192.0.2.53', port: 53 },
+  })
+  if (decoded.kind !== 'query') return { responses: decoded.kind === 'refuse' ? [decoded.bytes] : [] }
+  const { query } = decoded
+  const replies = await server.answer(query)
+  return { query, responses: replies.map((reply) => encodeReply(query, reply)) }
 }
 
 function toPacket(bytes: Uint8Array): ResponsePacket {
@@ -249,9 +252,12 @@ function truncatePacket(packet: ResponsePacket, limitBytes: number): ResponsePac
   }
 
   let remainingBytes = limitBytes - dnsPacket.encodingLength(emptied)
-  const answers = packet.answers.filter((record) => {
-    remainingBytes -= dnsPacket.encodingLength({ answers: [record] }) - headerBytes
-    return remainingBytes >= 0
-  })
+  const answers: ResponsePacket['answers'] = []
+  for (const record of packet.answers) {
+    const recordBytes = dnsPacket.encodingLength({ answers: [record] }) - headerBytes
+    if (recordBytes > remainingBytes) break
+    answers.push(record)
+    remainingBytes -= recordBytes
+  }
   return { ...emptied, answers }
 }

@@ -98,7 +98,7 @@ interface ServedZone {
   /** Whether any plugin of the block handles queries. If not, queries get REFUSED. */
   readonly hasHandlers: boolean
   /** The plugins that decide whether this block handles a query. */
-  readonly views: readonly NamedPlugin[]
+  readonly viewPlugins: readonly NamedPlugin[]
   readonly serverInfo: ServerFacts
 }
 
@@ -147,7 +147,7 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
     const plugins = started.slice(blockStart)
     // `join` lets a plugin find the other plugins of its block.
     for (const { plugin } of plugins) plugin.join?.(plugins)
-    return { plan, view: viewOf(plan), plugins }
+    return { plan, view: viewNameOf(plan), plugins }
   }
   try {
     return plans.map(startBlock)
@@ -157,35 +157,16 @@ function startBlocks(plans: readonly ServerPlan[], ports: Ports): RunningBlock[]
   }
 }
 
-function servedZonesOf({ members }: ListenerGroup<RunningBlock>, serverLabel: string, ports: Ports): ServedZone[] {
-  const viewsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
-    plugins.filter(({ plugin }) => plugin.admits !== undefined)
-  // The `…PreEncoding` functions say which replies may be resent. If the listener has views, the choice of block
-  // depends on the client, so the replies of `kubernetes` and `cache` must not be. The conditions for `autopath` still
-  // apply, because they concern only its own queries, which stay within the block.
-  const hasViews = members.some(({ block }) => viewsOf(block).length > 0)
-  const zones = members.map(({ zone }) => zone)
-  return members.map(({ zone, block }) => {
-    const { plugins, view } = block
-    const serverInfo: ServerFacts = {
-      server: serverLabel,
-      zone,
-      view,
-      isMeasured: plugins.some(({ name }) => name === 'prometheus'),
-      ...(hasViews
-        ? {}
-        : { ...kubernetesPreEncoding(plugins, zones, () => ports.nowMs()), ...cachePreEncoding(plugins) }),
-      ...autopathPreEncoding(plugins, () => ports.nowMs()),
-    }
-    return {
-      zone,
-      block,
-      chain: composeChain(plugins),
-      hasHandlers: handlesQueries(plugins),
-      views: viewsOf(block),
-      serverInfo,
-    }
-  })
+function viewNameOf(plan: ServerPlan): string {
+  const config = plan.plugins.find(({ definition }) => definition.name === 'view')?.config
+  return (config as { readonly name?: string } | undefined)?.name ?? ''
+}
+
+/** Returns the codes of the EDNS options that a block's rewrite rules echo. */
+function echoedOptionCodes({ plan }: RunningBlock): number[] {
+  const configs = plan.plugins.filter(({ definition }) => definition.name === 'rewrite').map(({ config }) => config)
+  const rules = configs.flatMap((config) => (config as { readonly rules: readonly RewriteRule[] }).rules)
+  return rules.map((rule) => rule.echoedOptionCode).filter((code) => code !== undefined)
 }
 
 function createListener(
@@ -224,6 +205,37 @@ function createListener(
   }
 }
 
+function servedZonesOf({ members }: ListenerGroup<RunningBlock>, serverLabel: string, ports: Ports): ServedZone[] {
+  const viewPluginsOf = ({ plugins }: RunningBlock): NamedPlugin[] =>
+    plugins.filter(({ plugin }) => plugin.admits !== undefined)
+  // The `…PreEncoding` functions say which replies may be resent. If the listener has views, the choice of block
+  // depends on the client, so the replies of `kubernetes` and `cache` must not be. The conditions for `autopath` still
+  // apply, because they concern only its own queries, which stay within the block.
+  const hasViews = members.some(({ block }) => viewPluginsOf(block).length > 0)
+  const zones = members.map(({ zone }) => zone)
+  return members.map(({ zone, block }) => {
+    const { plugins, view } = block
+    const serverInfo: ServerFacts = {
+      server: serverLabel,
+      zone,
+      view,
+      isMeasured: plugins.some(({ name }) => name === 'prometheus'),
+      ...(hasViews
+        ? {}
+        : { ...kubernetesPreEncoding(plugins, zones, () => ports.nowMs()), ...cachePreEncoding(plugins) }),
+      ...autopathPreEncoding(plugins, () => ports.nowMs()),
+    }
+    return {
+      zone,
+      block,
+      chain: composeChain(plugins),
+      hasHandlers: handlesQueries(plugins),
+      viewPlugins: viewPluginsOf(block),
+      serverInfo,
+    }
+  })
+}
+
 /** Answers a client's query, for which `outerLookups` is empty, or a plugin's internal lookup. */
 function answerQuery(
   listener: ListenerState,
@@ -254,6 +266,30 @@ function answerQuery(
 }
 
 /**
+ * Chooses the server block for a query: the one with the longest matching zone whose view admits the query.
+ *
+ * DS queries are the exception, because DS records belong to the parent zone. They go to the last admitting block of
+ * the shortest matching zone. For them, the root zone counts only if the name is `.` or no other zone matches (ServeDNS
+ * in CoreDNS core/dnsserver/server.go). `servedZones` must be sorted longest first.
+ */
+function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
+  const name = foldName(query.name)
+  const matchesQuery = ({ zone, block, viewPlugins }: ServedZone): boolean =>
+    isUnder(zone, name) && viewPlugins.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
+  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return servedZones.find(matchesQuery)
+  const matching = servedZones.filter(matchesQuery)
+  const candidates = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
+  return candidates.at(-1) ?? matching[0]
+}
+
+/** Collects a block's metadata labels for a query, so that its view can read them. */
+function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
+  const labels: MetadataLabels = new Map()
+  plugins.find(({ name }) => name === 'metadata')?.plugin.metadata?.(query, labels)
+  return labels
+}
+
+/**
  * Runs a plugin's internal lookup, such as that of a CNAME target. `outerLookups` are the internal lookups that led to
  * this one, so a query that is already among them is a loop.
  */
@@ -278,64 +314,6 @@ function internalLookup(
     ports.askedItself?.(inner, result.facts, lookupResult, ports.nowMs() - startMs)
     return result.kind === 'reply' ? truncateReply(inner, result.reply) : undefined
   })
-}
-
-/**
- * COMPAT: drops a reply that has an extended RCODE (above 15) but no OPT record, which holds the upper bits of that
- * code.
- */
-function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
-  const cannotEncodeRcode =
-    answer.kind === 'reply' && answer.reply.rcode > 15 && negotiateOpt(query, answer.reply) === undefined
-  return cannotEncodeRcode ? { kind: 'none', facts: answer.facts } : answer
-}
-
-/** Returns the codes of the EDNS options that a block's rewrite rules echo. */
-function echoedOptionCodes({ plan }: RunningBlock): number[] {
-  const configs = plan.plugins.filter(({ definition }) => definition.name === 'rewrite').map(({ config }) => config)
-  const rules = configs.flatMap((config) => (config as { readonly rules: readonly RewriteRule[] }).rules)
-  return rules.map((rule) => rule.echoedOptionCode).filter((code) => code !== undefined)
-}
-
-/**
- * Copies into the reply those EDNS options of the query whose code a `rewrite edns0 local` rule names. Does nothing if
- * the reply is BADVERS or already has options. COMPAT: a rule has this effect in every server block, not only in its
- * own (CoreDNS edns.SetSupportedOption).
- */
-function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
-  if (answer.kind !== 'reply' || answer.reply.rcode === rcode.BADVERS) return answer
-  if (answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
-  const options = (query.edns?.options ?? []).filter(({ code }) => echoedCodes.has(code))
-  return options.length === 0 ? answer : { ...answer, reply: { ...answer.reply, repeatedOptions: options } }
-}
-
-function viewOf(plan: ServerPlan): string {
-  const config = plan.plugins.find(({ definition }) => definition.name === 'view')?.config
-  return (config as { readonly name?: string } | undefined)?.name ?? ''
-}
-
-/**
- * Chooses the server block for a query: the one with the longest matching zone whose view admits the query.
- *
- * DS queries are the exception, because DS records belong to the parent zone. They go to the last admitting block of
- * the shortest matching zone. For them, the root zone counts only if the name is `.` or no other zone matches (ServeDNS
- * in CoreDNS core/dnsserver/server.go). `servedZones` must be sorted longest first.
- */
-function chooseBlock(servedZones: readonly ServedZone[], query: Query): ServedZone | undefined {
-  const name = foldName(query.name)
-  const matchesQuery = ({ zone, block, views }: ServedZone): boolean =>
-    isUnder(zone, name) && views.every(({ plugin }) => plugin.admits?.(query, labelsFor(block, query)))
-  if (query.type !== rrType.DS || query.opcode !== opcode.QUERY) return servedZones.find(matchesQuery)
-  const matching = servedZones.filter(matchesQuery)
-  const parents = name === '.' ? matching : matching.filter(({ zone }) => zone !== '.')
-  return parents[parents.length - 1] ?? matching[0]
-}
-
-/** Collects a block's metadata labels for a query, so that its view can read them. */
-function labelsFor({ plugins }: RunningBlock, query: Query): MetadataLabels {
-  const labels: MetadataLabels = new Map()
-  plugins.find(({ name }) => name === 'metadata')?.plugin.metadata?.(query, labels)
-  return labels
 }
 
 /** Runs a block's chain, and turns an exception into SERVFAIL. With the `debug` plugin, the exception is rethrown. */
@@ -381,4 +359,26 @@ function answerOf(outcome: Outcome, serverInfo: ServerFacts, answeredBy: Context
     case 'next':
       return { kind: 'none', facts: serverInfo }
   }
+}
+
+/**
+ * COMPAT: drops a reply that has an extended RCODE (above 15) but no OPT record, which holds the upper bits of that
+ * code.
+ */
+function dropIfRcodeNeedsOpt(answer: Answer, query: Query): Answer {
+  const cannotEncodeRcode =
+    answer.kind === 'reply' && answer.reply.rcode > 15 && negotiateOpt(query, answer.reply) === undefined
+  return cannotEncodeRcode ? { kind: 'none', facts: answer.facts } : answer
+}
+
+/**
+ * Copies into the reply those EDNS options of the query whose code a `rewrite edns0 local` rule names. Does nothing if
+ * the reply is BADVERS or already has options. COMPAT: a rule has this effect in every server block, not only in its
+ * own (CoreDNS edns.SetSupportedOption).
+ */
+function echoOptions(answer: Answer, query: Query, echoedCodes: ReadonlySet<number>): Answer {
+  if (answer.kind !== 'reply' || answer.reply.rcode === rcode.BADVERS) return answer
+  if (answer.reply.ednsOptions || answer.reply.repeatedOptions) return answer
+  const options = (query.edns?.options ?? []).filter(({ code }) => echoedCodes.has(code))
+  return options.length === 0 ? answer : { ...answer, reply: { ...answer.reply, repeatedOptions: options } }
 }

@@ -75,17 +75,28 @@ function createComparison(
 ): (received: SeenReply | undefined) => readonly string[] {
   if (namesObject(expected) && dns.addressesOf !== undefined) {
     const expectedAddresses = dns.addressesOf(expected)
-    return (received) => {
-      const printedRecords = (received?.answer ?? []).map((record) => printRecord(record))
-      const found = printedRecords.flatMap((text) => / (?:A|AAAA) (\S+)$/.exec(text)?.[1] ?? [])
-      // A reply has addresses of only one IP family, so compare it with the object's addresses of that family.
-      const ofFamily = expectedAddresses.filter((address) => address.includes(':') === found[0]?.includes(':'))
-      const isSame = found.length > 0 && hasSameAddresses(found, ofFamily)
-      return isSame ? [] : [`expected the addresses of ${expected} (${expectedAddresses.join(', ')})`]
-    }
+    return (received) =>
+      answersWith(received, expectedAddresses)
+        ? []
+        : [`expected the addresses of ${expected} (${expectedAddresses.join(', ')})`]
   }
   const reply = validateExpected(toExpectedReply(expected))
   return (received) => compareReply(reply, received)
+}
+
+/** Reports whether a reply's answer section has at least one address, and exactly the expected ones. */
+function answersWith(received: SeenReply | undefined, expectedAddresses: readonly string[]): boolean {
+  const found: string[] = []
+  for (const record of received?.answer ?? []) {
+    const address = / (?:A|AAAA) (\S+)$/.exec(printRecord(record))?.[1]
+    if (address !== undefined) found.push(address)
+  }
+  const [firstFound] = found
+  if (firstFound === undefined) return false
+  // A reply has addresses of only one IP family, so compare it with the expected addresses of that family.
+  const isIpv6 = firstFound.includes(':')
+  const expectedOfFamily = expectedAddresses.filter((address) => address.includes(':') === isIpv6)
+  return hasSameAddresses(found, expectedOfFamily)
 }
 
 function hasSameAddresses(a: readonly string[], b: readonly string[]): boolean {
@@ -119,7 +130,8 @@ function validateExpected(reply: ExpectedReply): ExpectedReply {
   )
   // Reject an expectation that asserts nothing. `ordered` only says how to compare `answer`, and `serial` compares with
   // an earlier reply, which this matcher does not have.
-  if (!isWellTyped || fields.every(([key]) => key === 'ordered' || key === 'serial'))
+  const assertsSomething = fields.some(([key]) => key !== 'ordered' && key !== 'serial')
+  if (!isWellTyped || !assertsSomething)
     throw new Error(
       `expected records, or an object with ${Object.keys(fieldTypes).join(', ')}, found ${quoteFound(reply)}`,
     )

@@ -14,6 +14,9 @@ import { parseClassMnemonic, parseRcodeMnemonic, parseTypeMnemonic } from '../sh
 import { ednsRule, isLabel } from './rewrite-edns.ts'
 import { type ReplyRule, type RewriteRule, RuleError } from './rewrite-rules.ts'
 
+type Mode = RewriteRule['mode']
+type MatchKind = 'exact' | 'prefix' | 'suffix' | 'substring' | 'regex'
+
 /** Parses one directive. The rule may be written on the directive's line, or spread over the lines of its block. */
 export function rewriteRule(input: ConfigureInput, directive: Directive): RewriteRule {
   const { args, block = [] } = directive
@@ -34,8 +37,9 @@ export function rewriteRule(input: ConfigureInput, directive: Directive): Rewrit
 /** Parses `[stop|continue] TYPE ARGS...`. The mode defaults to `stop`. */
 function readRule(tokens: readonly string[]): RewriteRule {
   const [first = ''] = tokens
-  const mode = first.toLowerCase() === 'continue' ? 'continue' : 'stop'
-  const hasMode = ['continue', 'stop'].includes(first.toLowerCase())
+  const keyword = first.toLowerCase()
+  const hasMode = keyword === 'continue' || keyword === 'stop'
+  const mode = hasMode ? keyword : 'stop'
   const [type = '', ...args] = hasMode ? tokens.slice(1) : tokens
   if (type === '')
     throw new RuleError(hasMode ? `${mode} rule must begin with a rule type` : 'no rule type specified for rewrite')
@@ -43,9 +47,9 @@ function readRule(tokens: readonly string[]): RewriteRule {
     case 'name':
       return nameRule(mode, args)
     case 'type':
-      return numberRule(mode, args, 'type', parseTypeMnemonic)
+      return typeOrClassRule(mode, args, 'type', parseTypeMnemonic)
     case 'class':
-      return numberRule(mode, args, 'class', parseClassMnemonic)
+      return typeOrClassRule(mode, args, 'class', parseClassMnemonic)
     case 'ttl':
       return ttlRule(mode, args)
     case 'rcode':
@@ -60,9 +64,6 @@ function readRule(tokens: readonly string[]): RewriteRule {
       throw new RuleError(`invalid rule type ${JSON.stringify(first)}`)
   }
 }
-
-type Mode = RewriteRule['mode']
-type MatchKind = 'exact' | 'prefix' | 'suffix' | 'substring' | 'regex'
 
 function isMatchKind(text: string): text is MatchKind {
   return ['exact', 'prefix', 'suffix', 'substring', 'regex'].includes(text)
@@ -122,7 +123,7 @@ function renamer(kind: MatchKind, from: string, to: string): (name: Name) => Nam
     case 'substring':
       return (name) => (name.includes(source) ? name.replaceAll(source, target) : undefined)
     case 'regex': {
-      const pattern = patternOf(from, to)
+      const pattern = compilePattern(from, to)
       return (name) => {
         const match = pattern.exec(name)
         return match ? fillGroups(target, match) : undefined
@@ -139,8 +140,8 @@ function metadataRenamer(
   from: string,
   to: string,
 ): (name: Name, metadataValueOf: (label: string) => string) => Name | undefined {
-  // The empty replacement skips the check of group references in `patternOf`. `parsePlaceholder` checks them instead.
-  const pattern = patternOf(from, '')
+  // The empty replacement makes `compilePattern` skip its check of group references. `parsePlaceholder` checks them.
+  const pattern = compilePattern(from, '')
   // `split` puts literal text at even indexes, and placeholders at odd ones.
   const parts = withFinalDot(to)
     .split(/(\{[^}]*\}?)/)
@@ -209,17 +210,22 @@ function parseAnswerOptions(kind: string, tokens: readonly string[]): { isAuto: 
       throw new RuleError(`${type} answer rule for ${kind} rule: 2 arguments required`)
     }
     at += 2
-    const pattern = patternOf(from, to, `${type} answer rule for ${kind} rule: `)
-    const rewrite = (name: Name): Name => {
-      const match = pattern.exec(name)
-      return match ? fillGroups(withFinalDot(foldName(to)), match) : name
-    }
-    rules.push({ kind: type === 'name' ? 'owner' : 'value', rewrite })
+    rules.push(answerRule(type, from, to, `${type} answer rule for ${kind} rule: `))
   }
   if (isAuto && rules.some((rule) => rule.kind === 'owner')) {
     throw new RuleError('auto name answer rule cannot be combined with explicit name anwer rules')
   }
   return { isAuto, rules }
+}
+
+/** Compiles `answer name|value FROM TO`. Names that do not match the regular expression FROM stay as they are. */
+function answerRule(type: 'name' | 'value', from: string, to: string, messagePrefix: string): ReplyRule {
+  const pattern = compilePattern(from, to, messagePrefix)
+  const rewrite = (name: Name): Name => {
+    const match = pattern.exec(name)
+    return match ? fillGroups(withFinalDot(foldName(to)), match) : name
+  }
+  return { kind: type === 'name' ? 'owner' : 'value', rewrite }
 }
 
 /**
@@ -246,7 +252,7 @@ function suffixUndo(from: string, to: string): readonly ReplyRule[] {
 }
 
 /** Parses `type FROM TO` or `class FROM TO`. */
-function numberRule(
+function typeOrClassRule(
   mode: Mode,
   args: readonly string[],
   field: 'type' | 'class',
@@ -312,10 +318,10 @@ function ruleEditingReply(mode: Mode, args: readonly string[], rule: ReplyRule):
     throw new RuleError(`invalid regex pattern in a ${rule.kind} rule: ${from}`)
   }
   // Only whether the name matches is used, so the replacement is arbitrary.
-  const matches = renamer(kind, from, '.')
+  const rename = renamer(kind, from, '.')
   return {
     mode,
-    apply: (query) => (matches(foldName(query.name)) === undefined ? undefined : { query, replyRules: [rule] }),
+    apply: (query) => (rename(foldName(query.name)) === undefined ? undefined : { query, replyRules: [rule] }),
   }
 }
 
@@ -352,7 +358,7 @@ function cnameRenamer(kind: MatchKind, from: string, to: string): (target: Name)
 }
 
 /** Compiles the pattern `from`. The replacement `to` must not have more distinct references than `from` has groups. */
-function patternOf(from: string, to: string, messagePrefix = ''): GoRegexp {
+function compilePattern(from: string, to: string, messagePrefix = ''): GoRegexp {
   const pattern = compileGoRegexp(from)
   if ('error' in pattern) throw new RuleError(`${messagePrefix}invalid regex matching pattern: ${from}`)
   // A reference is one of `{0}` to `{100}`.

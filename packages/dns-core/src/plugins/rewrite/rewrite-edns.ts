@@ -83,7 +83,7 @@ function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption 
   switch (type) {
     case 'local':
       if (optionArgs.length !== 1) throw new RuleError('local unset action requires exactly two arguments')
-      return { ...noData, code: uint16Of(optionArgs[0] ?? ''), isLocal: true }
+      return { ...noData, code: parseUint16(optionArgs[0] ?? ''), isLocal: true }
     case 'nsid':
     case 'subnet':
       if (optionArgs.length !== 0) throw new RuleError(`${type} unset action requires exactly one argument`)
@@ -94,21 +94,22 @@ function optionToUnset(type: string, optionArgs: readonly string[]): RuleOption 
 }
 
 function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
-  const [first = '', second = ''] = optionArgs
   switch (type) {
     case 'nsid':
       if (optionArgs.length !== 0) throw new RuleError('EDNS0 NSID rules can accept no more than one arg')
       return { code: nsidCode, data: () => new Uint8Array(), allowsDuplicates: true, isLocal: false }
     case 'local': {
       if (optionArgs.length !== 2) throw new RuleError('EDNS0 local rules require three or four args')
-      const code = uint16Of(first)
+      const [codeText = '', dataText = ''] = optionArgs
+      const code = parseUint16(codeText)
       // Only an option with constant data may be added twice, not one with a `{variable}`.
-      return { code, data: localData(second), allowsDuplicates: !/^\{.*\}$/.test(second), isLocal: true }
+      return { code, data: localData(dataText), allowsDuplicates: !isInBraces(dataText), isLocal: true }
     }
     case 'subnet': {
       if (optionArgs.length !== 2) throw new RuleError('EDNS0 subnet rules require three or four args')
-      const [bits4, bits6] = [bitsOf(first, 32), bitsOf(second, 128)]
-      const data: OptionData = (query) => subnetData(query.client.address, bits4, bits6)
+      const ipv4Bits = parsePrefixLength(optionArgs[0] ?? '', 32)
+      const ipv6Bits = parsePrefixLength(optionArgs[1] ?? '', 128)
+      const data: OptionData = (query) => subnetData(query.client.address, ipv4Bits, ipv6Bits)
       return { code: subnetCode, data, allowsDuplicates: false, isLocal: false }
     }
     default:
@@ -117,14 +118,14 @@ function optionToSet(type: string, optionArgs: readonly string[]): RuleOption {
 }
 
 /** Parses an option code or prefix length in decimal, hex (`0x`), octal (`0o` or a leading zero) or binary (`0b`). */
-function uint16Of(text: string): number {
+function parseUint16(text: string): number {
   const value = parseUint(text, 0, 16)
   if (typeof value === 'string') throw new RuleError(value)
   return Number(value)
 }
 
-function bitsOf(text: string, max: number): number {
-  const bits = uint16Of(text)
+function parsePrefixLength(text: string, max: number): number {
+  const bits = parseUint16(text)
   if (bits > max) throw new RuleError(`invalid IPv${max === 32 ? 4 : 6} bit mask length ${bits}`)
   return bits
 }
@@ -133,9 +134,9 @@ function bitsOf(text: string, max: number): number {
  * Encodes a client subnet option (RFC 7871 §6): the family, the prefix length, scope 0, and the address truncated to
  * the prefix.
  */
-function subnetData(address: string, bits4: number, bits6: number): Uint8Array {
+function subnetData(address: string, ipv4Bits: number, ipv6Bits: number): Uint8Array {
   const isIpv6 = address.includes(':')
-  const bits = isIpv6 ? bits6 : bits4
+  const bits = isIpv6 ? ipv6Bits : ipv4Bits
   const bytes = addressBytes(address).slice(0, Math.ceil(bits / 8))
   const partialBits = bits % 8
   const last = bytes.length - 1
@@ -144,38 +145,47 @@ function subnetData(address: string, bits4: number, bits6: number): Uint8Array {
 }
 
 const variables: { readonly [name: string]: (query: Query) => Uint8Array } = {
-  '{qname}': (query) => utf8(query.name),
-  '{qtype}': (query) => number16(query.type),
+  '{qname}': (query) => utf8Bytes(query.name),
+  '{qtype}': (query) => uint16Bytes(query.type),
   '{client_ip}': (query) => addressBytes(query.client.address),
-  '{client_port}': (query) => number16(query.client.port),
-  '{protocol}': (query) => utf8(query.transport === 'udp' ? 'udp' : 'tcp'),
+  '{client_port}': (query) => uint16Bytes(query.client.port),
+  '{protocol}': (query) => utf8Bytes(query.transport === 'udp' ? 'udp' : 'tcp'),
   '{server_ip}': (query) => addressBytes(query.local.address),
-  '{server_port}': (query) => number16(query.local.port),
+  '{server_port}': (query) => uint16Bytes(query.local.port),
 }
 
 /** Parses the data of a `local` option: hex (`0x…`), a variable or metadata label in braces, or literal text. */
 function localData(text: string): OptionData {
   if (text.startsWith('0x')) {
-    const invalidDigit = /[^0-9a-fA-F]/.exec(text.slice(2))?.[0]
-    if (invalidDigit !== undefined) {
-      const code = (invalidDigit.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-      throw new RuleError(`encoding/hex: invalid byte: U+${code} '${invalidDigit}'`)
-    }
-    if (text.length % 2 === 1) throw new RuleError('encoding/hex: odd length hex string')
-    const bytes = Uint8Array.from(text.slice(2).match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
+    const bytes = parseHex(text.slice(2))
     return () => bytes
   }
-  if (!/^\{.*\}$/.test(text)) return () => utf8(text)
+  if (!isInBraces(text)) return () => utf8Bytes(text)
   const label = text.slice(1, -1)
   if (isLabel(label)) {
     return (_query, metadata) => {
       const value = metadata.get(label)?.() ?? ''
-      return value === '' ? undefined : utf8(value)
+      return value === '' ? undefined : utf8Bytes(value)
     }
   }
   const variable = Object.hasOwn(variables, text) ? variables[text] : undefined
   if (variable === undefined) throw new RuleError(`unsupported variable name ${JSON.stringify(text)}`)
   return variable
+}
+
+function isInBraces(text: string): boolean {
+  return /^\{.*\}$/.test(text)
+}
+
+/** Decodes pairs of hex digits. The error messages are those of Go's encoding/hex. */
+function parseHex(digits: string): Uint8Array {
+  const invalidDigit = /[^0-9a-fA-F]/.exec(digits)?.[0]
+  if (invalidDigit !== undefined) {
+    const codePoint = (invalidDigit.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
+    throw new RuleError(`encoding/hex: invalid byte: U+${codePoint} '${invalidDigit}'`)
+  }
+  if (digits.length % 2 === 1) throw new RuleError('encoding/hex: odd length hex string')
+  return Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16))
 }
 
 /** Replaces the query's options. A query without EDNS gets an OPT record that advertises 4096 bytes, as in CoreDNS. */
@@ -191,12 +201,12 @@ function addressBytes(address: string): Uint8Array {
   return bytes
 }
 
-function number16(value: number): Uint8Array {
+function uint16Bytes(value: number): Uint8Array {
   const bytes = new Uint8Array(2)
   writeUint16(bytes, 0, value)
   return bytes
 }
 
-function utf8(text: string): Uint8Array {
+function utf8Bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text)
 }

@@ -33,11 +33,16 @@ export const rewrite: PluginDefinition<RewriteConfig> = definePlugin({
     // rule can match the query for any client.
     ignores: (query) => rules.every((rule) => !rule.dependsOnClient && rule.apply(query, new Map()) === undefined),
     // `treatsAlike` lets one stored NXDOMAIN answer all names below `suffix`. That is safe if no rule can match any of
-    // those names. A rule matches only names that end in its `nameEnding`, or any name if it has none.
-    treatsAlike: (suffix) =>
-      rules.every(({ nameEnding = '' }) => !suffix.endsWith(nameEnding) && !nameEnding.endsWith(suffix)),
+    // those names.
+    treatsAlike: (suffix) => !rules.some((rule) => mayMatchBelow(rule, suffix)),
   }),
 })
+
+/** Reports whether a rule might match a name that ends in `suffix`. Without a `nameEnding`, it may match any. */
+function mayMatchBelow({ nameEnding }: RewriteRule, suffix: string): boolean {
+  if (nameEnding === undefined) return true
+  return suffix.endsWith(nameEnding) || nameEnding.endsWith(suffix)
+}
 
 function handleQuery(rules: readonly RewriteRule[], query: Query, context: Context): Eventually<Outcome> {
   const replyRules: ReplyRule[] = []
@@ -83,7 +88,7 @@ function handleQuery(rules: readonly RewriteRule[], query: Query, context: Conte
     // Convert a failure to a reply, so that `rcode` rules apply to it.
     const reply =
       outcome.kind === 'reply' ? outcome.reply : failureToReply(outcome, rewrittenQuery, echoedOptions, context)
-    return whenReady(rewriteTargets(reply, replyRules, rewrittenQuery, context), (resolvedReply) =>
+    return whenReady(rewriteCnameTarget(reply, replyRules, rewrittenQuery, context), (resolvedReply) =>
       replied(withEchoedOptions(revertReply(resolvedReply, replyRules), echoedOptions, query, rewrittenQuery)),
     )
   })
@@ -102,30 +107,14 @@ function optionsToEcho(
 ): readonly EdnsOption[] | undefined {
   const { edns } = rewrittenQuery
   if (edns === undefined || edns === query.edns) return undefined
-  const revertedOptions = [...edns.options]
+  const options = [...edns.options]
   for (const { code, original } of optionsToRevert) {
-    const at = revertedOptions.findIndex((option) => option.code === code)
+    const at = options.findIndex((option) => option.code === code)
     if (at < 0) continue
-    if (original === undefined) revertedOptions.splice(at, 1)
-    else revertedOptions[at] = original
+    if (original === undefined) options.splice(at, 1)
+    else options[at] = original
   }
-  return revertedOptions.filter(({ code }) => rules.some((rule) => rule.echoedOptionCode === code))
-}
-
-/**
- * Sets the EDNS options that the reply echoes (`repeatedOptions`). COMPAT: if a rule added an OPT record to a query
- * without EDNS, the client is treated as accepting that record's UDP size.
- */
-function withEchoedOptions(
-  reply: Reply,
-  options: readonly EdnsOption[] | undefined,
-  query: Query,
-  rewrittenQuery: Query,
-): Reply {
-  if (options === undefined) return reply
-  const addedEdns = query.edns === undefined ? rewrittenQuery.edns : undefined
-  const size = addedEdns === undefined ? {} : { udpSize: addedEdns.udpSize }
-  return { ...reply, repeatedOptions: options, ...size }
+  return options.filter(({ code }) => rules.some((rule) => rule.echoedOptionCode === code))
 }
 
 /**
@@ -152,7 +141,12 @@ function failureToReply(
  * Applies the first matching `cname` rule: replaces the CNAME's target, resolves it, and substitutes its records for
  * those of the old target.
  */
-function rewriteTargets(reply: Reply, rules: readonly ReplyRule[], query: Query, context: Context): Eventually<Reply> {
+function rewriteCnameTarget(
+  reply: Reply,
+  rules: readonly ReplyRule[],
+  query: Query,
+  context: Context,
+): Eventually<Reply> {
   for (const rule of rules) {
     if (rule.kind !== 'cname') continue
     for (const [index, record] of reply.answer.entries()) {
@@ -170,4 +164,20 @@ function rewriteTargets(reply: Reply, rules: readonly ReplyRule[], query: Query,
     }
   }
   return reply
+}
+
+/**
+ * Sets the EDNS options that the reply echoes (`repeatedOptions`). COMPAT: if a rule added an OPT record to a query
+ * without EDNS, the client is treated as accepting that record's UDP size.
+ */
+function withEchoedOptions(
+  reply: Reply,
+  options: readonly EdnsOption[] | undefined,
+  query: Query,
+  rewrittenQuery: Query,
+): Reply {
+  if (options === undefined) return reply
+  const addedEdns = query.edns === undefined ? rewrittenQuery.edns : undefined
+  const size = addedEdns === undefined ? {} : { udpSize: addedEdns.udpSize }
+  return { ...reply, repeatedOptions: options, ...size }
 }
