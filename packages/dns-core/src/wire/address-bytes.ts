@@ -50,9 +50,8 @@ export function readIpv6(bytes: Uint8Array, offset: number): string {
   if (isIpv4Mapped) return `::ffff:${readIpv4(bytes, offset + 12)}`
   const { start, length } = longestZeros(groups)
   // `::` must not replace a single zero group (RFC 5952 §4.2.2).
-  if (length < 2) return groups.map((g) => g.toString(16)).join(':')
-  const print = (part: readonly number[]): string => part.map((g) => g.toString(16)).join(':')
-  return `${print(groups.slice(0, start))}::${print(groups.slice(start + length))}`
+  if (length < 2) return printGroups(groups)
+  return `${printGroups(groups.slice(0, start))}::${printGroups(groups.slice(start + length))}`
 }
 
 /** Parses IPv6 text without `::` into 16-bit groups. An embedded IPv4 address yields two groups. */
@@ -73,14 +72,20 @@ function writeGroup(bytes: Uint8Array, offset: number, group: number): void {
   bytes[offset + 1] = group & 0xff
 }
 
+function printGroups(groups: readonly number[]): string {
+  return groups.map((group) => group.toString(16)).join(':')
+}
+
 /** Finds the first longest run of zero groups, which is the one that `::` replaces. */
 function longestZeros(groups: readonly number[]): { readonly start: number; readonly length: number } {
   let best = { start: 0, length: 0 }
-  for (let i = 0; i < groups.length; i++) {
-    let end = i
+  let start = 0
+  while (start < groups.length) {
+    let end = start
     while (groups[end] === 0) end++
-    if (end - i > best.length) best = { start: i, length: end - i }
-    i = Math.max(i, end - 1)
+    if (end - start > best.length) best = { start, length: end - start }
+    // The group at `end` is not zero, so the next run starts after it at the earliest.
+    start = end + 1
   }
   return best
 }

@@ -16,6 +16,15 @@ const dotCode = 46
 const zeroCode = 48
 const backslashCode = 92
 
+/** For each byte, whether it is printed without an escape. */
+const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => {
+  const special = '.();@"\\ '
+  return code > 32 && code < 127 && !special.includes(String.fromCharCode(code))
+})
+
+/** A reusable buffer for the characters of a name. An escaped byte takes up to four. */
+const charCodes: number[] = Array.from({ length: 1024 }, () => 0)
+
 /**
  * Reads a name at `start` as zone-file text, such as `example.org.`, or returns `undefined` if it is malformed. Unless
  * `allowsPointers` is set, a compression pointer counts as malformed.
@@ -26,7 +35,7 @@ export function readName(bytes: Uint8Array, start: number, allowsPointers = true
   let end = -1
   // Starts at 1 for the zero byte that ends the name.
   let wireLength = 1
-  // The number of characters written so far to `charCodes`, the shared buffer that is declared below.
+  // The number of characters written so far to `charCodes`.
   let textLength = 0
   let hops = 0
   for (;;) {
@@ -44,12 +53,32 @@ export function readName(bytes: Uint8Array, start: number, allowsPointers = true
     if (length > maxLabelBytes || at + 1 + length > bytes.length) return undefined
     wireLength += length + 1
     if (wireLength > maxNameBytes) return undefined
-    textLength = readLabel(bytes, at + 1, length, textLength)
+    textLength = appendLabelText(bytes, at + 1, length, textLength)
     charCodes[textLength++] = dotCode
     at += length + 1
   }
   const name = textLength === 0 ? '.' : String.fromCharCode.apply(null, charCodes.slice(0, textLength))
   return { name, end: end < 0 ? at + 1 : end }
+}
+
+/** Appends a label's text to `charCodes` at index `from`, and returns the new length. */
+function appendLabelText(bytes: Uint8Array, start: number, length: number, from: number): number {
+  let textLength = from
+  for (let i = start; i < start + length; i++) {
+    const code = bytes[i] ?? 0
+    if (!plainBytes[code]) {
+      // Write a backslash, followed by three decimal digits if the byte is not printable.
+      charCodes[textLength++] = backslashCode
+      if (code < 32 || code > 126) {
+        charCodes[textLength++] = zeroCode + Math.floor(code / 100)
+        charCodes[textLength++] = zeroCode + (Math.floor(code / 10) % 10)
+        charCodes[textLength++] = zeroCode + (code % 10)
+        continue
+      }
+    }
+    charCodes[textLength++] = code
+  }
+  return textLength
 }
 
 /** Returns the offset after a name, without following pointers. In a truncated message, it may be past the end. */
@@ -81,33 +110,4 @@ export function readUint16(bytes: Uint8Array, at: number): number {
 /** Reads an unsigned big-endian 32-bit number. */
 export function readUint32(bytes: Uint8Array, at: number): number {
   return readUint16(bytes, at) * 65536 + readUint16(bytes, at + 2)
-}
-
-/** For each byte, whether it is printed without an escape. */
-const plainBytes: readonly boolean[] = Array.from({ length: 256 }, (_, code) => {
-  const special = '.();@"\\ '
-  return code > 32 && code < 127 && !special.includes(String.fromCharCode(code))
-})
-
-/** A reusable buffer for the characters of a name. An escaped byte takes up to four. */
-const charCodes: number[] = Array.from({ length: 1024 }, () => 0)
-
-/** Appends a label's text to `charCodes` at index `from`, and returns the new length. */
-function readLabel(bytes: Uint8Array, start: number, length: number, from: number): number {
-  let textLength = from
-  for (let i = start; i < start + length; i++) {
-    const code = bytes[i] ?? 0
-    if (!plainBytes[code]) {
-      // Write a backslash, followed by three decimal digits if the byte is not printable.
-      charCodes[textLength++] = backslashCode
-      if (code < 32 || code > 126) {
-        charCodes[textLength++] = zeroCode + Math.floor(code / 100)
-        charCodes[textLength++] = zeroCode + (Math.floor(code / 10) % 10)
-        charCodes[textLength++] = zeroCode + (code % 10)
-        continue
-      }
-    }
-    charCodes[textLength++] = code
-  }
-  return textLength
 }

@@ -112,19 +112,15 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
     // they must repeat that pointer.
     ownerPointer = dataLength === 2 ? readUint16(bytes, dataStart) : pointerTag | dataStart
   }
-  // The authority section must have one record in a negative response, and none otherwise.
+  // The authority section must have one SOA record in a negative response, and none otherwise.
   if (readUint16(bytes, authorityCountOffset) !== (addressCount === 0 ? 1 : 0)) return undefined
   if (addressCount === 0) {
-    // That record must be a SOA. Its owner name is followed by the same fields as above, and its data is two names
-    // (MNAME and RNAME) and five numbers. An invalid name gives -1, which fails the last comparison.
     const ownerEnd = scanName(bytes, end)
-    if (ownerEnd < 0 || readUint16(bytes, ownerEnd) !== rrType.SOA) return undefined
-    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + 4))
-    const soaDataStart = ownerEnd + recordFieldsBytes
-    end = soaDataStart + readUint16(bytes, soaDataStart - 2)
-    const mnameEnd = scanName(bytes, soaDataStart)
-    const rnameEnd = scanName(bytes, mnameEnd)
-    if (rnameEnd !== end - soaNumberBytes) return undefined
+    if (ownerEnd < 0) return undefined
+    end = scanSoa(bytes, ownerEnd)
+    if (end < 0) return undefined
+    // The TTL follows the type and the class.
+    leastTtlSeconds = Math.min(leastTtlSeconds, readUint32(bytes, ownerEnd + typeAndClassBytes))
   }
   if (end > bytes.length) return undefined
   // Plugins may later set `ttlSeconds` to override the TTLs, and `firstAddress` to rotate the addresses.
@@ -132,9 +128,25 @@ function scanRecords(bytes: Uint8Array, start: number, addressType: number): Enc
 }
 
 /**
+ * Validates the part of a SOA record that follows its owner name. Returns the offset after the record, or -1 if it is
+ * invalid or of another type. The data is two names (MNAME and RNAME) and five numbers.
+ */
+function scanSoa(bytes: Uint8Array, ownerEnd: number): number {
+  if (readUint16(bytes, ownerEnd) !== rrType.SOA) return -1
+  const dataStart = ownerEnd + recordFieldsBytes
+  const dataLength = readUint16(bytes, dataStart - 2)
+  const mnameEnd = scanName(bytes, dataStart)
+  if (mnameEnd < 0) return -1
+  const rnameEnd = scanName(bytes, mnameEnd)
+  if (rnameEnd < 0) return -1
+  const end = dataStart + dataLength
+  return rnameEnd + soaNumberBytes === end ? end : -1
+}
+
+/**
  * Validates a name, records its labels in `nameLengths`, and returns the offset after it, or -1 if it is invalid. A
  * pointer must lead to a label of an earlier name. One that points into the header, a TTL or an address would change
- * its meaning when the server rewrites those for a client. A `start` of -1 gives -1.
+ * its meaning when the server rewrites those for a client.
  */
 function scanName(bytes: Uint8Array, start: number): number {
   let at = start

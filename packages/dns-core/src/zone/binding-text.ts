@@ -31,22 +31,23 @@ export function parseBindingText(
   tokens: readonly string[],
   toAbsolute: (text: string) => Name | undefined,
 ): Uint8Array | undefined {
-  const [priority = '', target = '', ...parameterTokens] = tokens
-  const name = toAbsolute(target)
-  if (!/^[0-9]{1,5}$/.test(priority) || Number(priority) > 65_535 || name === undefined) return undefined
+  const [priority = '', targetText = '', ...parameterTokens] = tokens
+  const target = toAbsolute(targetText)
+  if (!/^[0-9]{1,5}$/.test(priority) || Number(priority) > 65_535 || target === undefined) return undefined
   const parameters = new Map<number, Uint8Array>()
   for (const token of joinQuoted(parameterTokens)) {
-    const [, key = '', value] = /^([^=]+)(?:=(.*))?$/s.exec(token) ?? []
-    const number = keyNumber(key)
-    const bytes = number === undefined ? undefined : encodeParameter(number, value)
-    if (number === undefined || bytes === undefined || parameters.has(number)) return undefined
-    parameters.set(number, bytes)
+    const [, name = '', value] = /^([^=]+)(?:=(.*))?$/s.exec(token) ?? []
+    const key = keyNumber(name)
+    if (key === undefined) return undefined
+    const bytes = encodeParameter(key, value)
+    if (bytes === undefined || parameters.has(key)) return undefined
+    parameters.set(key, bytes)
   }
   // The buffer has room for the 2-byte priority and the longest target name, which is written uncompressed.
   const priorityAndTarget = new Uint8Array(258)
   priorityAndTarget[0] = Number(priority) >> 8
   priorityAndTarget[1] = Number(priority) & 255
-  const end = writeName(priorityAndTarget, 2, priorityAndTarget.length, name, undefined, false)
+  const end = writeName(priorityAndTarget, 2, priorityAndTarget.length, target, undefined, false)
   // The wire format requires parameters in ascending order of their keys.
   const sortedParameters = [...parameters].sort(([a], [b]) => a - b)
   return Uint8Array.from([
@@ -59,23 +60,25 @@ export function parseBindingText(
 function joinQuoted(tokens: readonly string[]): string[] {
   const joined: string[] = []
   for (const token of tokens) {
-    const key = joined.at(-1)?.endsWith('=') ? joined.pop() : ''
-    joined.push(`${key}${token}`)
+    const previous = joined.at(-1)
+    if (previous?.endsWith('=')) joined[joined.length - 1] = previous + token
+    else joined.push(token)
   }
   return joined
 }
 
-function keyNumber(key: string): number | undefined {
-  const known = parameterNames.indexOf(key as (typeof parameterNames)[number])
-  if (known >= 0) return known
-  const number = /^key([0-9]{1,5})$/.exec(key)?.[1]
+/** Returns the key of a parameter name: 1 for `alpn`, and 667 for `key667`. */
+function keyNumber(name: string): number | undefined {
+  const knownKey = parameterNames.indexOf(name as (typeof parameterNames)[number])
+  if (knownKey >= 0) return knownKey
+  const digits = /^key([0-9]{1,5})$/.exec(name)?.[1]
   // The key 65535 is reserved as invalid.
-  return number === undefined || Number(number) > 65_534 ? undefined : Number(number)
+  return digits === undefined || Number(digits) > 65_534 ? undefined : Number(digits)
 }
 
 /** Returns the wire format of a parameter's value, or `undefined` if the value is invalid. */
-function encodeParameter(key: number, value: string | undefined): Uint8Array | undefined {
-  const items = (value ?? '').split(',')
+function encodeParameter(key: number, value = ''): Uint8Array | undefined {
+  const items = value.split(',')
   switch (parameterNames[key]) {
     case 'mandatory': {
       const numbers = items.map(keyNumber)
@@ -84,25 +87,23 @@ function encodeParameter(key: number, value: string | undefined): Uint8Array | u
     }
     case 'alpn': {
       // Split at unescaped commas only, because an identifier may contain an escaped one.
-      const ids = (value ?? '').split(/(?<!\\),/).map((id) => Buffer.from(unescapeText(id), 'latin1'))
+      const ids = value.split(/(?<!\\),/).map((id) => Buffer.from(unescapeText(id), 'latin1'))
       if (ids.some((id) => id.length === 0 || id.length > 255)) return undefined
       return Uint8Array.from(ids.flatMap((id) => [id.length, ...id]))
     }
     case 'no-default-alpn':
     case 'ohttp':
-      return value === undefined || value === '' ? new Uint8Array() : undefined
+      return value === '' ? new Uint8Array() : undefined
     case 'port':
-      return /^[0-9]{1,5}$/.test(value ?? '') && Number(value) < 65_536
-        ? Uint8Array.from(uint16(Number(value)))
-        : undefined
+      return /^[0-9]{1,5}$/.test(value) && Number(value) < 65_536 ? Uint8Array.from(uint16(Number(value))) : undefined
     case 'ipv4hint':
       return encodeAddresses(items, 4)
     case 'ipv6hint':
       return encodeAddresses(items, 16)
     case 'ech':
-      return Uint8Array.from(Buffer.from(value ?? '', 'base64'))
+      return Uint8Array.from(Buffer.from(value, 'base64'))
     default:
-      return Uint8Array.from(Buffer.from(unescapeText(value ?? ''), 'latin1'))
+      return Uint8Array.from(Buffer.from(unescapeText(value), 'latin1'))
   }
 }
 

@@ -6,26 +6,6 @@
 
 import { Buffer } from '../wire/buffer.ts'
 
-/** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
-export function parseLocationText(tokens: readonly string[]): Uint8Array | undefined {
-  const latitude = readAngle(tokens, latitudeAxis)
-  if (latitude === undefined) return undefined
-  const longitude = readAngle(latitude.rest, longitudeAxis)
-  if (longitude === undefined) return undefined
-  const [altitude, size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = longitude.rest
-  const altitudeCm = altitude === undefined ? undefined : centimeters(altitude)
-  const sizes = [size, horizontal, vertical].map((text) => encodeSize(centimeters(text)))
-  if (altitudeCm === undefined || extraToken !== undefined) return undefined
-  const encodedAltitude = altitudeCm + altitudeBaseCm
-  if (sizes.includes(undefined) || encodedAltitude < 0 || encodedAltitude >= 2 ** 32) return undefined
-  const out = Buffer.alloc(16)
-  for (const [i, value] of sizes.entries()) out.writeUInt8(value ?? 0, 1 + i)
-  out.writeUInt32BE(latitude.encoded, 4)
-  out.writeUInt32BE(longitude.encoded, 8)
-  out.writeUInt32BE(encodedAltitude, 12)
-  return Uint8Array.from(out)
-}
-
 /** An altitude is stored unsigned, as centimeters above a base that is 100 km below altitude 0 (RFC 1876 section 2). */
 const altitudeBaseCm = 10_000_000
 
@@ -44,6 +24,28 @@ interface Axis {
 
 const latitudeAxis: Axis = { maxDegrees: 90, positive: 'N', negative: 'S' }
 const longitudeAxis: Axis = { maxDegrees: 180, positive: 'E', negative: 'W' }
+
+/** Converts the tokens after the record type to record data. Returns `undefined` if they are invalid. */
+export function parseLocationText(tokens: readonly string[]): Uint8Array | undefined {
+  const latitude = readAngle(tokens, latitudeAxis)
+  if (latitude === undefined) return undefined
+  const longitude = readAngle(latitude.rest, longitudeAxis)
+  if (longitude === undefined) return undefined
+  const [altitude = '', size = '1m', horizontal = '10000m', vertical = '10m', extraToken] = longitude.rest
+  if (extraToken !== undefined) return undefined
+  const encodedAltitude = encodeAltitude(altitude)
+  if (encodedAltitude === undefined) return undefined
+  const out = Buffer.alloc(16)
+  for (const [i, text] of [size, horizontal, vertical].entries()) {
+    const encodedSize = encodeSize(text)
+    if (encodedSize === undefined) return undefined
+    out.writeUInt8(encodedSize, 1 + i)
+  }
+  out.writeUInt32BE(latitude.encoded, 4)
+  out.writeUInt32BE(longitude.encoded, 8)
+  out.writeUInt32BE(encodedAltitude, 12)
+  return Uint8Array.from(out)
+}
 
 /**
  * Reads `DEGREES [MINUTES [SECONDS]] HEMISPHERE` from the start of `tokens`. Returns the encoded angle, which is
@@ -72,10 +74,21 @@ function centimeters(text: string): number | undefined {
   return Math.abs(value) <= maxCentimeters ? value : undefined
 }
 
-/** Encodes centimeters as the leading digit and a power of ten, four bits each: 250 is cut to 2 × 10², or 0x22. */
-function encodeSize(value: number | undefined): number | undefined {
-  if (value === undefined || value < 0) return undefined
-  let [digit, power] = [value, 0]
+function encodeAltitude(text: string): number | undefined {
+  const altitudeCm = centimeters(text)
+  if (altitudeCm === undefined) return undefined
+  const encoded = altitudeCm + altitudeBaseCm
+  return encoded < 0 || encoded >= 2 ** 32 ? undefined : encoded
+}
+
+/**
+ * Encodes a size or precision as the leading digit of its centimeters and a power of ten, four bits each: `2.5m` is cut
+ * to 2 × 10² cm, or 0x22.
+ */
+function encodeSize(text: string): number | undefined {
+  const sizeCm = centimeters(text)
+  if (sizeCm === undefined || sizeCm < 0) return undefined
+  let [digit, power] = [sizeCm, 0]
   for (; digit >= 10; power++) digit = Math.floor(digit / 10)
   return power > 9 ? undefined : digit * 16 + power
 }
@@ -97,9 +110,9 @@ export function printLocationText(bytes: Uint8Array): string | undefined {
 }
 
 function angleText(value: number, { positive, negative }: Axis): string {
-  const distance = Math.abs(value - zeroDegrees)
-  const seconds = ((distance % 60_000) / 1000).toFixed(3)
-  const [degrees, minutes] = [Math.floor(distance / 3_600_000), Math.floor(distance / 60_000) % 60]
+  const milliarcseconds = Math.abs(value - zeroDegrees)
+  const seconds = ((milliarcseconds % 60_000) / 1000).toFixed(3)
+  const [degrees, minutes] = [Math.floor(milliarcseconds / 3_600_000), Math.floor(milliarcseconds / 60_000) % 60]
   const twoDigits = (part: number): string => String(part).padStart(2, '0')
   const hemisphere = value >= zeroDegrees ? positive : negative
   return `${twoDigits(degrees)} ${twoDigits(minutes)} ${seconds} ${hemisphere}`

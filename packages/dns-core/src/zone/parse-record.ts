@@ -54,19 +54,19 @@ export function parseRecordLine(
   if (recordClass !== undefined || isIndented) ttlSeconds ??= 0
   if (ttlSeconds === undefined) return fail('missing TTL with no previous value', typeToken)
   const dataTokens = tokens.slice(typeAt + 1)
-  // Reject a quoted string that lacks its closing quote.
   const unclosedToken = dataTokens.find(({ isUnclosed }) => isUnclosed)
-  if (unclosedToken !== undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, unclosedToken)
+  if (unclosedToken !== undefined)
+    return fail(`bad ${typeText} ${dataNamesInErrors.get(type) ?? 'data'}`, unclosedToken)
   // `\#` starts the generic form, which may have any number of tokens.
   const maxTokens = dataTokens[0]?.text === '\\#' ? undefined : maxTokenCounts.get(type)
   if (maxTokens !== undefined && dataTokens.length > maxTokens)
     return fail('garbage after rdata', dataTokens[maxTokens])
   const data = parseData(type, dataTokens, defaults.origin)
-  if (data === undefined) return fail(`bad ${typeText} ${dataNames.get(type) ?? 'data'}`, dataTokens[0])
+  if (data === undefined) return fail(`bad ${typeText} ${dataNamesInErrors.get(type) ?? 'data'}`, dataTokens[0])
   return { record: { name: owner, type, class: recordClass ?? rrClass.IN, ttlSeconds, data } }
 }
 
-/** Reads the optional TTL and class from index `start` on. `typeAt` is the index of the token after them. */
+/** Reads at most one TTL and one class, in either order, from index `start` on. `typeAt` is the index after them. */
 function readTtlAndClass(
   tokens: readonly ZoneToken[],
   start: number,
@@ -76,12 +76,12 @@ function readTtlAndClass(
   let at = start
   for (; at < tokens.length; at++) {
     const text = tokens[at]?.text ?? ''
-    if (explicitTtl === undefined) {
-      explicitTtl = parseTtl(text)
-      if (explicitTtl !== undefined) continue
+    const parsedTtl = explicitTtl === undefined ? parseTtl(text) : undefined
+    if (parsedTtl !== undefined) {
+      explicitTtl = parsedTtl
+      continue
     }
-    if (recordClass !== undefined) break
-    const parsedClass = classNumber(text)
+    const parsedClass = recordClass === undefined ? classNumber(text) : undefined
     // `ANY` is also the name of a type, and is read as one here.
     if (parsedClass === undefined || parsedClass === rrClass.ANY) break
     recordClass = parsedClass
@@ -110,7 +110,7 @@ const maxTokenCounts: ReadonlyMap<number, number> = new Map([
 ])
 
 /** The names that miekg/dns uses for each type's data in error messages. */
-const dataNames: ReadonlyMap<number, string> = new Map([
+const dataNamesInErrors: ReadonlyMap<number, string> = new Map([
   [rrType.A, 'A'],
   [rrType.AAAA, 'AAAA'],
   [rrType.NS, 'Ns'],

@@ -39,7 +39,7 @@ interface RareInput {
 /** The parser of each type. It reads the fields in zone-file order, and returns `undefined` if one is invalid. */
 const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | undefined } = {
   CAA({ tokens }) {
-    const [flags] = numbersOf(tokens, [8]) ?? []
+    const [flags] = parseNumbers(tokens, [8]) ?? []
     const [, tag = '', value] = tokens
     if (flags === undefined || value === undefined || tokens.length !== 3 || !/^[0-9A-Za-z]{1,255}$/.test(tag)) return
     // `unescapeText` returns one character for each byte, but dns-packet takes a string that it encodes as UTF-8.
@@ -48,31 +48,31 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     return { kind: 'CAA', data: { flags, tag: tag as 'issue', value: text } }
   },
   DS({ tokens }) {
-    const [keyTag, algorithm, digestType] = numbersOf(tokens, [16, 8, 8]) ?? []
-    const digest = hexOf(tokens.slice(3))
+    const [keyTag, algorithm, digestType] = parseNumbers(tokens, [16, 8, 8]) ?? []
+    const digest = parseHex(tokens.slice(3))
     if (keyTag === undefined || algorithm === undefined || digestType === undefined || digest === undefined) return
     return { kind: 'DS', data: { keyTag, algorithm, digestType, digest } }
   },
   DNSKEY({ tokens }) {
-    const [flags, protocol, algorithm] = numbersOf(tokens, [16, 8, 8]) ?? []
-    const key = base64Of(tokens.slice(3))
+    const [flags, protocol, algorithm] = parseNumbers(tokens, [16, 8, 8]) ?? []
+    const key = parseBase64(tokens.slice(3))
     // RFC 4034 §2.1.2: any other protocol makes the key invalid.
     if (flags === undefined || protocol !== 3 || algorithm === undefined || key === undefined) return
     return { kind: 'DNSKEY', data: { flags, algorithm, key } }
   },
   NSEC({ tokens, toAbsolute }) {
     const nextDomain = plainName(toAbsolute(tokens[0] ?? ''))
-    const rrtypes = typesOf(tokens.slice(1))
+    const rrtypes = parseTypes(tokens.slice(1))
     return nextDomain === undefined || rrtypes === undefined
       ? undefined
       : { kind: 'NSEC', data: { nextDomain, rrtypes } }
   },
   NSEC3({ tokens }) {
-    const [algorithm, flags, iterations] = numbersOf(tokens, [8, 8, 16]) ?? []
+    const [algorithm, flags, iterations] = parseNumbers(tokens, [8, 8, 16]) ?? []
     // `-` stands for an empty salt (RFC 5155 §3.3).
-    const salt = tokens[3] === '-' ? Buffer.alloc(0) : hexOf(tokens.slice(3, 4))
-    const nextDomain = base32Of(tokens[4] ?? '')
-    const rrtypes = typesOf(tokens.slice(5))
+    const salt = tokens[3] === '-' ? Buffer.alloc(0) : parseHex(tokens.slice(3, 4))
+    const nextDomain = parseBase32(tokens[4] ?? '')
+    const rrtypes = parseTypes(tokens.slice(5))
     if (algorithm === undefined || flags === undefined || iterations === undefined) return
     if (salt === undefined || salt.length > 255 || nextDomain === undefined || rrtypes === undefined) return
     return { kind: 'NSEC3', data: { algorithm, flags, iterations, salt, nextDomain, rrtypes } }
@@ -85,11 +85,11 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
   },
   RRSIG({ tokens, toAbsolute }) {
     const covered = typeNumber(tokens[0] ?? '')
-    const [algorithm, labels, originalTTL] = numbersOf(tokens.slice(1), [8, 8, 32]) ?? []
-    const [expiration, inception] = [timeOf(tokens[4] ?? ''), timeOf(tokens[5] ?? '')]
-    const [keyTag] = numbersOf(tokens.slice(6), [16]) ?? []
+    const [algorithm, labels, originalTTL] = parseNumbers(tokens.slice(1), [8, 8, 32]) ?? []
+    const [expiration, inception] = [parseTime(tokens[4] ?? ''), parseTime(tokens[5] ?? '')]
+    const [keyTag] = parseNumbers(tokens.slice(6), [16]) ?? []
     const signersName = plainName(toAbsolute(tokens[7] ?? ''))
-    const signature = base64Of(tokens.slice(8))
+    const signature = parseBase64(tokens.slice(8))
     if (covered === undefined || algorithm === undefined || labels === undefined || originalTTL === undefined) return
     if (expiration === undefined || inception === undefined || keyTag === undefined) return
     if (signersName === undefined || signature === undefined) return
@@ -98,14 +98,14 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
     return { kind: 'RRSIG', data: { typeCovered: `UNKNOWN_${covered}`, ...numbers, signersName, signature } }
   },
   SSHFP({ tokens }) {
-    const [algorithm, hash] = numbersOf(tokens, [8, 8]) ?? []
-    const fingerprint = hexOf(tokens.slice(2))
+    const [algorithm, hash] = parseNumbers(tokens, [8, 8]) ?? []
+    const fingerprint = parseHex(tokens.slice(2))
     if (algorithm === undefined || hash === undefined || fingerprint === undefined) return
     return { kind: 'SSHFP', data: { algorithm, hash, fingerprint: fingerprint.toString('hex') } }
   },
   TLSA({ tokens }) {
-    const [usage, selector, matchingType] = numbersOf(tokens, [8, 8, 8]) ?? []
-    const certificate = hexOf(tokens.slice(3))
+    const [usage, selector, matchingType] = parseNumbers(tokens, [8, 8, 8]) ?? []
+    const certificate = parseHex(tokens.slice(3))
     if (usage === undefined || selector === undefined || matchingType === undefined || certificate === undefined) return
     return { kind: 'TLSA', data: { usage, selector, matchingType, certificate } }
   },
@@ -114,54 +114,59 @@ const parsers: { readonly [K in RareKind]: (input: RareInput) => RareData | unde
 function printRare({ kind, data }: RareData): string {
   switch (kind) {
     case 'CAA':
-      return `${data.flags ?? 0} ${data.tag} ${quoted(data.value)}`
+      return `${data.flags ?? 0} ${data.tag} ${printQuoted(data.value)}`
     case 'DS':
-      return `${data.keyTag} ${data.algorithm} ${data.digestType} ${hexText(data.digest)}`
+      return `${data.keyTag} ${data.algorithm} ${data.digestType} ${printHex(data.digest)}`
     case 'DNSKEY':
       return `${data.flags} 3 ${data.algorithm} ${data.key.toString('base64')}`
     case 'NSEC':
-      return [absoluteText(data.nextDomain), ...data.rrtypes.map(typeText)].join(' ')
+      return [printName(data.nextDomain), ...data.rrtypes.map(printType)].join(' ')
     case 'NSEC3': {
-      const salt = data.salt.length === 0 ? '-' : hexText(data.salt)
+      const salt = data.salt.length === 0 ? '-' : printHex(data.salt)
       const numbers = [data.algorithm, data.flags, data.iterations]
-      return [...numbers, salt, base32Text(data.nextDomain), ...data.rrtypes.map(typeText)].join(' ')
+      return [...numbers, salt, printBase32(data.nextDomain), ...data.rrtypes.map(printType)].join(' ')
     }
     case 'RP':
-      return `${absoluteText(data.mbox)} ${absoluteText(data.txt)}`
+      return `${printName(data.mbox)} ${printName(data.txt)}`
     case 'RRSIG': {
       const numbers = [
         data.algorithm,
         data.labels,
         data.originalTTL,
-        timeText(data.expiration),
-        timeText(data.inception),
+        printTime(data.expiration),
+        printTime(data.inception),
       ]
-      const signer = absoluteText(data.signersName)
-      return [typeText(data.typeCovered), ...numbers, data.keyTag, signer, data.signature.toString('base64')].join(' ')
+      const signer = printName(data.signersName)
+      return [printType(data.typeCovered), ...numbers, data.keyTag, signer, data.signature.toString('base64')].join(' ')
     }
     case 'SSHFP':
       return `${data.algorithm} ${data.hash} ${data.fingerprint.toUpperCase()}`
     case 'TLSA':
-      return `${data.usage} ${data.selector} ${data.matchingType} ${hexText(data.certificate)}`
+      return `${data.usage} ${data.selector} ${data.matchingType} ${printHex(data.certificate)}`
   }
 }
 
 /** Parses the leading tokens as unsigned numbers of the given bit widths. Returns `undefined` if one is invalid. */
-function numbersOf(tokens: readonly string[], bits: readonly number[]): number[] | undefined {
-  const values = bits.map((_, i) => (/^[0-9]{1,10}$/.test(tokens[i] ?? '') ? Number(tokens[i]) : Number.NaN))
-  return values.every((value, i) => value < 2 ** (bits[i] ?? 0)) ? values : undefined
+function parseNumbers(tokens: readonly string[], bitWidths: readonly number[]): number[] | undefined {
+  const values: number[] = []
+  for (const [i, width] of bitWidths.entries()) {
+    const token = tokens[i] ?? ''
+    if (!/^[0-9]{1,10}$/.test(token) || Number(token) >= 2 ** width) return undefined
+    values.push(Number(token))
+  }
+  return values
 }
 
-function hexOf(tokens: readonly string[]): Buffer | undefined {
+function parseHex(tokens: readonly string[]): Buffer | undefined {
   const text = tokens.join('')
   return /^(?:[0-9a-fA-F]{2})+$/.test(text) ? Buffer.from(text, 'hex') : undefined
 }
 
-function hexText(bytes: Buffer): string {
+function printHex(bytes: Buffer): string {
   return bytes.toString('hex').toUpperCase()
 }
 
-function base64Of(tokens: readonly string[]): Buffer | undefined {
+function parseBase64(tokens: readonly string[]): Buffer | undefined {
   const text = tokens.join('')
   return text.length % 4 === 0 && /^[0-9A-Za-z+/]+={0,2}$/.test(text) ? Buffer.from(text, 'base64') : undefined
 }
@@ -169,8 +174,8 @@ function base64Of(tokens: readonly string[]): Buffer | undefined {
 /** The base32hex alphabet (RFC 4648 §7), used without padding. */
 const base32Digits = '0123456789ABCDEFGHIJKLMNOPQRSTUV'
 
-// In `base32Of` and `base32Text`, the lowest `bits` bits of `value` have been read but not yet written.
-function base32Of(text: string): Buffer | undefined {
+// In `parseBase32` and `printBase32`, the lowest `bits` bits of `value` have been read but not yet written.
+function parseBase32(text: string): Buffer | undefined {
   if (!/^[0-9A-Va-v]{2,400}$/.test(text)) return undefined
   let [bits, value] = [0, 0]
   const bytes: number[] = []
@@ -184,7 +189,7 @@ function base32Of(text: string): Buffer | undefined {
   return Buffer.from(bytes)
 }
 
-function base32Text(bytes: Buffer): string {
+function printBase32(bytes: Buffer): string {
   let [bits, value, text] = [0, 0, '']
   for (const byte of bytes) {
     value = ((value << 8) | byte) & 0xffff
@@ -195,12 +200,12 @@ function base32Text(bytes: Buffer): string {
 }
 
 /** Converts type names to the form `UNKNOWN_N`, in which dns-packet accepts any type by its number. */
-function typesOf(tokens: readonly string[]): string[] | undefined {
+function parseTypes(tokens: readonly string[]): string[] | undefined {
   const numbers = tokens.map(typeNumber)
   return numbers.includes(undefined) ? undefined : numbers.map((number) => `UNKNOWN_${number}`)
 }
 
-function typeText(name: string): string {
+function printType(name: string): string {
   return name.startsWith('UNKNOWN_') ? typeName(Number(name.slice('UNKNOWN_'.length))) : name
 }
 
@@ -210,24 +215,26 @@ function plainName(name: Name | undefined): Name | undefined {
 }
 
 /** Appends the final dot, which dns-packet omits from decoded names. */
-function absoluteText(name: string): Name {
+function printName(name: string): Name {
   return name === '.' ? name : `${name}.`
 }
 
 /** Parses `YYYYMMDDHHMMSS` or seconds since the epoch (RFC 4034 §3.2). */
-function timeOf(text: string): number | undefined {
+function parseTime(text: string): number | undefined {
   if (/^[0-9]{1,10}$/.test(text)) return Number(text) < 2 ** 32 ? Number(text) : undefined
+  if (!/^[0-9]{14}$/.test(text)) return undefined
   const iso = text.replace(/^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)$/, '$1-$2-$3T$4:$5:$6Z')
   const seconds = Date.parse(iso) / 1000
+  if (!Number.isInteger(seconds)) return undefined
   // Times beyond 32 bits wrap around (RFC 1982).
-  return iso === text || !Number.isInteger(seconds) ? undefined : seconds >>> 0
+  return seconds >>> 0
 }
 
-function timeText(seconds: number): string {
+function printTime(seconds: number): string {
   return new Date(seconds * 1000).toISOString().replace(/[-:T]|\.\d+Z$/g, '')
 }
 
-function quoted(text: string): string {
+function printQuoted(text: string): string {
   const bytes = Buffer.from(text, 'utf8').toString('latin1')
   return `"${escapeText(bytes)}"`
 }

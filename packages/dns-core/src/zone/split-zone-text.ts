@@ -42,28 +42,30 @@ export function splitZoneText(whole: string): ZoneLine[] {
   const lines: ZoneLine[] = []
   let tokens: ZoneToken[] = []
   let openParentheses = 0
-  let line = 1
-  // The line on which the current logical line began. Inside parentheses, `line` moves past it.
-  let startLine = 1
+  let lineNumber = 1
+  // The line on which the current logical line began. Inside parentheses, `lineNumber` moves past it.
+  let firstLineNumber = 1
   let lineStartOffset = 0
   let isIndented = false
   const finishLine = (): void => {
-    if (tokens.length > 0) lines.push({ line: startLine, isIndented, tokens })
+    if (tokens.length > 0) lines.push({ line: firstLineNumber, isIndented, tokens })
     tokens = []
   }
   for (let i = 0; i < text.length; ) {
     const c = text[i] ?? ''
     if (c === '\n') {
-      line++
+      lineNumber++
       i++
       lineStartOffset = i
       if (openParentheses === 0) {
         finishLine()
-        startLine = line
+        firstLineNumber = lineNumber
         isIndented = /[ \t]/.test(text[i] ?? '')
       }
-    } else if (c === ';') while (i < text.length && text[i] !== '\n') i++
-    else if (c === '(' || c === ')') {
+    } else if (c === ';') {
+      // A comment extends to the end of the line.
+      while (i < text.length && text[i] !== '\n') i++
+    } else if (c === '(' || c === ')') {
       openParentheses += c === '(' ? 1 : -1
       i++
     } else if (/\s/.test(c)) {
@@ -75,10 +77,13 @@ export function splitZoneText(whole: string): ZoneLine[] {
       const { text: tokenText, end } = isQuoted ? readQuoted(text, i) : readPlain(text, i)
       // COMPAT: report the column after the token. If the token ends the line, report the column of its last character
       // instead. CoreDNS's error messages have these columns (miekg/dns scan.go).
-      const column = end - lineStartOffset + (end >= text.length || text[end] === '\n' ? 0 : 1)
+      const endsLine = end >= text.length || text[end] === '\n'
+      const lastColumn = end - lineStartOffset
+      const column = endsLine ? lastColumn : lastColumn + 1
       // `readQuoted` ends past the text if the closing quote is missing.
-      tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${line}:${column}` })
-      line += text.slice(i, end).split('\n').length - 1
+      tokens.push({ text: tokenText, isQuoted, isUnclosed: end > text.length, position: `${lineNumber}:${column}` })
+      // A quoted token may span lines.
+      lineNumber += text.slice(i, end).split('\n').length - 1
       i = end
     }
   }

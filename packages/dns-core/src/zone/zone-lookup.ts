@@ -67,15 +67,15 @@ export function lookupZoneData(query: ZoneQuery, name: Name): Eventually<ZoneRes
 /** Answers for `name` with the records of `owner`, which is the name itself or a matching wildcard. */
 function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<ZoneResult> {
   const { zone, type } = query
-  const synthesize = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
+  const withQueryName = (records: readonly DnsRecord[]): readonly DnsRecord[] =>
     owner === name ? records : records.map((record) => ({ ...record, name }))
-  const [alias] = synthesize(recordsOf(zone, owner, rrType.CNAME))
+  const [cname] = withQueryName(recordsOf(zone, owner, rrType.CNAME))
   // COMPAT: the signatures of a wildcard CNAME keep the wildcard as their owner (CoreDNS plugin/file).
-  if (alias !== undefined && type !== rrType.CNAME) return followAlias(query, owner, alias)
+  if (cname !== undefined && type !== rrType.CNAME) return followCname(query, owner, cname)
   // COMPAT: ANY is looked up like any other type, and so finds no records (CoreDNS plugin/file).
-  const found = synthesize(recordsOf(zone, owner, type))
+  const found = withQueryName(recordsOf(zone, owner, type))
   if (found.length === 0) return result('nodata', [], [...soaOf(query), ...dnssecRecords(query, owner, rrType.NSEC)])
-  const signatures = query.dnssecOk ? synthesize(signaturesOf(zone, owner, type)) : []
+  const signatures = query.dnssecOk ? withQueryName(signaturesOf(zone, owner, type)) : []
   // A wildcard answer must prove that there is no closer match (RFC 4035 §3.1.3.3).
   const denial = owner === name ? [] : nsecCovering(query, name)
   return result('success', [...found, ...signatures], [...nsOf(query), ...denial], additionalOf(query, found))
@@ -84,34 +84,30 @@ function answerFromOwner(query: ZoneQuery, name: Name, owner: Name): Eventually<
 const maxCnameSteps = 9
 
 /**
- * Follows a CNAME chain inside the zone, starting with `alias`, whose signatures are stored under `owner`. A target
+ * Follows a CNAME chain inside the zone, starting with `cname`, whose signatures are stored under `owner`. A target
  * without records here is resolved through `external`. After `maxCnameSteps`, the chain so far is returned.
  */
-function followAlias(query: ZoneQuery, owner: Name, alias: DnsRecord): Eventually<ZoneResult> {
+function followCname(query: ZoneQuery, owner: Name, cname: DnsRecord): Eventually<ZoneResult> {
   const { zone, type } = query
-  const answer = [alias, ...(query.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
-  let target = targetOf(alias) ?? '.'
+  const answer = [cname, ...(query.dnssecOk ? signaturesOf(zone, owner, rrType.CNAME) : [])]
+  let target = targetOf(cname) ?? '.'
   for (let steps = 0; steps < maxCnameSteps; steps++) {
-    const folded = foldName(target)
-    if (isUnder(zone.origin, folded)) {
-      for (const ancestor of ownersDownTo(zone, folded)) {
-        const referral = delegationAt(query, ancestor, folded)
-        if (referral !== undefined) return { ...referral, answer }
-      }
-    }
+    const foldedTarget = foldName(target)
+    const referral = referralFor(query, foldedTarget)
+    if (referral !== undefined) return { ...referral, answer }
     // The apex's SOA and NS records are not in `records`, so `external` also resolves the target if they might be the
     // answer: for any NS query, and for a SOA query whose target is the apex.
-    const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && folded === zone.origin)
-    if (!zone.records.has(folded) || mayNeedApexRecords) return resolveExternally(query, answer, target)
-    const cnames = recordsOf(zone, folded, rrType.CNAME)
-    if (cnames.length === 0) {
-      answer.push(...withSignatures(query, folded, type))
+    const mayNeedApexRecords = type === rrType.NS || (type === rrType.SOA && foldedTarget === zone.origin)
+    if (!zone.records.has(foldedTarget) || mayNeedApexRecords) return resolveExternally(query, answer, target)
+    const nextCnames = recordsOf(zone, foldedTarget, rrType.CNAME)
+    if (nextCnames.length === 0) {
+      answer.push(...withSignatures(query, foldedTarget, type))
       break
     }
     // COMPAT: a CNAME that points to itself gives SERVFAIL (CoreDNS 1.15).
-    if (cnames.some((record) => foldName(targetOf(record) ?? '') === folded)) return failure
-    answer.push(...withSignatures(query, folded, rrType.CNAME))
-    target = (cnames[0] && targetOf(cnames[0])) ?? '.'
+    if (nextCnames.some((record) => foldName(targetOf(record) ?? '') === foldedTarget)) return failure
+    answer.push(...withSignatures(query, foldedTarget, rrType.CNAME))
+    target = (nextCnames[0] && targetOf(nextCnames[0])) ?? '.'
   }
   return result('success', answer, nsOf(query), additionalOf(query, answer))
 }
@@ -142,10 +138,20 @@ function followDname(query: ZoneQuery, name: Name, owner: Name, dname: DnsRecord
   const cname = nameRecord(name, rrType.CNAME, dname.ttlSeconds, cnameTarget)
   const dnameRecords = [dname, ...(query.dnssecOk ? signaturesOf(query.zone, owner, rrType.DNAME) : [])]
   if (query.type === rrType.CNAME) return result('success', [...dnameRecords, cname], nsOf(query))
-  return whenReady(followAlias(query, owner, cname), (found) => ({
+  return whenReady(followCname(query, owner, cname), (found) => ({
     ...found,
     answer: [...dnameRecords, ...found.answer],
   }))
+}
+
+/** Returns the referral of the highest delegation at or above `name`. A name outside the zone has none. */
+function referralFor(query: ZoneQuery, name: Name): ZoneResult | undefined {
+  if (!isUnder(query.zone.origin, name)) return undefined
+  for (const ancestor of ownersDownTo(query.zone, name)) {
+    const referral = delegationAt(query, ancestor, name)
+    if (referral !== undefined) return referral
+  }
+  return undefined
 }
 
 /** Returns a referral if `ancestor`, which is `name` or a name above it, is delegated to other name servers. */

@@ -105,18 +105,18 @@ function includedRecords(
   state: ParserState,
   readFile: ReadZoneFile,
 ): ZoneRecords | { directiveError: string } {
-  const [, target, origin] = tokens.map((token) => token.text)
-  if (target === undefined) return { directiveError: 'expecting $INCLUDE value, not this...' }
-  const name = origin === undefined ? state.origin : resolveName(origin, state.origin)
-  if (name === undefined) return { directiveError: 'bad origin name' }
+  const [, givenPath, originText] = tokens.map((token) => token.text)
+  if (givenPath === undefined) return { directiveError: 'expecting $INCLUDE value, not this...' }
+  const origin = originText === undefined ? state.origin : resolveName(originText, state.origin)
+  if (origin === undefined) return { directiveError: 'bad origin name' }
   if (state.depth >= maxDepth) return { directiveError: 'too deeply nested $INCLUDE' }
   if (++state.counts.includes > maxIncludes) return { directiveError: `more than ${maxIncludes} uses of $INCLUDE` }
   const baseDirectory = state.fileName.includes('/') ? state.fileName.slice(0, state.fileName.lastIndexOf('/') + 1) : ''
-  const path = target.startsWith('/') ? target : `${baseDirectory}${target}`
+  const path = givenPath.startsWith('/') ? givenPath : `${baseDirectory}${givenPath}`
   const text = readFile(path)
   if (text === undefined)
-    return { directiveError: `failed to open \`${target}': open ${path}: no such file or directory` }
-  return readText(text, { ...state, fileName: path, origin: foldName(name), depth: state.depth + 1 }, readFile)
+    return { directiveError: `failed to open \`${givenPath}': open ${path}: no such file or directory` }
+  return readText(text, { ...state, fileName: path, origin: foldName(origin), depth: state.depth + 1 }, readFile)
 }
 
 /** Reads the records of `$GENERATE RANGE TEMPLATE`, such as `$GENERATE 1-9 host$ A 192.0.2.$`. */
