@@ -40,7 +40,7 @@ type UntypedInformer = Informer<never, never>
  * `synced`. `defaults` apply to every informer that does not override them.
  */
 export function createInformerFactory(cluster: Cluster, defaults: WatchResourceOptions = {}): InformerFactory {
-  // The informers by resource, and then by the JSON of their scope.
+  // The informers by resource, and then by `keyOfScope`.
   const byResource = new Map<Resource<KubeObject>, Map<string, UntypedInformer>>()
   const errors = new Subject<WatchError>()
   const allInformers = (): UntypedInformer[] => [...byResource.values()].flatMap((byScope) => [...byScope.values()])
@@ -48,22 +48,6 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
     informer: (resource, options = {}) => {
       const { namespace, labelSelector, fieldSelector, metadataOnly, managedFields, retries, ...informerOptions } =
         options
-      const byScope = byResource.get(resource) ?? new Map<string, UntypedInformer>()
-      byResource.set(resource, byScope)
-      // `Scope` also has `retries`, which only controls whether failed requests are repeated. It does not affect the
-      // objects, so it is not part of the key.
-      const scopeKey = JSON.stringify([
-        namespace,
-        labelSelector,
-        fieldSelector,
-        metadataOnly === true,
-        managedFields === true,
-      ])
-      const existing = byScope.get(scopeKey)
-      if (existing !== undefined) {
-        // The casts are safe: the informer was created for the same resource, so it has the caller's object type.
-        return existing.addIndexers((options.indexers ?? {}) as never) as never
-      }
       const scope: Scope = {
         ...(namespace === undefined ? {} : { namespace }),
         ...(labelSelector === undefined ? {} : { labelSelector }),
@@ -71,6 +55,14 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
         ...(metadataOnly === undefined ? {} : { metadataOnly }),
         ...(managedFields === undefined ? {} : { managedFields }),
         ...(retries === undefined ? {} : { retries }),
+      }
+      const byScope = byResource.get(resource) ?? new Map<string, UntypedInformer>()
+      byResource.set(resource, byScope)
+      const scopeKey = keyOfScope(scope)
+      const existing = byScope.get(scopeKey)
+      if (existing !== undefined) {
+        // The casts are safe: the informer was created for the same resource, so it has the caller's object type.
+        return existing.addIndexers((options.indexers ?? {}) as never) as never
       }
       const informer = createInformer(cluster.source(resource, scope), {
         ...defaults,
@@ -96,4 +88,12 @@ export function createInformerFactory(cluster: Cluster, defaults: WatchResourceO
     [Symbol.asyncDispose]: () => factory.close(),
   }
   return factory
+}
+
+/**
+ * Returns a key that is equal for scopes that may share an informer. `retries` is not part of it, because it only
+ * controls whether failed requests are repeated, and does not affect the objects.
+ */
+function keyOfScope({ namespace, labelSelector, fieldSelector, metadataOnly, managedFields }: Scope): string {
+  return JSON.stringify([namespace, labelSelector, fieldSelector, metadataOnly === true, managedFields === true])
 }

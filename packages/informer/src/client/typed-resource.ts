@@ -15,6 +15,8 @@ interface ModelClass<T> {
   getAttributeTypeMap(): readonly { readonly name: string; readonly baseName: string; readonly type: string }[]
 }
 
+const clientNodeExports: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
+
 /**
  * Returns the `Resource` of a built-in kind, whose objects are instances of client-node's model class and can be passed
  * to its API clients. Timestamps are `Date`s, and fields that the model lacks are dropped. Call it once for each kind,
@@ -57,7 +59,7 @@ export function typedResource(
 ): Resource<KubeObject> {
   if (typeof modelOrCustom === 'function') return typedBuiltInResource(modelOrCustom, apiVersion)
   const { kind, plural, isNamespaced = true } = modelOrCustom
-  const resource = defineResource({ ...splitVersion(modelOrCustom.apiVersion), kind, plural, isNamespaced })
+  const resource = defineResource({ ...splitApiVersion(modelOrCustom.apiVersion), kind, plural, isNamespaced })
   return transformed(resource, (object) => ({
     ...object,
     metadata: toModel(clientNode.V1ObjectMeta, object.metadata ?? {}),
@@ -72,14 +74,12 @@ function typedBuiltInResource(model: new () => KubeObject, apiVersion: string): 
   return transformed(builtInResource(model, apiVersion), (object) => toModel(model, object, keepsUnknown))
 }
 
-const clientNodeExports: ReadonlyMap<string, unknown> = new Map(Object.entries(clientNode))
-
 /**
  * Derives the resource of a model class. The methods of client-node's API classes, such as
  * `AppsV1Api.listNamespacedDeployment`, show which kinds a group has and whether they are namespaced.
  */
 function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resource<KubeObject> {
-  const { group, version } = splitVersion(apiVersion)
+  const { group, version } = splitApiVersion(apiVersion)
   // Prefer the export's name, because a bundler may rename the class. `model.name` covers a class from another copy of
   // client-node.
   const modelName = [...clientNodeExports].find(([, value]) => value === model)?.[0] ?? model.name
@@ -87,12 +87,9 @@ function builtInResource(model: ModelClass<unknown>, apiVersion: string): Resour
   const [, modelVersion, kind = ''] = /(V\d+(?:(?:alpha|beta)\d+)?)(\w+)$/.exec(modelName) ?? []
   const api = clientNodeExports.get(apiClassName(group, version))
   const apiHasMethod = (method: string): boolean => typeof api === 'function' && method in api.prototype
-  // A built-in group is either one of these five or ends in `.k8s.io`. This rejects a misspelling such as `networking`,
-  // which would give a valid class name.
-  const isBuiltInGroup = ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) || group.endsWith('.k8s.io')
   const isNamespaced = apiHasMethod(`listNamespaced${kind}`)
   const isListable = isNamespaced || apiHasMethod(`list${kind}`)
-  if (!isBuiltInGroup || !isListable || modelVersion?.toLowerCase() !== version)
+  if (!isBuiltInGroup(group) || !isListable || modelVersion?.toLowerCase() !== version)
     throw new Error(`expected the apiVersion of ${modelName}, as in its manifests, got ${JSON.stringify(apiVersion)}`)
   return defineResource({ group, version, kind, plural: pluralOf(kind), isNamespaced })
 }
@@ -103,9 +100,18 @@ function apiClassName(group: string, version: string): string {
   return parts.map((part) => part.charAt(0).toUpperCase() + part.slice(1)).join('')
 }
 
-function splitVersion(apiVersion: string): { readonly group: string; readonly version: string } {
-  const [version = '', group = ''] = apiVersion.split('/').reverse()
-  return { group, version }
+/**
+ * A built-in group is either one of these five or ends in `.k8s.io`. This rejects a misspelling such as `networking`,
+ * for which `apiClassName` would give a valid class name.
+ */
+function isBuiltInGroup(group: string): boolean {
+  return ['', 'apps', 'autoscaling', 'batch', 'policy'].includes(group) || group.endsWith('.k8s.io')
+}
+
+/** Splits `apps/v1` into its group and version. A bare version such as `v1` has the core group, `''`. */
+function splitApiVersion(apiVersion: string): { readonly group: string; readonly version: string } {
+  const parts = apiVersion.split('/')
+  return { group: parts.at(-2) ?? '', version: parts.at(-1) ?? '' }
 }
 
 function pluralOf(kind: string): string {

@@ -74,8 +74,8 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
   const currentContext = files.map((file) => file['current-context']).find(Boolean)
   const contextName = options.context || currentContext || ''
   const context = findEntry(files, 'contexts', contextName)?.context
-  const cluster = findEntry(files, 'clusters', context?.cluster)
-  const server = options.server || cluster?.cluster?.server
+  const namedCluster = findEntry(files, 'clusters', context?.cluster)
+  const server = options.server || namedCluster?.cluster?.server
   if (context === undefined) {
     const hasNoFile = files.length === 0
     const error = kubeconfigError(hasNoFile ? `no kubeconfig found at ${paths}` : missingContextMessage(contextName))
@@ -85,14 +85,15 @@ export async function findContext(options: KubeconfigOptions): Promise<Kubeconfi
     if (!server) return error
   }
   if (!server) throw kubeconfigError(`cluster "${context?.cluster ?? ''}" has no server in the kubeconfig`)
-  const user = findEntry(files, 'users', context?.user)
+  const namedUser = findEntry(files, 'users', context?.user)
+  const hasOwnUserDirectory = namedUser !== undefined && namedUser.directory !== namedCluster?.directory
   return {
     contextName,
     ...(context?.namespace ? { namespace: context.namespace } : {}),
-    cluster: { ...cluster?.cluster, server: serverUrl(server) },
-    user: user?.user ?? {},
-    ...(user === undefined || user.directory === cluster?.directory ? {} : { userDirectory: user.directory }),
-    directory: cluster?.directory ?? '.',
+    cluster: { ...namedCluster?.cluster, server: serverUrl(server) },
+    user: namedUser?.user ?? {},
+    ...(hasOwnUserDirectory ? { userDirectory: namedUser.directory } : {}),
+    directory: namedCluster?.directory ?? '.',
   }
 }
 
@@ -148,7 +149,8 @@ async function readFiles(
       // In a Pod, the user often has no access to the image's home directory. `existsSync` is then false, so the
       // default file counts as missing.
       const isAbsent = errorCode(error) === 'ENOENT' || (isDefault && !existsSync(name))
-      if (!isAbsent) throw kubeconfigError(`cannot read ${name}: ${error.message}`)
+      if (isAbsent) return undefined
+      throw kubeconfigError(`cannot read ${name}: ${error.message}`)
     })
     if (bytes) files.push(parseFile(decodeText(bytes), name, dirname(name)))
   }

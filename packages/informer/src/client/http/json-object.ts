@@ -46,16 +46,16 @@ export function createObjectParser(options: { readonly keepsManagedFields?: bool
   }
   return {
     parse: (bytes, start, end, metadataDepth) => {
-      const offset = options.keepsManagedFields ? -1 : nextManagedFields(bytes, start)
-      const isInObject = offset >= 0 && offset < end
-      if (!isInObject || !isInMetadata(bytes, start, offset, metadataDepth)) {
+      const fieldStart = options.keepsManagedFields ? -1 : nextManagedFields(bytes, start)
+      const isInObject = fieldStart >= 0 && fieldStart < end
+      if (!isInObject || !isInMetadata(bytes, start, fieldStart, metadataDepth)) {
         return JSON.parse(bytes.toString('utf8', start, end)) as unknown
       }
       // Remove the field together with one of the adjacent commas.
-      const openBracketAt = offset + managedFieldsStart.length - 1
+      const openBracketAt = fieldStart + managedFieldsStart.length - 1
       const valueEnd = skipValue(bytes, openBracketAt, end)
-      const hasCommaBefore = bytes[offset - 1] === comma
-      const headEnd = hasCommaBefore ? offset - 1 : offset
+      const hasCommaBefore = bytes[fieldStart - 1] === comma
+      const headEnd = hasCommaBefore ? fieldStart - 1 : fieldStart
       const tailStart = !hasCommaBefore && bytes[valueEnd] === comma ? valueEnd + 1 : valueEnd
       return JSON.parse(bytes.toString('utf8', start, headEnd) + bytes.toString('utf8', tailStart, end)) as unknown
     },
@@ -67,13 +67,14 @@ export function skipValue(bytes: Buffer, start: number, end: number): number {
   let depth = 0
   for (let offset = start; offset < end; offset++) {
     const byte = bytes[offset]
-    if (byte === quote) offset = closingQuote(bytes, offset)
-    else if (byte === openBrace || byte === openBracket) depth++
+    if (byte === quote) {
+      offset = closingQuote(bytes, offset)
+      if (offset < 0) return end
+    } else if (byte === openBrace || byte === openBracket) depth++
     else if (byte === closeBrace || byte === closeBracket) {
       depth--
       if (depth === 0) return offset + 1
     }
-    if (offset < 0) return end
   }
   return end
 }

@@ -53,6 +53,30 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
   // The bytes expected between two items. They are derived once, from the first key of an item.
   let separator: Buffer | undefined
 
+  const appendPendingChunks = (): void => {
+    unparsed =
+      pendingChunks.length === 1 && unparsed.length === 0
+        ? (pendingChunks[0] as Buffer)
+        : Buffer.concat([unparsed, ...pendingChunks])
+    pendingChunks = []
+    pendingBytes = 0
+  }
+  // Moves the text up to the first item from `unparsed` to `head`, unless it is there already or has not arrived.
+  const splitOffHead = (): void => {
+    if (head !== undefined) return
+    const itemsStart = findItemsStart(unparsed)
+    if (itemsStart === undefined) return
+    head = unparsed.subarray(0, itemsStart)
+    unparsed = unparsed.subarray(itemsStart)
+  }
+  // Returns `undefined` if the bytes are not one complete JSON value.
+  const tryParse = (bytes: Buffer, start: number, end: number): unknown => {
+    try {
+      return parser.parse(bytes, start, end, itemDepth)
+    } catch {
+      return undefined
+    }
+  }
   // The fast path: moves items from the start of `unparsed` to `items`. It stops if no separator follows, or if
   // the text before a match does not parse, as when the match is inside an item.
   const takeBySeparator = (items: unknown[]): void => {
@@ -61,7 +85,7 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
       separator ??= separatorOf(unparsed, start)
       const separatorAt = separator === undefined ? -1 : unparsed.indexOf(separator, start)
       if (separatorAt < 0) break
-      const item = tryParse(start, separatorAt + itemEndInSeparator)
+      const item = tryParse(unparsed, start, separatorAt + itemEndInSeparator)
       if (item === undefined) break
       items.push(item)
       start = separatorAt + nextItemInSeparator
@@ -85,54 +109,23 @@ export function createListSplitter(options: { readonly keepsManagedFields?: bool
     if (!awaitsSeparator) takeByBrackets(items)
     return items
   }
-  // Moves the text up to the first item from `unparsed` to `head`, unless it is there already or has not arrived.
-  const splitOffHead = (): void => {
-    if (head !== undefined) return
-    const itemsStart = findItemsStart(unparsed)
-    if (itemsStart === undefined) return
-    head = unparsed.subarray(0, itemsStart)
-    unparsed = unparsed.subarray(itemsStart)
-  }
-  // Returns `undefined` if the bytes are not one complete JSON value.
-  const tryParse = (start: number, end: number): unknown => {
-    try {
-      return parser.parse(unparsed, start, end, itemDepth)
-    } catch {
-      return undefined
-    }
-  }
-  const appendPendingChunks = (): void => {
-    unparsed =
-      pendingChunks.length === 1 && unparsed.length === 0
-        ? (pendingChunks[0] as Buffer)
-        : Buffer.concat([unparsed, ...pendingChunks])
-    pendingChunks = []
-    pendingBytes = 0
-  }
-  // Completes the item that spans the previous chunk and this one. Only that item is concatenated, to avoid copying the
-  // whole chunk. `next` is the offset in `chunk` of the following item. Returns `undefined`, and leaves `unparsed` as
-  // it was, if this shortcut does not apply.
-  const finishSpanningItem = (chunk: Buffer): { readonly item: unknown; readonly next: number } | undefined => {
+  // Returns the item that spans the previous chunk and this one, and makes the rest of `chunk` the new `unparsed`. Only
+  // that item is concatenated, to avoid copying the whole chunk. Returns `undefined`, and leaves `unparsed` as it was,
+  // if this shortcut does not apply.
+  const takeSpanningItem = (chunk: Buffer): unknown => {
     const separatorAt = separator === undefined ? -1 : chunk.indexOf(separator)
     if (separatorAt < 0 || unparsed.length === 0 || pendingChunks.length > 0) return undefined
-    const previous = unparsed
-    unparsed = Buffer.concat([unparsed, chunk.subarray(0, separatorAt + itemEndInSeparator)])
-    const item = tryParse(0, unparsed.length)
-    if (item === undefined) {
-      unparsed = previous
-      return undefined
-    }
-    unparsed = empty
-    return { item, next: separatorAt + nextItemInSeparator }
+    const itemBytes = Buffer.concat([unparsed, chunk.subarray(0, separatorAt + itemEndInSeparator)])
+    const item = tryParse(itemBytes, 0, itemBytes.length)
+    if (item === undefined) return undefined
+    unparsed = chunk.subarray(separatorAt + nextItemInSeparator)
+    return item
   }
 
   return {
     push: (chunk) => {
-      const spanning = finishSpanningItem(chunk)
-      if (spanning !== undefined) {
-        unparsed = chunk.subarray(spanning.next)
-        return [spanning.item, ...takeItems()]
-      }
+      const spanningItem = takeSpanningItem(chunk)
+      if (spanningItem !== undefined) return [spanningItem, ...takeItems()]
       pendingChunks.push(chunk)
       pendingBytes += chunk.length
       // For an item larger than a chunk, concatenate only when the buffered size has doubled. This keeps copying

@@ -16,7 +16,7 @@ const nextAddressAfterMs = 300
 export async function connectTcp(host: string, port: number, signal: AbortSignal): Promise<Socket> {
   const found = await lookup(host, { all: true })
   const addresses = found.map(({ address }) => address)
-  return raceAddresses(addresses, (address, stop) => connectAddress(address, port, stop), signal)
+  return raceAddresses(addresses, (address, attemptSignal) => connectAddress(address, port, attemptSignal), signal)
 }
 
 /**
@@ -39,29 +39,29 @@ export function raceAddresses<T>(
       waiting.length = 0
       clearTimeout(timer)
       signal.removeEventListener('abort', stopAll)
-      for (const stop of running) stop.abort()
+      for (const controller of running) controller.abort()
     }
     const startNext = (): void => {
       clearTimeout(timer)
       const address = waiting.shift()
       if (address === undefined) return
-      const stop = new AbortController()
-      running.add(stop)
+      const controller = new AbortController()
+      running.add(controller)
       timer = setTimeout(startNext, nextAddressAfterMs)
       const onConnected = (socket: T): void => {
-        running.delete(stop)
+        running.delete(controller)
         stopAll()
         resolve(socket)
       }
       const onFailed = (error: unknown): void => {
-        running.delete(stop)
+        running.delete(controller)
         firstError ??= error
         startNext()
         if (running.size > 0) return
         stopAll()
         reject(firstError)
       }
-      attempt(address, stop.signal).then(onConnected, onFailed)
+      attempt(address, controller.signal).then(onConnected, onFailed)
     }
     signal.addEventListener('abort', stopAll)
     startNext()
@@ -70,10 +70,17 @@ export function raceAddresses<T>(
 
 /** Interleaves IPv4 and IPv6 addresses, starting with the family of the first one. */
 function alternateFamilies(addresses: readonly string[]): string[] {
-  const isIpv6 = (address = ''): boolean => address.includes(':')
-  const preferred = addresses.filter((address) => isIpv6(address) === isIpv6(addresses[0]))
-  const others = addresses.filter((address) => !preferred.includes(address))
-  return addresses.flatMap((_, index) => [preferred[index], others[index]]).filter((address) => address !== undefined)
+  const startsWithIpv6 = addresses[0]?.includes(':')
+  const firstFamily = addresses.filter((address) => address.includes(':') === startsWithIpv6)
+  const otherFamily = addresses.filter((address) => address.includes(':') !== startsWithIpv6)
+  const alternating: string[] = []
+  while (alternating.length < addresses.length) {
+    for (const family of [firstFamily, otherFamily]) {
+      const address = family.shift()
+      if (address !== undefined) alternating.push(address)
+    }
+  }
+  return alternating
 }
 
 async function connectAddress(host: string, port: number, signal: AbortSignal): Promise<Socket> {

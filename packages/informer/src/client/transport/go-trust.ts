@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import tls from 'node:tls'
 import type { EnvironmentVariables } from './proxy-of.ts'
 
-const bundles = [
+const defaultBundlePaths = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/ca-bundle.pem',
@@ -18,17 +18,20 @@ const bundles = [
   '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ]
-const directories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
+const defaultDirectories = ['/etc/ssl/certs', '/etc/pki/tls/certs']
 
 /**
  * Returns the system's CA certificates as PEM. They come from `SSL_CERT_FILE` or the default bundle, from
  * `SSL_CERT_DIR` or the default directories, and from `NODE_EXTRA_CA_CERTS`. `env` overrides `process.env`.
  */
 export function systemAuthorities(env: EnvironmentVariables = {}): string[] {
-  const { SSL_CERT_FILE: file, SSL_CERT_DIR: directory, NODE_EXTRA_CA_CERTS: extra } = { ...process.env, ...env }
-  const files = (directory ? directory.split(':') : directories).flatMap(filesIn)
-  if (extra) files.push(extra)
-  return [...new Set([...(file ? readCertificates(file) : defaultBundle()), ...files.flatMap(readCertificates)])]
+  const variables = { ...process.env, ...env }
+  const { SSL_CERT_FILE: bundlePath, SSL_CERT_DIR: directoryList, NODE_EXTRA_CA_CERTS: extraPath } = variables
+  const directories = directoryList ? directoryList.split(':') : defaultDirectories
+  const otherPaths = directories.flatMap(filesIn)
+  if (extraPath) otherPaths.push(extraPath)
+  const bundle = bundlePath ? readCertificates(bundlePath) : defaultBundle()
+  return [...new Set([...bundle, ...otherPaths.flatMap(readCertificates)])]
 }
 
 /**
@@ -65,7 +68,7 @@ function hasName(certificate: X509Certificate, name: string): boolean {
  * macOS and Windows, Go would use the platform's verifier.
  */
 function defaultBundle(): readonly string[] {
-  const bundle = bundles.map(readCertificates).find(({ length }) => length > 0) ?? []
+  const bundle = defaultBundlePaths.map(readCertificates).find(({ length }) => length > 0) ?? []
   if (process.platform === 'linux' && bundle.length > 0) return bundle
   // `getCACertificates` exists from Node 22.15 on. Unlike `rootCertificates`, it honors Node's --use-system-ca flag.
   const { getCACertificates } = tls as { getCACertificates?: () => readonly string[] }
