@@ -111,38 +111,52 @@ function buildDenial(ingress: Ingress, context: Context, mode: DenialMode, hostG
   // An invalid `use-regex` value counts as true, because its author may have meant that.
   const isRegexEnabled = flag.parse(annotationValues.get('use-regex')?.trim() || 'false') ?? true
   const usesRegex = isRegexEnabled || annotationValues.has('rewrite-target')
-  const deniedPath = ({ path = '/', pathType = 'Prefix' }: IngressPath): IngressPath => {
-    // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
-    // block.
-    const pattern = withoutCaptureNames(path)
-    const isUsable = !usesRegex || (mode === 'whole' && isUsablePattern(pattern))
-    if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
-    // Otherwise deny more: everything under the regex's literal prefix, such as `/api/` for `/api/(.*)`.
-    return { path: literalStart(pattern) || '/', pathType }
-  }
-  // Drops the hosts, paths and `tls` entries that are malformed or look malicious, so that the denial is not rejected.
+  // The hosts, paths and `tls` entries that are malformed or look malicious are dropped, so that the denial is not
+  // rejected.
   const isValid = (spec: NonNullable<Ingress['spec']>): boolean => inspect({ spec }, context.options) === undefined
-  const isValidPath = (path: IngressPath): boolean => isValid({ rules: [{ http: { paths: [path] } }] })
-  const rules = (ingress.spec?.rules ?? [])
-    .filter(({ http: _, ...ruleWithoutPaths }) => isValid({ rules: [ruleWithoutPaths] }))
-    .map((rule) => ({ ...rule, http: { paths: (rule.http?.paths ?? []).map(deniedPath).filter(isValidPath) } }))
+  const rules: NonNullable<NonNullable<Ingress['spec']>['rules']>[number][] = []
+  for (const rule of ingress.spec?.rules ?? []) {
+    const { http, ...ruleWithoutPaths } = rule
+    if (!isValid({ rules: [ruleWithoutPaths] })) continue
+    const paths = (http?.paths ?? [])
+      .map((path) => deniedPath(path, mode, usesRegex))
+      .filter((path) => isValid({ rules: [{ http: { paths: [path] } }] }))
+    rules.push({ ...rule, http: { paths } })
+  }
   // `defaultBackend` is dropped, so that a denial forwards no request to it.
   const { defaultBackend: _, tls = [], ...spec } = ingress.spec ?? {}
   // An Ingress may have been rejected for the number of its certificates, so the denial then has none.
   const validTls = hasTooManyCertificates(ingress) ? [] : tls.filter((entry) => isValid({ tls: [entry] }))
   // Drop the controller's annotations, because any of them may have caused the rejection. Only `use-regex` is set
   // again, so that the paths keep their meaning.
-  const kept = Object.entries(ingress.metadata?.annotations ?? {}).filter(([key]) => !key.startsWith(prefix))
+  const otherAnnotations = Object.entries(ingress.metadata?.annotations ?? {}).filter(
+    ([key]) => !key.startsWith(prefix),
+  )
   const denial = {
     ...ingress,
     metadata: {
       ...ingress.metadata,
-      annotations: { ...Object.fromEntries(kept), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
+      annotations: { ...Object.fromEntries(otherAnnotations), ...(usesRegex && { [`${prefix}use-regex`]: 'true' }) },
     },
     spec: { ...spec, rules, tls: validTls },
     [marker]: { hostGuard },
   }
   return denial
+}
+
+/** Returns the path that a denial has in place of one path of the rejected Ingress. */
+function deniedPath(
+  { path = '/', pathType = 'Prefix' }: IngressPath,
+  mode: DenialMode,
+  usesRegex: boolean,
+): IngressPath {
+  // Remove the names of regex groups. Each name would need an nginx variable, and the host would need its own server
+  // block.
+  const pattern = withoutCaptureNames(path)
+  const isUsable = !usesRegex || (mode === 'whole' && isUsablePattern(pattern))
+  if (isUsable && namedGroups(pattern).length === 0) return { path: pattern, pathType }
+  // Otherwise deny more: everything under the regex's literal prefix, such as `/api/` for `/api/(.*)`.
+  return { path: literalStart(pattern) || '/', pathType }
 }
 
 /** The annotations that restrict access. `enable-global-auth` can only lift a restriction, so it is not one of them. */

@@ -54,17 +54,6 @@ const keyFormats: Readonly<Record<string, KeyFormat>> = {
  */
 const defaultGatewayKeys = ['external-traffic-policy', 'ip-family-policy', 'ip-families', 'load-balancer-source-ranges']
 
-/** Returns the keys that are `true` even though the `trusted-proxies` that they require is missing. */
-function keysNeedingTrustedProxies(values: ParameterValues): readonly string[] {
-  if (values.has('trusted-proxies')) return []
-  return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
-}
-
-function missingTrustedProxiesError(values: ParameterValues, path: string): Fault | undefined {
-  const [key] = keysNeedingTrustedProxies(values)
-  return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
-}
-
 const classField = 'spec.parametersRef'
 const gatewayField = 'spec.infrastructure.parametersRef'
 
@@ -91,7 +80,6 @@ export function readParameters(
 ): GatewayParameters | Fault {
   const { values: classValues, error: classError, isUsable } = classEntries(snapshot, options, gatewayClass)
   if (classError !== undefined) {
-    // Only a Gateway that is already running continues with the last good parameters of its class.
     const keepsRunning = isUsable && gateway !== undefined && isRunning(snapshot, options, gateway)
     if (!keepsRunning) return classError
   }
@@ -102,11 +90,7 @@ export function readParameters(
 
 /** Applies a Gateway's entries over those of its class. Returns an error if the class or other entries forbid one. */
 function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterValues): GatewayParameters | Fault {
-  const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
-  // A Gateway may always choose ClusterIP, because that only reduces its exposure.
-  const choosesClusterIp = (key: string): boolean =>
-    key === 'service-type' && gatewayValues.get(key)?.[0] === 'ClusterIP'
-  const forbidden = [...gatewayValues.keys()].find((key) => !allowed.includes(key) && !choosesClusterIp(key))
+  const forbidden = firstForbiddenKey(classValues, gatewayValues)
   if (forbidden !== undefined)
     return invalid(gatewayField, `the GatewayClass does not list ${forbidden} in gateway-keys`)
   const values = new Map([...classValues, ...gatewayValues])
@@ -128,6 +112,28 @@ function mergeParameters(classValues: ParameterValues, gatewayValues: ParameterV
     usesProxyProtocol: usesProxyProtocol === undefined ? undefined : usesProxyProtocol === 'true',
     usesForwardedProto: single('use-forwarded-proto') === 'true' || undefined,
   }
+}
+
+/** Returns the first key of a Gateway that its class does not allow it to set. */
+function firstForbiddenKey(classValues: ParameterValues, gatewayValues: ParameterValues): string | undefined {
+  const allowed = classValues.get('gateway-keys') ?? defaultGatewayKeys.filter((key) => !classValues.has(key))
+  for (const [key, items] of gatewayValues) {
+    // A Gateway may always choose ClusterIP, because that only reduces its exposure.
+    if (key === 'service-type' && items[0] === 'ClusterIP') continue
+    if (!allowed.includes(key)) return key
+  }
+  return undefined
+}
+
+/** Returns the keys that are `true` even though the `trusted-proxies` that they require is missing. */
+function keysNeedingTrustedProxies(values: ParameterValues): readonly string[] {
+  if (values.has('trusted-proxies')) return []
+  return ['use-proxy-protocol', 'use-forwarded-proto'].filter((key) => values.get(key)?.[0] === 'true')
+}
+
+function missingTrustedProxiesError(values: ParameterValues, path: string): Fault | undefined {
+  const [key] = keysNeedingTrustedProxies(values)
+  return key === undefined ? undefined : invalid(path, `${key} needs trusted-proxies`)
 }
 
 /** Returns the parameters of an accepted Gateway, or no parameters if they are invalid. */
@@ -153,7 +159,9 @@ export function lastGoodEntry(
 
 /** Parses the text that `lastGoodEntry` writes. */
 function parseLastGood(text: string): ParameterValues {
-  return new Map(Array.from(text.matchAll(/^(\S+) (.*)/gm), ([, key = '', items = '']) => [key, itemsOf(items)]))
+  const values = new Map<string, readonly string[]>()
+  for (const [, key = '', items = ''] of text.matchAll(/^(\S+) (.*)/gm)) values.set(key, itemsOf(items))
+  return values
 }
 
 function lastGoodKey({ metadata }: GatewayClass): string {
@@ -231,10 +239,10 @@ function readConfigMap(
 function whyInvalidEntry(key: string, text: string, isForClass: boolean): string | undefined {
   const items = itemsOf(String(text))
   const isKnownKey = (name: string): boolean => Object.hasOwn(keyFormats, name)
-  const unknownKey = `the known keys are ${Object.keys(keyFormats).join(', ')}, and for a Gateway those of authentication, source ranges and compression`
-  if (isForClass && key === 'gateway-keys') return items.every(isKnownKey) ? undefined : unknownKey
+  const unknownKeyMessage = `the known keys are ${Object.keys(keyFormats).join(', ')}, and for a Gateway those of authentication, source ranges and compression`
+  if (isForClass && key === 'gateway-keys') return items.every(isKnownKey) ? undefined : unknownKeyMessage
   const format = isKnownKey(key) ? keyFormats[key] : undefined
-  if (format === undefined) return unknownKey
+  if (format === undefined) return unknownKeyMessage
   const hasValidCount = items.length > 0 && items.length <= maxItems
   return hasValidCount && format.isValid(items) ? undefined : `expected ${format.expected}, found ${quoteFound(text)}`
 }

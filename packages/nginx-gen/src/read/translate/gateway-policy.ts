@@ -39,13 +39,10 @@ export function readPolicy(
 ): ParsedPolicy | Fault | undefined {
   const { name } = spec?.infrastructure?.parametersRef ?? {}
   const configMap = name === undefined ? undefined : context.snapshot.configMaps.get(name, metadata?.namespace)
-  const entriesOf = (keys: readonly string[]): ReadonlyMap<string, string> => {
-    const entries = Object.entries(configMap?.data ?? {}).filter(([key]) => keys.includes(key))
-    return new Map(entries.map(([key, text]) => [key, String(text)]))
-  }
-  const access = entriesOf(accessAnnotations)
-  const compressionEntries = entriesOf(compressionKeys)
-  if (configMap === undefined || access.size + compressionEntries.size === 0) return undefined
+  if (configMap === undefined) return undefined
+  const accessEntries = entriesOf(configMap, accessAnnotations)
+  const compressionEntries = entriesOf(configMap, compressionKeys)
+  if (accessEntries.size === 0 && compressionEntries.size === 0) return undefined
   const source = `ConfigMap ${keyOf(configMap)}`
   // nginx may have rejected an earlier configuration because of this version of the ConfigMap.
   const rejection = rejectionOf(context, versionKey(configMap))
@@ -53,7 +50,7 @@ export function readPolicy(
   const compression =
     compressionEntries.size === 0 ? undefined : readCompression(compressionEntries, context.settings, source)
   if (isFault(compression)) return compression
-  const parsed = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', access)
+  const parsed = readAnnotations(context, reader, metadata?.namespace ?? '', name ?? '', accessEntries)
   if (isFault(parsed)) return { ...parsed, ...invalidParameters }
   return { policy: { source, features: parsed.features, compression }, files: parsed.files, configMap }
 }
@@ -73,6 +70,11 @@ export function authenticates({ features }: GatewayPolicy): boolean {
   return isSetExplicitly(features, 'auth-url', 'auth-type')
 }
 
+function entriesOf({ data }: ConfigMap, keys: readonly string[]): ReadonlyMap<string, string> {
+  const entries = Object.entries(data ?? {}).filter(([key]) => keys.includes(key))
+  return new Map(entries.map(([key, text]) => [key, String(text)]))
+}
+
 const invalidParameters = { reason: 'InvalidParameters', path: 'spec.infrastructure.parametersRef' }
 
 function invalid(source: string, message: string): Fault {
@@ -88,9 +90,11 @@ function readCompression(
   const values = new Map<string, unknown>()
   for (const [key, { value: parser }] of Object.entries(compressionSettings)) {
     const text = entries.get(key)?.trim()
-    const value = text === undefined ? defaults[key as keyof CompressionSettings] : parser.parse(text)
-    values.set(key, value)
-    if (text === undefined) continue
+    if (text === undefined) {
+      values.set(key, defaults[key as keyof CompressionSettings])
+      continue
+    }
+    const value = parser.parse(text)
     if (value === undefined) return invalid(source, `${key}: expected ${parser.expected}, found ${quoteFound(text)}`)
     if (key.endsWith('-types') && !mediaTypes.test(String(value)))
       return invalid(
@@ -99,6 +103,7 @@ function readCompression(
       )
     if (typeof value === 'number' && value > maxBytes)
       return invalid(source, `${key}: expected at most ${maxBytes}, found ${value}`)
+    values.set(key, value)
   }
   return Object.fromEntries(values) as unknown as CompressionSettings
 }

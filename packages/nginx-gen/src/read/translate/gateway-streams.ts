@@ -62,15 +62,17 @@ export function gatewayStreams(
   routesOf: RoutesOf,
 ): readonly GatewayStream[] {
   const { context } = base
-  return assignedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions).flatMap((assigned) => {
+  const streams: GatewayStream[] = []
+  for (const assigned of assignedSockets(gateways, context.snapshot, context.options.gateway as GatewayOptions)) {
     const { accepted, localPort } = assigned
-    if (!isStreamListener(accepted[0].object) || isPassthrough(assigned)) return []
-    if (localPort === undefined) return []
-    const protocol = accepted[0].object.protocol === 'UDP' ? 'UDP' : 'TCP'
+    const listener = accepted[0].object
+    if (!isStreamListener(listener) || isPassthrough(assigned) || localPort === undefined) continue
+    const protocol = listener.protocol === 'UDP' ? 'UDP' : 'TCP'
     const backendOf = ({ service, port }: ServiceBackend): StreamBackend =>
       streamBackend(service, port, protocol, slicesOf, context)
-    return { ...streamOf(assigned, base, routesByName(assigned, routesOf), backendOf), localPort }
-  })
+    streams.push({ ...streamOf(assigned, base, routesByName(assigned, routesOf), backendOf), localPort })
+  }
+  return streams
 }
 
 /**
@@ -89,23 +91,27 @@ export function gatewayPassthrough(
   const { snapshot, options } = base.context
   const backendOf = (backend: ServiceBackend): StreamBackend => passthroughBackend(backend, slicesOf, options)
   const sockets = assignedSockets(gateways, snapshot, options.gateway as GatewayOptions)
-  return sockets.filter(isPassthrough).flatMap((assigned) => {
+  const passthroughs: GatewayPassthrough[] = []
+  for (const assigned of sockets.filter(isPassthrough)) {
     const { accepted, localPort } = assigned
     // On the address of the Ingresses, only names that have a route and no Ingress are passed through.
     if (localPort === undefined) {
-      const servedNames = [...routesByName(assigned, routesOf)].filter(
+      const servedRoutes = [...routesByName(assigned, routesOf)].filter(
         ([name, route]) => route !== undefined && !isTaken(name),
       )
-      return servedNames.length === 0 ? [] : streamOf(assigned, base, new Map(servedNames), backendOf)
+      if (servedRoutes.length > 0) passthroughs.push(streamOf(assigned, base, new Map(servedRoutes), backendOf))
+      continue
     }
     // On the Gateway's own Service, the other connections go on to the nginx port of its HTTPS listeners.
     // A listener's `socket` field has no `/TLS` suffix, so it names the HTTPS socket.
     const https = sockets.find(({ socket }) => socket === accepted[0].socket)
-    if (https?.localPort === undefined) return []
+    if (https?.localPort === undefined) continue
     const httpsHostnames = https.accepted.map(({ hostname }) => hostname)
     const own = { localPort, httpsPort: https.localPort, httpsHostnames }
-    return { ...streamOf(assigned, base, routesByName(assigned, routesOf, httpsHostnames), backendOf), own }
-  })
+    const routes = routesByName(assigned, routesOf, httpsHostnames)
+    passthroughs.push({ ...streamOf(assigned, base, routes, backendOf), own })
+  }
+  return passthroughs
 }
 
 /**
@@ -189,11 +195,7 @@ function routesByName(
     coveringHostnames(name).find((covering) => namesOnPort.has(covering))
   for (const listener of listeners) {
     const hostname = hostnameOf(listener)
-    const candidates = routesOf(listener).flatMap((route) =>
-      (listener.object.protocol === 'TLS' ? route.hostnames : ['*']).map((name) => ({ route, name })),
-    )
-    candidates.sort((a, b) => specificity(b.name) - specificity(a.name))
-    for (const { route, name } of candidates) {
+    for (const { route, name } of rankedRouteNames(listener, routesOf)) {
       // `servedHostnames` intersects the route's hostname with the listener's.
       for (const served of servedHostnames([name], hostname)) {
         const hasRoute = byName.get(served) !== undefined
@@ -202,6 +204,21 @@ function routesByName(
     }
   }
   return byName
+}
+
+/**
+ * Pairs each route of a listener with each of its hostnames. The most specific name comes first, and equally specific
+ * ones keep the order of `routesOf`.
+ */
+function rankedRouteNames(
+  listener: ResolvedListener,
+  routesOf: RoutesOf,
+): readonly { readonly route: ResolvedRoute; readonly name: string }[] {
+  const pairs = routesOf(listener).flatMap((route) => {
+    const names = listener.object.protocol === 'TLS' ? route.hostnames : ['*']
+    return names.map((name) => ({ route, name }))
+  })
+  return pairs.sort((a, b) => specificity(b.name) - specificity(a.name))
 }
 
 /**

@@ -198,11 +198,16 @@ function addPath(server: ServerDraft, added: LocationDraft, problems: Problem[])
   // ingress-nginx compares only with the first location of the same path. It can therefore write a duplicate
   // `location`, which makes every later reload fail. This keeps the first location of each path and type.
   const positions = positionsOf(server)
-  const position = positions.get(`${pathType} ${path}`) ?? server.locations.length
-  positions.set(`${pathType} ${path}`, position)
-  const existing = server.locations[position]
+  const key = `${pathType} ${path}`
+  const position = positions.get(key)
+  if (position === undefined) {
+    positions.set(key, server.locations.length)
+    server.locations.push(added)
+    return true
+  }
+  const existing = server.locations[position] as LocationDraft
   // A rule for `/` replaces the server's default `/` location.
-  if (existing === undefined || existing.isDefaultBackend) {
+  if (existing.isDefaultBackend) {
     server.locations[position] = added
     return true
   }

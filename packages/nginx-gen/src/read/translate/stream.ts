@@ -83,9 +83,9 @@ function readEntry(
 function withBackend(entry: StreamService, context: ReadContext, slicesOf: SlicesOf): EntryResult {
   const { protocol, servicePort, service: ref } = entry
   // `options.host` is set only in a running controller, and not in offline tools.
-  const { host } = context.options
+  const { host: runningController } = context.options
   const unusable = (reason: string): EntryResult => ({
-    ...(host && { service: entry }),
+    ...(runningController && { service: entry }),
     message: `Service ${ref.namespace}/${ref.name} ${reason}`,
   })
   const service = context.snapshot.services.get(ref.name, ref.namespace)
@@ -99,12 +99,12 @@ function withBackend(entry: StreamService, context: ReadContext, slicesOf: Slice
   const isExternal = service.spec?.type === 'ExternalName'
   // Offline tools report any Service without endpoints. A running controller, in which Pods come and go, reports only
   // an ExternalName Service, which does not depend on Pods.
-  const needsEndpoints = host === undefined || isExternal
+  const needsEndpoints = runningController === undefined || isExternal
   if (needsEndpoints && backend.endpoints.length === 0) return unusable('has no ready endpoint')
   const withEndpoints = { ...entry, endpoints: backend.endpoints }
   // `backend` is a deprecated field of `StreamService`, which repeats the Service, its port and its endpoints. It is
   // set only if the controller answers nginx's DNS queries (`hasResolver`).
-  return { service: host?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
+  return { service: runningController?.hasResolver && !isExternal ? { ...withEndpoints, backend } : withEndpoints }
 }
 
 function reservedPorts({ options }: ReadContext): ReadonlySet<number> {
