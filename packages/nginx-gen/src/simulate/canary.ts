@@ -56,25 +56,33 @@ export function backendsByName(model: Model): ReadonlyMap<string, Backend> {
 type CanaryShare = Omit<ServingBackend, 'backend'>
 
 /**
- * Decides by the session affinity cookie, which keeps a client on one backend. Its value is `ENDPOINT|BACKEND`, where
- * BACKEND is a hash of the backend's name. Returns `undefined` if the cookie names neither backend.
+ * Decides by the session affinity cookie, which keeps a client on one backend. Returns `undefined` if the cookie names
+ * neither backend.
  */
 function affinityShare(main: Backend, canaryBackend: Backend, request: SimulatedRequest): CanaryShare | undefined {
-  const md5Hex = (text: string): string => bytesToHex(md5(utf8ToBytes(text)))
-  const pinnedBackend = [main, canaryBackend].find(({ name, affinity, endpoints }) => {
-    if (endpoints.length === 0) return false
-    const value = affinity && cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
-    // Backends whose names would collide get a `~…` suffix. The cookie uses the name without it.
-    const label = backendLabel(name)
-    // The hash must be the one that lua/kubewire/backends.lua computes for the cookie.
-    return value !== undefined && /\|(.*)/.exec(value)?.[1] === md5Hex(md5Hex(label) + label)
-  })
-  return (
-    pinnedBackend && {
-      probability: pinnedBackend === main ? 0 : 1,
-      why: `the affinity cookie names ${pinnedBackend.name}`,
-    }
-  )
+  if (isPinnedTo(main, request)) return { probability: 0, why: `the affinity cookie names ${main.name}` }
+  if (isPinnedTo(canaryBackend, request))
+    return { probability: 1, why: `the affinity cookie names ${canaryBackend.name}` }
+  return undefined
+}
+
+/**
+ * Reports whether a backend has endpoints and the request's affinity cookie names it. The cookie's value is
+ * `ENDPOINT|BACKEND`, where BACKEND is a hash of the backend's name.
+ */
+function isPinnedTo({ name, affinity, endpoints }: Backend, request: SimulatedRequest): boolean {
+  if (endpoints.length === 0 || affinity === undefined) return false
+  const cookie = cookieValue(fullRequest(request).headers.get('cookie'), affinity.cookieName)
+  if (cookie === undefined) return false
+  const backendHash = /\|(.*)/.exec(cookie)?.[1]
+  // Backends whose names would collide get a `~…` suffix. The cookie uses the name without it.
+  const label = backendLabel(name)
+  // The hash must be the one that lua/kubewire/backends.lua computes for the cookie.
+  return backendHash === md5Hex(md5Hex(label) + label)
+}
+
+function md5Hex(text: string): string {
+  return bytesToHex(md5(utf8ToBytes(text)))
 }
 
 /**

@@ -64,24 +64,37 @@ export function decideRequest(
   trace: Trace,
   problems: readonly Problem[] = [],
 ): Decision {
-  const { outcome, variables } = trace
-  const isPassthrough = hasTag(trace, 'passthrough')
+  const { outcome } = trace
   const server = trace.isGateway ? undefined : serverFor(model, hostName(request.host))
-  // With SSL passthrough, a connection reaches no location, so no variables are set. It goes to the backend of `/`, and
-  // never to a canary.
-  const location = isPassthrough
-    ? server?.locations.find(({ route }) => route.rulePath === '/')
-    : locationIn(server, trace)
-  const backendName = isPassthrough ? location?.route.backend : variables['proxy_upstream_name']
-  const main = backendsByName(model).get(backendName ?? '')
-  const targets =
-    main && isPassthrough ? [{ backend: main, probability: 1 }] : servingBackends(model, main?.name, request)
+  const { location, targets } = hasTag(trace, 'passthrough')
+    ? passthroughRule(model, server)
+    : httpRule(model, server, request, trace)
   const backends = outcome.kind === 'proxy' ? receivingBackends(model, outcome.upstream, request) : []
   const isBuiltIn = backends.length > 0 && backends.every(({ backend }) => isBuiltInBackend(backend))
   const builtInStatus = isBuiltIn ? 404 : undefined
   const status = outcome.kind === 'answer' ? outcome.status : builtInStatus
   const details = { status, targets, backends, server, location }
   return { ...details, ...outcomeOf(request, trace, details, problems) }
+}
+
+/** The location that matches a request, and its backends. */
+type MatchedRule = Pick<DecisionDetails, 'location' | 'targets'>
+
+/**
+ * With SSL passthrough, a connection reaches no location, so no variables are set. It goes to the backend of `/`, and
+ * never to a canary.
+ */
+function passthroughRule(model: Model, server: Server | undefined): MatchedRule {
+  const location = server?.locations.find(({ route }) => route.rulePath === '/')
+  const backend = backendsByName(model).get(location?.route.backend ?? '')
+  return { location, targets: backend === undefined ? [] : [{ backend, probability: 1 }] }
+}
+
+function httpRule(model: Model, server: Server | undefined, request: SimulatedRequest, trace: Trace): MatchedRule {
+  return {
+    location: locationIn(server, trace),
+    targets: servingBackends(model, trace.variables['proxy_upstream_name'], request),
+  }
 }
 
 /** Returns the backend that nginx proxies to, or its canary, or both. */

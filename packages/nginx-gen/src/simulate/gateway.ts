@@ -85,9 +85,9 @@ export function simulateGateway(model: Model, request: SimulatedRequest, gateway
   if (!model.gateway?.ports.length) return undefined
   const withDefaults = fullRequest(request)
   const pathAndQuery = normalizeTarget(withDefaults.target)
+  if (pathAndQuery === undefined) return undefined
   const host = hostName(withDefaults.host)
   const isOnSharedAddress = gateway === undefined && withDefaults.port === (withDefaults.scheme === 'https' ? 443 : 80)
-  if (pathAndQuery === undefined) return undefined
   const isIngressHost = isOnSharedAddress && isForIngress(model, host, pathAndQuery.uri)
   // On the host of an Ingress, a route can serve only ACME challenges.
   const isChallenge = isIngressHost && challengePath.test(pathAndQuery.uri)
@@ -177,7 +177,7 @@ function traceBranches(
   const { route, rule, match } = winner
   const context = { features, policy: port.policy, settings: model.settings }
   const totalWeight = rule.targets.reduce((sum, { weight }) => sum + weight, 0)
-  const [first = notFound(), ...rest] = rule.targets.map((target, index): GatewayBranch => {
+  const [first, ...rest] = rule.targets.map((target, index): GatewayBranch => {
     const stored = match.targets[index]
     const entry = stored && isChallenge ? { ...stored, action: { ...stored.action, isChallenge } } : stored
     return {
@@ -186,20 +186,23 @@ function traceBranches(
       ...serveTarget(context, route.namespace, rule, target),
     }
   })
-  return [first, ...rest]
+  return first === undefined ? [notFound()] : [first, ...rest]
 }
 
 /** Reports whether a TLS passthrough listener takes the connections for a host before they reach this HTTPS port. */
 export function isPassedThrough({ gateway }: Model, { scheme, localPort }: GatewayPort, host: string): boolean {
   if (scheme !== 'https') return false
   const names = coveringHostnames(host)
-  return (gateway?.passthrough ?? []).some(({ own: ownPorts, hosts }) => {
+  for (const { own: ownPorts, hosts } of gateway?.passthrough ?? []) {
     // The passthrough must be in front of this port. On the shared address, both sides are `undefined`.
-    if (ownPorts?.httpsPort !== localPort) return false
-    const isPassed = (name: string | undefined): boolean => hosts.some(({ hostname }) => hostname === name)
+    if (ownPorts?.httpsPort !== localPort) continue
     // The most specific hostname decides, whether it belongs to a passthrough listener or to an HTTPS one.
-    return isPassed(names.find((name) => isPassed(name) || ownPorts?.httpsHostnames.includes(name)))
-  })
+    for (const name of names) {
+      if (hosts.some(({ hostname }) => hostname === name)) return true
+      if (ownPorts?.httpsHostnames.includes(name)) break
+    }
+  }
+  return false
 }
 
 /** Maps each Ingress host that has only ACME challenge paths to those paths, and every other host to `undefined`. */
@@ -227,27 +230,34 @@ function reachablePorts(
     .filter((port) => gateway === undefined || gateway === objectKey(port.gateway.namespace, port.gateway.name))
 }
 
+/** A listener that could get the request, and what the routing table has for the request on its port. */
+interface Candidate {
+  readonly port: GatewayPort
+  readonly listener: ResolvedListener
+  readonly gatewayMatch: GatewayMatch
+}
+
 /** Returns each port's listener for the request, best first. With `isChallenge`, omits those that no solver matches. */
 function rankListeners(
   ports: readonly GatewayPort[],
   table: RouteTable,
   request: GatewayRequest & FullRequest,
   isChallenge: boolean,
-): readonly { readonly port: GatewayPort; readonly listener: ResolvedListener; readonly gatewayMatch: GatewayMatch }[] {
+): readonly Candidate[] {
   const names = coveringHostnames(request.host)
   // Ranks by hostname only, because DNS sends a host to one Gateway regardless of the path. `names` is ordered most
   // specific first, so a lower rank is better. A listener without routes for the host comes last.
   const rank = ({ listener, hostnames: [name] }: GatewayMatch): number =>
     name === undefined ? names.length : Math.min(names.indexOf(listener), names.indexOf(name))
-  return ports
-    .flatMap((port) => {
-      // The routing table lists the solver routes separately, under `challengeSocket`.
-      const gatewayMatch = matchGateway(table, isChallenge ? challengeSocket : socketName(port), request)
-      if (isChallenge && gatewayMatch?.matches.length === 0) return []
-      const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch?.listener)
-      return gatewayMatch && listener ? { port, listener, gatewayMatch } : []
-    })
-    .sort((a, b) => rank(a.gatewayMatch) - rank(b.gatewayMatch))
+  const candidates: Candidate[] = []
+  for (const port of ports) {
+    // The routing table lists the solver routes separately, under `challengeSocket`.
+    const gatewayMatch = matchGateway(table, isChallenge ? challengeSocket : socketName(port), request)
+    if (gatewayMatch === undefined || (isChallenge && gatewayMatch.matches.length === 0)) continue
+    const listener = port.listeners.find(({ hostname }) => hostname === gatewayMatch.listener)
+    if (listener !== undefined) candidates.push({ port, listener, gatewayMatch })
+  }
+  return candidates.sort((a, b) => rank(a.gatewayMatch) - rank(b.gatewayMatch))
 }
 
 /**

@@ -25,15 +25,9 @@ export type Preread =
 export function followPreread(nodes: readonly SourceNode[], request: FullRequest): Preread | undefined {
   if (request.scheme !== 'https') return undefined
   const stream = childrenNamed(nodes, 'stream').flatMap(({ children }) => children)
-  const proxyPassOf = (isWanted: (listen: SourceNode) => boolean): string | undefined => {
-    const server = childrenNamed(stream, 'server').find(({ children }) =>
-      childrenNamed(children, 'listen').some(isWanted),
-    )
-    return server && childrenNamed(server.children, 'proxy_pass')[0]?.args[0]
-  }
-  const variable = proxyPassOf((listen) => listenPort(listen) === request.port)
+  const targetVariable = proxyPassOf(stream, (listen) => listenPort(listen) === request.port)
   const map = childrenNamed(stream, 'map').find(
-    ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === variable,
+    ({ args }) => args[0] === '$ssl_preread_server_name' && args[1] === targetVariable,
   )
   const node = map && entryFor(map.children, hostName(request.host))
   const [mapTarget] = node?.args ?? []
@@ -41,9 +35,16 @@ export function followPreread(nodes: readonly SourceNode[], request: FullRequest
   const port = /^127\.0\.0\.1:(\d+)$/.exec(mapTarget)?.[1]
   if (port !== undefined) return { kind: 'terminated', node, port: Number(port) }
   // The map may name another stream server, which then forwards to the backend.
-  const finalTarget = proxyPassOf(({ args }) => args[0] === mapTarget) ?? mapTarget
+  const finalTarget = proxyPassOf(stream, ({ args }) => args[0] === mapTarget) ?? mapTarget
   // A variable gets its value only at run time, so the target is then described in words.
   return { kind: 'passed', node, target: finalTarget.startsWith('$') ? 'the backend' : finalTarget }
+}
+
+/** Returns the `proxy_pass` target of the first stream server that has a `listen` directive that `isWanted` accepts. */
+function proxyPassOf(stream: readonly SourceNode[], isWanted: (listen: SourceNode) => boolean): string | undefined {
+  for (const { children } of childrenNamed(stream, 'server'))
+    if (childrenNamed(children, 'listen').some(isWanted)) return childrenNamed(children, 'proxy_pass')[0]?.args[0]
+  return undefined
 }
 
 /**

@@ -13,7 +13,7 @@ import type { LuaEffect, LuaPort } from './lua-port.ts'
 import { matchLocation, readLocation } from './match-location.ts'
 import { matchServer } from './match-server.ts'
 import { afterPreread, followPreread } from './preread.ts'
-import { fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
+import { type FullRequest, fullRequest, hostName, normalizeTarget, type SimulatedRequest } from './request.ts'
 import { type RewriteResult, runRewrite } from './rewrite.ts'
 import { childrenNamed, effectiveDirectives, httpLevel, type SourceNode, sourceTree } from './source-tree.ts'
 import type { RequestOutcome, Trace, TraceStep } from './trace.ts'
@@ -67,25 +67,35 @@ export function simulateSource(
       node: preread?.node,
       what: `behind the stream server, the client is ${httpRequest.clientAddress}`,
     })
-  const matched = matchServer(http, httpRequest)
+  return simulateHttp(http, httpRequest, steps, options)
+}
+
+/** Selects the server for a request that has reached the `http` block, and runs it. `steps` has the trace so far. */
+function simulateHttp(
+  http: readonly SourceNode[],
+  request: FullRequest,
+  steps: TraceStep[],
+  options: SimulateOptions,
+): Trace {
+  const matched = matchServer(http, request)
   if (matched === undefined) {
-    steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${httpRequest.port}` })
+    steps.push({ phase: 'listen', node: undefined, what: `nothing listens on port ${request.port}` })
     return emptyTrace(steps, { kind: 'refused' })
   }
   const { server } = matched
   steps.push({ phase: 'server', node: server, what: `server ${matched.serverName || '""'}`, why: matched.why })
   const [rejection] = effectiveDirectives([http, server.children], 'ssl_reject_handshake')
-  if (httpRequest.scheme === 'https' && rejection?.args[0] === 'on') {
+  if (request.scheme === 'https' && rejection?.args[0] === 'on') {
     steps.push({ phase: 'server', node: rejection, what: 'the TLS handshake is rejected' })
     return emptyTrace(steps, { kind: 'refused' })
   }
   // Warns about the server's regexes that the simulator cannot evaluate.
-  steps.push(...unknownPatternSteps(server, httpRequest.target.split('?')[0] ?? ''))
+  steps.push(...unknownPatternSteps(server, request.target.split('?')[0] ?? ''))
   const mergesSlashes = effectiveDirectives([http, server.children], 'merge_slashes')[0]?.args[0] !== 'off'
-  const target = normalizeTarget(httpRequest.target, mergesSlashes)
+  const target = normalizeTarget(request.target, mergesSlashes)
   if (target === undefined) return emptyTrace(steps, { kind: 'answer', status: 400 })
   const state: RequestState = {
-    request: httpRequest,
+    request,
     http,
     serverName: matched.serverName,
     uri: target.uri,
@@ -96,6 +106,19 @@ export function simulateSource(
     unknown: new Set(),
   }
   return runPhases({ state, http, server, steps, options, location: [], levels: [http, server.children] })
+}
+
+/** The state of one simulation. */
+interface Run {
+  readonly state: RequestState
+  readonly http: readonly SourceNode[]
+  readonly server: SourceNode
+  readonly steps: TraceStep[]
+  readonly options: SimulateOptions
+  /** The selected location, preceded by those that it is nested in. */
+  location: readonly SourceNode[]
+  /** The directives of each block that the request is in: `http`, the server, the locations, and possibly an `if`. */
+  levels: readonly (readonly SourceNode[])[]
 }
 
 /** Takes a request that a server has accepted through the remaining phases, and returns the complete trace. */
@@ -116,19 +139,6 @@ function runPhases(run: Run): Trace {
   }
 }
 
-/** The state of one simulation. */
-interface Run {
-  readonly state: RequestState
-  readonly http: readonly SourceNode[]
-  readonly server: SourceNode
-  readonly steps: TraceStep[]
-  readonly options: SimulateOptions
-  /** The selected location, preceded by those that it is nested in. */
-  location: readonly SourceNode[]
-  /** The directives of each block that the request is in: `http`, the server, the locations, and possibly an `if`. */
-  levels: readonly (readonly SourceNode[])[]
-}
-
 function runServer(run: Run): RequestOutcome {
   const result = rewriteLevel(run, run.server.children)
   if (result.kind === 'return') return responseOf(run, result)
@@ -139,7 +149,8 @@ function runServer(run: Run): RequestOutcome {
 // settings apply from then on.
 function rewriteLevel(run: Run, level: readonly SourceNode[]): RewriteResult {
   const result = runRewrite(level, run.state, (node, what) => run.steps.push({ phase: 'rewrite', node, what }))
-  run.levels = [...run.levels, ...result.ifBlocks.slice(-1).map((block) => block.children)]
+  const lastIf = result.ifBlocks.at(-1)
+  if (lastIf !== undefined) run.levels = [...run.levels, lastIf.children]
   return result
 }
 

@@ -142,19 +142,23 @@ function mapValue(map: SourceNode, state: RequestState): string {
     if (!entry.name.startsWith('~')) continue
     const ignoresCase = entry.name.startsWith('~*')
     const match = compilePattern(entry.name.slice(ignoresCase ? 2 : 1), ignoresCase)?.exec(key)
-    if (!match) continue
-    const captures = capturesOf(match)
-    // Named groups become variables.
-    for (const [group, text] of captures) if (!/^\d/.test(group)) state.values.set(group, text)
-    // The numbered groups of a map's regex are visible only in that entry's value.
-    const savedCaptures = state.captures
-    state.captures = captures
-    const value = expand(entry.args[0] ?? '', state)
-    state.captures = savedCaptures
-    return value
+    if (match) return expandWithCaptures(entry.args[0] ?? '', capturesOf(match), state)
   }
   const fallback = entries.find((entry) => entry.name === 'default')
   return fallback === undefined ? '' : expand(fallback.args[0] ?? '', state)
+}
+
+/**
+ * Expands the value of a map entry whose regex has matched. Its named groups become variables, while its numbered
+ * groups are visible only in this value.
+ */
+function expandWithCaptures(text: string, captures: ReadonlyMap<string, string>, state: RequestState): string {
+  for (const [group, captured] of captures) if (!/^\d/.test(group)) state.values.set(group, captured)
+  const savedCaptures = state.captures
+  state.captures = captures
+  const value = expand(text, state)
+  state.captures = savedCaptures
+  return value
 }
 
 const mapKeywords: ReadonlySet<string> = new Set(['hostnames', 'include', 'volatile'])
