@@ -35,21 +35,23 @@ export function denyingReplacements(unread: readonly Unread[], context: Context)
   const usedKeys = new Set(served.map(keyOf))
   const hasOwnClass = ownClass(snapshot, options)
   const servedIndex = indexServed(served)
-  return candidates.flatMap((candidate): Replacement | [] => {
+  const replacements: Replacement[] = []
+  for (const candidate of candidates) {
     const { problem } = candidate
     // Recovers the annotations, hosts and paths as far as possible. Unknown `hosts` or `paths` are `undefined`.
     const salvaged = salvageIngress(candidate)
-    if (salvaged === undefined) return []
+    if (salvaged === undefined) continue
     const { ingress } = salvaged
     // Skip an Ingress that clearly belongs to another controller.
     const mayHaveOwnClass = hasOwnClass(ingress) || hasMistypedClass(ingress)
-    if (classOf(ingress) && !mayHaveOwnClass) return []
+    if (classOf(ingress) && !mayHaveOwnClass) continue
     const denial = denialFor(withFreeName(salvaged, usedKeys), servedIndex, context)
-    if (denial === undefined) return []
+    if (denial === undefined) continue
     const hosts = [...new Set(denial.spec?.rules?.map(({ host }) => host || 'the catch-all host'))].join(', ')
     const effect = `${effectOfDenial(denial)} (${hosts})`
-    return { denial, problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` } }
-  })
+    replacements.push({ denial, problem: { ...problem, effect: 'denies', fallback: `${problem.fallback}; ${effect}` } })
+  }
+  return replacements
 }
 
 /** Pairs each problem with the Ingress that it is about, and skips it if there is no such Ingress. */
@@ -165,12 +167,18 @@ function rulesToDeny({ ingress, rules }: Salvaged, served: ServedIngresses, cont
  * not block them. Unknown `paths` give a rule without paths, for which `denialFor` blocks the whole host.
  */
 function guessedRules({ hosts = [], paths }: SalvagedRule, { byHost }: ServedIngresses): readonly DeniedRule[] {
-  return [...new Set(hosts)].flatMap((host) => {
-    if (!patternsFor(host).some((pattern) => byHost.has(pattern))) return []
+  const rules: DeniedRule[] = []
+  for (const host of new Set(hosts)) {
+    if (!patternsFor(host).some((pattern) => byHost.has(pattern))) continue
+    if (paths === undefined) {
+      rules.push({ host, http: { paths: [] } })
+      continue
+    }
     const servedPaths = (byHost.get(host) ?? []).flatMap(({ http }) => http?.paths ?? [])
-    const unservedPaths = paths?.filter(({ path }) => !servedPaths.some((served) => served.path === path))
-    return unservedPaths?.length === 0 ? [] : { host, http: { paths: unservedPaths ?? [] } }
-  })
+    const unservedPaths = paths.filter(({ path }) => !servedPaths.some((served) => served.path === path))
+    if (unservedPaths.length > 0) rules.push({ host, http: { paths: unservedPaths } })
+  }
+  return rules
 }
 
 function hostsOf({ spec }: Ingress): readonly string[] {

@@ -17,19 +17,20 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
   const known = annotations.flatMap(({ names }) => names)
   // A `protective` annotation is one that restricts access.
   const accessNames = annotations.filter(({ protective }) => protective).flatMap(({ names }) => names)
-  return ingresses.flatMap((ingress) => {
+  const problems: Problem[] = []
+  for (const ingress of ingresses) {
     const ingressAnnotations = ingress.metadata?.annotations ?? {}
-    return Object.keys(ingressAnnotations).flatMap((key): Problem | [] => {
+    for (const key of Object.keys(ingressAnnotations)) {
       const name = key.slice(key.lastIndexOf('/') + 1)
+      const keyPrefix = key.slice(0, -`/${name}`.length)
       const isKnownName = known.includes(name) || retiredAnnotations.includes(name)
       const isUnknown = key.startsWith(`${prefix}/`) && !isKnownName
-      const lacksEffectiveAnnotation = accessNames.includes(name) && !(`${prefix}/${name}` in ingressAnnotations)
-      const keyPrefix = key.slice(0, -name.length - 1)
-      const hasWrongPrefix = lacksEffectiveAnnotation && isLikePrefix(keyPrefix, prefix)
-      if (!isUnknown && !hasWrongPrefix) return []
+      const isSetUnderPrefix = `${prefix}/${name}` in ingressAnnotations
+      const hasWrongPrefix = accessNames.includes(name) && !isSetUnderPrefix && isLikePrefix(keyPrefix, prefix)
+      if (!isUnknown && !hasWrongPrefix) continue
       // The closest known name that is at most three edits away.
       const suggestion = nearestWord(name, known, 3)
-      return {
+      problems.push({
         code: 'NGX_ANNOTATION_UNKNOWN',
         severity: 'warning',
         object: refOf(ingress, 'Ingress'),
@@ -37,9 +38,10 @@ export function misspeltAnnotations(ingresses: readonly Ingress[], prefix: strin
         message: `unknown annotation${suggestion === undefined ? '' : `, did you mean ${prefix}/${suggestion}?`}`,
         fallback: 'it is ignored',
         effect: 'ignored',
-      }
-    })
-  })
+      })
+    }
+  }
+  return problems
 }
 
 /**
@@ -55,9 +57,14 @@ function isLikePrefix(found: string, prefix: string): boolean {
  * ingress-nginx, restricts nothing.
  */
 export function blankAccessRules(ingresses: readonly Ingress[], prefix: string): readonly Problem[] {
-  return ingresses.flatMap((ingress) => {
-    const ingressAnnotations = ingress.metadata?.annotations ?? {}
-    const ignored = (name: string, message: string): Problem => ({
+  return ingresses.flatMap((ingress) => blankAccessRulesOf(ingress, prefix))
+}
+
+function blankAccessRulesOf(ingress: Ingress, prefix: string): readonly Problem[] {
+  const ingressAnnotations = ingress.metadata?.annotations ?? {}
+  const problems: Problem[] = []
+  const warn = (name: string, message: string): void => {
+    problems.push({
       code: 'NGX_ANNOTATION_VALUE',
       severity: 'warning',
       object: refOf(ingress, 'Ingress'),
@@ -67,22 +74,23 @@ export function blankAccessRules(ingresses: readonly Ingress[], prefix: string):
       fallback: name.endsWith('-range') || name.endsWith('-cn') ? 'it keeps nobody out' : 'it asks nobody to log in',
       effect: 'ignored',
     })
-    const hasSecretWithoutType =
-      Boolean(ingressAnnotations[`${prefix}/auth-secret`]) && !ingressAnnotations[`${prefix}/auth-type`]
-    // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
-    // them. Both are already reported when the annotations are parsed.
-    const alreadyReported = ['allowlist-source-range']
-    if (ingressAnnotations[`${prefix}/auth-type`]?.trim()) alreadyReported.push('auth-secret')
-    // With `auth-secret`, an empty `auth-type` gets its own warning below.
-    if (hasSecretWithoutType) alreadyReported.push('auth-type')
-    const blank = Object.keys(ingressAnnotations)
-      .filter((key) => key.startsWith(`${prefix}/`) && isAccessRule(key))
-      .filter((key) => ingressAnnotations[key]?.trim() === '')
-      .map((key) => key.slice(prefix.length + 1))
-      .filter((name) => !alreadyReported.includes(name))
-      .map((name) => ignored(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank'))
-    return hasSecretWithoutType ? [ignored('auth-secret', 'expected auth-type beside it'), ...blank] : blank
-  })
+  }
+  const authType = ingressAnnotations[`${prefix}/auth-type`]
+  // A blank `allowlist-source-range`, or a blank `auth-secret` with `auth-type`, denies requests instead of admitting
+  // them. Both are already reported when the annotations are parsed.
+  const alreadyReported = ['allowlist-source-range']
+  if (authType?.trim()) alreadyReported.push('auth-secret')
+  if (ingressAnnotations[`${prefix}/auth-secret`] && !authType) {
+    warn('auth-secret', 'expected auth-type beside it')
+    alreadyReported.push('auth-type')
+  }
+  for (const [key, text] of Object.entries(ingressAnnotations)) {
+    if (!key.startsWith(`${prefix}/`) || !isAccessRule(key) || text?.trim() !== '') continue
+    const name = key.slice(`${prefix}/`.length)
+    if (alreadyReported.includes(name)) continue
+    warn(name, name === 'auth-url' ? 'expected a URL, got ""' : 'the value is blank')
+  }
+  return problems
 }
 
 /** The option names that cause no warning. The list adds the controller's options that the defaults object lacks. */

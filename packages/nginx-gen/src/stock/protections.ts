@@ -58,30 +58,46 @@ function checkConfigMap(decoded: DecodedFields, rawObject: unknown, keys: KnownK
   return { isProtected: Object.keys(data).some(decidesAccess), misplaced, mistakes }
 }
 
+const annotationsPath: readonly string[] = ['metadata', 'annotations']
+
 function checkIngress(decoded: DecodedFields, rawObject: unknown, keys: KnownKeys): ReturnType<FindProtections> {
   const { prefix } = keys
   const ingress: Ingress = decoded.object
-  const expectedPath = ['metadata', 'annotations']
   const entries = ingress.metadata?.annotations ?? {}
-  let misplaced = misplacedRules(decoded, expectedPath, entries, keys)
-  const undefinedValues = undefinedRules(rawObject, expectedPath, (key) => key.startsWith(prefix) && isAccessRule(key))
+  const misplacedAccess = misplacedRules(decoded, annotationsPath, entries, keys)
+  const undefinedValues = undefinedRules(
+    rawObject,
+    annotationsPath,
+    (key) => key.startsWith(prefix) && isAccessRule(key),
+  )
   const isProtected =
     undefinedValues.length > 0 ||
     Object.entries(entries).some(
       ([key, text]) => key.startsWith(prefix) && isAccessAnnotation(key.slice(prefix.length), text),
     )
-  const isMeantToBeProtected = isProtected || misplaced.length > 0
+  const isMeantToBeProtected = isProtected || misplacedAccess.length > 0
   const lost = lostFields(decoded, ingress).filter(
     ({ field }) => isMeantToBeProtected || narrowingFields.includes(field),
   )
   const mistakes = [...undefinedValues, ...lost, ...(isProtected ? unmatchedPaths(ingress) : [])]
-  if (isProtected && misplaced.length === 0) {
-    // These annotations decide which requests the access rules apply to, so they must not be misplaced either.
-    // `lostProtections` returns an error for each given key that is misspelled or outside `expectedPath`.
-    const classKeys = ingress.spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']
-    misplaced = lostProtections(decoded, expectedPath, [`${prefix}use-regex`, `${prefix}rewrite-target`, ...classKeys])
-  }
+  const misplaced =
+    isProtected && misplacedAccess.length === 0
+      ? misplacedRoutingAnnotations(decoded, ingress, prefix)
+      : misplacedAccess
   return { isProtected, misplaced, mistakes, lostFields: lost.map(({ field }) => field) }
+}
+
+/**
+ * Returns an error for each annotation that decides which requests the access rules apply to, and that is misspelled or
+ * outside `metadata.annotations`.
+ */
+function misplacedRoutingAnnotations(
+  decoded: DecodedFields,
+  { spec }: Ingress,
+  prefix: string,
+): readonly UnusableObject[] {
+  const classKeys = spec?.ingressClassName ? [] : ['kubernetes.io/ingress.class']
+  return lostProtections(decoded, annotationsPath, [`${prefix}use-regex`, `${prefix}rewrite-target`, ...classKeys])
 }
 
 /**
@@ -182,13 +198,15 @@ function fieldsInMetadata({ misfits }: DecodedFields, { metadata, spec }: Ingres
  * here the requests would go to another Ingress.
  */
 function unmatchedPaths({ spec }: Ingress): readonly UnusableObject[] {
-  return (spec?.rules ?? []).flatMap(({ http }, ruleIndex) => {
+  const errors: UnusableObject[] = []
+  for (const [ruleIndex, { http }] of (spec?.rules ?? []).entries()) {
     const steps = ['spec', 'rules', ruleIndex, 'http', 'paths']
-    if (http !== undefined && !http.paths?.length) return { steps, message: 'expected a path, got none' }
-    return (http?.paths ?? []).flatMap(({ path, pathType }, pathIndex) =>
-      matchesNoRequest(String(path), pathType)
-        ? { steps: [...steps, pathIndex, 'path'], message: 'expected a path without //, /./, /../ or %2f' }
-        : [],
-    )
-  })
+    const paths = http?.paths ?? []
+    if (http !== undefined && paths.length === 0) errors.push({ steps, message: 'expected a path, got none' })
+    for (const [pathIndex, { path, pathType }] of paths.entries()) {
+      if (!matchesNoRequest(String(path), pathType)) continue
+      errors.push({ steps: [...steps, pathIndex, 'path'], message: 'expected a path without //, /./, /../ or %2f' })
+    }
+  }
+  return errors
 }

@@ -23,22 +23,17 @@ export function unservedProblems(
   const served = new Set(accepted.map(printRef))
   const [namespace = '', name = ''] = (model.options.configMap ?? '').split('/')
   const prefix = `${model.options.annotationsPrefix}/`
-  const annotatedIngresses = objects.filter(({ kind, metadata }) => kind === 'Ingress' && metadata?.annotations)
+  const routes = objects.filter((object) => gatewayKindOf(object)?.endsWith('Route'))
+  const annotatedIngresses = objects
+    .filter(({ kind, metadata }) => kind === 'Ingress' && metadata?.annotations)
+    .filter((ingress) => served.has(printRef(refOf(ingress))))
   return [
-    ...objects
-      .filter((object) => gatewayKindOf(object)?.endsWith('Route'))
-      .map((route) => needsModule(refOf(route), 'Gateway API', 'the route is not served')),
+    ...routes.map((route) => needsModule(refOf(route), 'Gateway API', 'the route is not served')),
     ...model.backends.flatMap(backendProblems),
     ...Object.entries(model.settings).flatMap(([key, value]) =>
       settingProblems({ kind: 'ConfigMap', namespace, name }, key, String(value), resolvers),
     ),
-    ...annotatedIngresses
-      .filter((ingress) => served.has(printRef(refOf(ingress))))
-      .flatMap((ingress) =>
-        Object.entries(ingress.metadata?.annotations ?? {})
-          .filter(([key]) => key.startsWith(prefix))
-          .flatMap(([key, value]) => settingProblems(refOf(ingress), key.slice(prefix.length), value, resolvers)),
-      ),
+    ...annotatedIngresses.flatMap((ingress) => annotationProblems(ingress, prefix, resolvers)),
     ...certificateProblems(model),
     ...model.servers.flatMap((server) => redirectProblems(server, model)),
   ]
@@ -67,6 +62,12 @@ function backendProblems(backend: Backend): readonly Problem[] {
   return problems
 }
 
+function annotationProblems(ingress: KubeObject, prefix: string, resolvers: readonly string[]): readonly Problem[] {
+  return Object.entries(ingress.metadata?.annotations ?? {})
+    .filter(([key]) => key.startsWith(prefix))
+    .flatMap(([key, value]) => settingProblems(refOf(ingress), key.slice(prefix.length), value, resolvers))
+}
+
 /** Returns the warnings for one annotation or ConfigMap key. */
 function settingProblems(
   object: ObjectRef,
@@ -93,15 +94,15 @@ function settingProblems(
 /** Warns about hosts that need the default certificate, if there is none. */
 function certificateProblems({ servers, tls }: Model): readonly Problem[] {
   if (tls.defaultCertificate !== undefined) return []
-  return servers
-    .filter(({ certificate }) => certificate === defaultCertificateId)
-    .flatMap(({ host, locations }) => {
-      const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
-      const message = `${host} has no certificate; pass its Secret, or name one in the option defaultCertificate`
-      return ingress === undefined || host === catchAllHost
-        ? []
-        : warning('NGX_NEEDS_OPTION', ingress, message, 'HTTPS connections are rejected')
-    })
+  const problems: Problem[] = []
+  for (const { host, certificate, locations } of servers) {
+    if (certificate !== defaultCertificateId || host === catchAllHost) continue
+    const ingress = firstIngressOf(locations)
+    if (ingress === undefined) continue
+    const message = `${host} has no certificate; pass its Secret, or name one in the option defaultCertificate`
+    problems.push(warning('NGX_NEEDS_OPTION', ingress, message, 'HTTPS connections are rejected'))
+  }
+  return problems
 }
 
 /**
@@ -116,7 +117,7 @@ function redirectProblems({ host, aliases, certificate, locations }: Server, { t
   }
   // Without Lua, the server block redirects if its own host has a certificate.
   const serverRedirects = certificate !== undefined
-  const ingress = locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
+  const ingress = firstIngressOf(locations)
   if (ingress === undefined) return []
   const fallback = serverRedirects
     ? 'HTTP is redirected without a certificate'
@@ -124,6 +125,10 @@ function redirectProblems({ host, aliases, certificate, locations }: Server, { t
   return [host, ...aliases]
     .filter((name) => hasCertificate(name) !== serverRedirects)
     .map((name) => needsModule(ingress, `deciding on ssl-redirect for the name ${name}`, fallback))
+}
+
+function firstIngressOf(locations: Server['locations']): ObjectRef | undefined {
+  return locations.find(({ route }) => route.ingress !== undefined)?.route.ingress
 }
 
 function needsModule(object: ObjectRef, feature: string, fallback: string): Problem {
