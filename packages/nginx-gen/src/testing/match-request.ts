@@ -59,9 +59,12 @@ function throwIfInconclusive(
   { gateway: gatewayTrace, branches }: ReturnType<typeof simulateController>,
   pass: boolean,
 ): void {
-  const [{ trace: first, decision }] = branches
-  const matchesRouteOrIngress = gatewayTrace ? gatewayTrace.rules.length > 0 : Boolean(first.variables['ingress_name'])
-  const hasUnevaluatedRegex = gatewayTrace?.isUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
+  const [{ trace: firstTrace, decision }] = branches
+  const matchesRouteOrIngress = gatewayTrace
+    ? gatewayTrace.rules.length > 0
+    : Boolean(firstTrace.variables['ingress_name'])
+  const isGatewayUncertain = gatewayTrace?.isUncertain === true
+  const hasUnevaluatedRegex = isGatewayUncertain || (decision.kind === 'unknown' && decision.by === 'regex')
   // `doubt` says why the manifests may not determine the result, for example because they lack the Pods.
   const reason = hasUnevaluatedRegex
     ? 'a regular expression could not be evaluated'
@@ -70,7 +73,8 @@ function throwIfInconclusive(
   const isUnmatched = decision.kind === 'denied' && (decision.by === 'no-rule' || decision.by === 'listener')
   // A response such as a host-wide redirect names no Ingress, but also comes from a rule.
   const hasRule = matchesRouteOrIngress || !isUnmatched
-  if (!pass || !hasRule || gatewayTrace?.isUncertain) throw new Error(`the answer is not known: ${reason}`)
+  const isTolerated = pass && hasRule && !isGatewayUncertain
+  if (!isTolerated) throw new Error(`the answer is not known: ${reason}`)
 }
 
 /**
@@ -155,9 +159,9 @@ function matchingExpectations(
   if (outcome.kind !== 'proxy' || serving.length === 0) return [expectationTextsOf(outcome)]
   return serving.map(({ backend }) => {
     const names = namesOf(backend)
-    const [, servicePort = ''] = names
+    const [, nameWithPort = ''] = names
     // Each item of `servicePorts` lists the names of one Service port: by number and by name.
-    const portAliases = controller.servicePorts?.find((aliases) => aliases.includes(servicePort)) ?? []
+    const portAliases = controller.servicePorts?.find((aliases) => aliases.includes(nameWithPort)) ?? []
     const expectations = [...names, ...portAliases, outcome.upstream].flatMap((name) => [
       `backend ${name}`,
       `backend ${name} ${outcome.path}`,

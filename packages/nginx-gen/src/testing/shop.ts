@@ -61,13 +61,14 @@ export function shop(test: ShopOptions = {}): Shop {
  * Indentation and semicolons are removed.
  */
 export function locationLines(built: Shop, head = 'location /', host = 'tea.example'): readonly string[] {
-  return linesOf(blocksIn(serverOf(built, host), 'location').find((block) => headOf(block) === head))
+  const location = blocksIn(serverOf(built, host), 'location').find((block) => headOf(block) === head)
+  return location === undefined ? [] : linesOf(location.children)
 }
 
 /** Returns the lines of the server for `host`, except its locations. */
 export function serverLines(built: Shop, host = 'tea.example'): readonly string[] {
   const children = serverOf(built, host).filter((node) => !(node.kind === 'block' && node.name === 'location'))
-  return linesOf({ kind: 'block', name: 'server', args: [], children })
+  return linesOf(children)
 }
 
 /** Returns the opening line of each location in the server for `host`, in order. */
@@ -80,9 +81,8 @@ type BlockNode = Extract<ConfigNode, { kind: 'block' }>
 function serverOf({ tree }: Shop, host: string): ConfigTree {
   const http = blocksIn(tree, 'http')[0]
   const server = blocksIn(http?.children ?? [], 'server').find(({ children }) =>
-    // Looks for `server_name HOST`, but accepts any directive whose first argument is the host. `linesOf` prints only
-    // a block's children, so the name `x` is arbitrary.
-    linesOf({ kind: 'block', name: 'x', args: [], children }).some((line) => line.split(/[ ;]/)[1] === host),
+    // Looks for `server_name HOST`, but accepts any directive whose first argument is the host.
+    linesOf(children).some((line) => line.split(/[ ;]/)[1] === host),
   )
   return server?.children ?? []
 }
@@ -95,9 +95,8 @@ function headOf(block: BlockNode): string {
   return printConfig([{ ...block, children: [] }]).split(' {')[0] ?? ''
 }
 
-function linesOf(block: BlockNode | undefined): readonly string[] {
-  if (block === undefined) return []
-  return printConfig(block.children)
+function linesOf(nodes: ConfigTree): readonly string[] {
+  return printConfig(nodes)
     .split('\n')
     .map((line) => line.trim().replace(/;$/, ''))
     .filter((line) => line !== '')
