@@ -47,15 +47,16 @@ export function printNginx(model: Model, host: string | undefined): string {
   const wanted = host === undefined ? hosts : [host]
   const servers = renderConfig(model)
     .flatMap((node) => (node.kind === 'block' && node.name === 'http' ? node.children : []))
-    .filter((node) => {
-      if (node.kind !== 'block' || node.name !== 'server') return false
-      const names = printConfig(
-        node.children.filter((child) => child.kind === 'directive' && child.name === 'server_name'),
-      )
-      // `names` is text such as `server_name "shop.example.org";`.
-      return names.split(/[\s;"]+/).some((name) => wanted.includes(name))
-    })
+    .filter((node) => serverNameWords(node).some((name) => wanted.includes(name)))
   return printConfig(servers)
+}
+
+/** Returns the words of a `server` block's `server_name` directives. Any other node has none. */
+function serverNameWords(node: ReturnType<typeof renderConfig>[number]): readonly string[] {
+  if (node.kind !== 'block' || node.name !== 'server') return []
+  const directives = node.children.filter((child) => child.kind === 'directive' && child.name === 'server_name')
+  // The printed text is, for example, `server_name "shop.example.org";`.
+  return printConfig(directives).split(/[\s;"]+/)
 }
 
 /**
