@@ -102,8 +102,7 @@ export interface ServedRoutes {
 
 /**
  * Builds the summary. Manifests lack the IP addresses that a cluster would assign, so the simulation makes them up.
- * The made-up addresses are the keys of `assumed`. A made-up cluster IP is omitted, and so are a Service's endpoints if
- * all their addresses are made up.
+ * The made-up addresses are the keys of `assumed`.
  *
  * @param document - the input as it was read
  * @param snapshot - the objects of the simulation, indexed by kind
@@ -118,10 +117,8 @@ export function summarizeCluster(
   const slices = slicesByService(snapshot)
   const services = sortedObjects(snapshot.services).map((service) => {
     const key = keyOf(service)
-    const full = mapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
-    const { endpoints = [], ...withoutEndpoints } = full
-    const hasRealEndpoints = document.isCluster || endpoints.some(({ address }) => !assumed.has(address))
-    return { ...(hasRealEndpoints ? full : withoutEndpoints), address: assumed.has(full.address) ? '' : full.address }
+    const mapped = mapService(service, entryPoints.get(key) ?? [], slices.get(key) ?? [])
+    return withoutAssumedAddresses(mapped, document, assumed)
   })
   const missing = missingServices(document, snapshot, entryPoints)
   const allServices = [...services, ...missing].sort(
@@ -142,6 +139,18 @@ export function summarizeCluster(
       .filter(({ status }) => status?.podIP !== undefined)
       .map((pod) => keyOf(pod)),
   }
+}
+
+/** Omits a made-up cluster IP. For manifests, also omits the endpoints, unless one has an address that they state. */
+function withoutAssumedAddresses(
+  service: MapService,
+  { isCluster }: ClusterDocument,
+  assumed: ReadonlyMap<string, string>,
+): MapService {
+  const address = assumed.has(service.address) ? '' : service.address
+  const { endpoints = [], ...withoutEndpoints } = service
+  const hasRealEndpoints = isCluster || endpoints.some((endpoint) => !assumed.has(endpoint.address))
+  return hasRealEndpoints ? { ...service, address } : { ...withoutEndpoints, address }
 }
 
 /** Returns the entry points of the routes, by the `namespace/name` of their backend Service. */

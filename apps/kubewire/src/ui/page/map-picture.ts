@@ -31,24 +31,23 @@ const maxShapes = 700
 export function createMapPicture(): MapPicture {
   const element = h('div', { class: 'map-picture' })
   // The namespaces that the user has folded (true) or unfolded (false). The others follow the default.
-  const folded = new Map<string, boolean>()
-  let drawn: readonly MapService[] | undefined
+  const userFolds = new Map<string, boolean>()
+  let drawnServices: readonly MapService[] | undefined
   const draw = (services: readonly Surveyed[]): void => {
     const namespaces = [...groupBy(services, ({ ref }) => ref.namespace ?? '').keys()]
-    // The lines of text that the boxes would have with no namespace folded.
-    const lineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
-    const isFolded = (namespace: string): boolean =>
-      folded.get(namespace) ?? (namespaces.length > 1 && lineCount > maxUnfoldedLines)
+    const unfoldedLineCount = buildMapGraph(services, () => false).boxes.flatMap((box) => box.lines).length
+    const isFoldedByDefault = namespaces.length > 1 && unfoldedLineCount > maxUnfoldedLines
+    const isFolded = (namespace: string): boolean => userFolds.get(namespace) ?? isFoldedByDefault
     const toggle = (namespace: string): void => {
       const { scrollLeft = 0, scrollTop = 0 } = element.firstElementChild ?? {}
-      folded.set(namespace, !isFolded(namespace))
+      userFolds.set(namespace, !isFolded(namespace))
       draw(services)
       element.firstElementChild?.scrollTo(scrollLeft, scrollTop)
     }
     const graph = buildMapGraph(services, isFolded)
     if (graph.boxes.length + graph.arrows.length > maxShapes) {
       // The message has no controls for folding, so forget the user's choices, which may have caused the excess.
-      folded.clear()
+      userFolds.clear()
       element.replaceChildren(h('p', { class: 'waiting' }, 'Too many connections for one picture. Use the filter.'))
       return
     }
@@ -63,14 +62,14 @@ export function createMapPicture(): MapPicture {
     element,
     show: (services, surveys) => {
       element.hidden = services.length === 0
-      if (services === drawn || element.hidden) return
+      if (services === drawnServices || element.hidden) return
       const surveyOf = ({ ref }: MapService): PageState['surveys'][string] | undefined => surveys[printRef(ref)]
       // Surveys arrive in order, so searching from the end finds a missing one soonest.
       if (services.findLast((service) => surveyOf(service) === undefined)) {
         element.replaceChildren(h('p', { class: 'waiting' }, 'Following the connections …'))
         return
       }
-      drawn = services
+      drawnServices = services
       draw(
         services.flatMap((service) => {
           const survey = surveyOf(service)
@@ -124,17 +123,17 @@ function drawBox(
   toggle: (namespace: string) => void,
 ): SVGElement {
   const { line, padding, caption } = boxSizes
-  const fold = (): void => toggle(namespace ?? '')
+  const toggleFold = (): void => toggle(namespace ?? '')
   // Only a namespace's Services can be folded. A click unfolds a `folded` box, and one on its caption folds it again.
   const sign = { folded: '▸ ', services: '▾ ', clients: '', outside: '' }[kind]
   return s(
     'g',
-    { class: `map-box of-${kind}`, transform: `translate(${x} ${y})`, onclick: kind === 'folded' && fold },
+    { class: `map-box of-${kind}`, transform: `translate(${x} ${y})`, onclick: kind === 'folded' && toggleFold },
     s('rect', { width, height, rx: 8 }),
     namespace !== undefined &&
       s(
         'text',
-        { class: 'map-caption', x: padding, y: caption + 2, onclick: kind === 'services' && fold },
+        { class: 'map-caption', x: padding, y: caption + 2, onclick: kind === 'services' && toggleFold },
         sign + namespace,
       ),
     ...lines.map(({ text, verdict, connection }, at) =>

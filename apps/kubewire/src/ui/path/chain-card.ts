@@ -11,15 +11,15 @@ import { uniqueRefs } from './unique-refs.ts'
 export type CardDraft = Omit<Card, 'layer'>
 
 /**
- * Returns the card of a visited chain, with the rules that applied to the packet highlighted. The visit's `rules` are
- * their positions, and its `hook` is the built-in chain, such as PREROUTING, from which the packet reached this chain.
+ * Returns the card of a visited chain, with the rules that applied to the packet highlighted. The visit's `hook` is the
+ * built-in chain, such as PREROUTING, from which the packet reached this chain.
  *
  * @param jumpComment - the comment of the rule that jumped to the chain
  * @param stepAt - returns what a rule did to the packet, given a location such as `nat PREROUTING rule 1`
  */
 export function chainCard(
   ruleset: Ruleset,
-  { id, table, hook, chain, rules }: ChainVisit,
+  { id, table, hook, chain, rules: appliedPositions }: ChainVisit,
   jumpComment: string | undefined,
   stepAt: (location: string) => Explanation | undefined,
 ): CardDraft {
@@ -36,7 +36,7 @@ export function chainCard(
     detailLabel: isBuiltIn ? `${table} · netfilter hook` : `${table} · ${hook}`,
     title: chain,
     ...(note === undefined ? {} : { note }),
-    lines: linesOf(chainRules, rules, ruleset, (position) => stepAt(`${chainLocation} rule ${position}`)),
+    lines: linesOf(chainRules, appliedPositions, ruleset, (position) => stepAt(`${chainLocation} rule ${position}`)),
     // Link to an object only if the chain was generated for exactly one. KUBE-SERVICES, for example, serves all
     // Services.
     objects: origins.length === 1 ? origins : [],
@@ -65,18 +65,19 @@ function linesOf(
     chainRules.length <= maxFullRules ||
     [...appliedPositions].some((applied) => Math.abs(applied - position) <= contextRules)
   const lines: CardLine[] = []
-  let hidden = 0
-  const flush = (): void => {
-    if (hidden > 0) lines.push({ text: `… ${hidden} more ${hidden === 1 ? 'rule' : 'rules'}`, isLit: false })
-    hidden = 0
+  let hiddenCount = 0
+  const summarizeHiddenRules = (): void => {
+    if (hiddenCount > 0)
+      lines.push({ text: `… ${hiddenCount} more ${hiddenCount === 1 ? 'rule' : 'rules'}`, isLit: false })
+    hiddenCount = 0
   }
   for (const [at, rule] of chainRules.entries()) {
     const position = at + 1
     if (!isShown(position)) {
-      hidden += 1
+      hiddenCount += 1
       continue
     }
-    flush()
+    summarizeHiddenRules()
     const step = appliedPositions.has(position) ? stepAt(position) : undefined
     const note = step === undefined ? undefined : [step.what, step.changed].filter(Boolean).join('; ')
     lines.push({
@@ -85,6 +86,6 @@ function linesOf(
       ...(note === undefined ? {} : { note }),
     })
   }
-  flush()
+  summarizeHiddenRules()
   return lines
 }

@@ -27,7 +27,7 @@ export interface ChainWalk {
   readonly transitions: readonly ChainTransition[]
 }
 
-/** Returns the ID of a chain's card in the diagram. */
+/** Returns the ID of a chain's card in the diagram, such as `nat PREROUTING KUBE-SERVICES`. */
 export function chainId(table: string, hook: string, chain: string): string {
   return `${table} ${hook} ${chain}`
 }
@@ -53,15 +53,16 @@ export function walkChains(
   }
   for (const outcome of outcomes) {
     let previousId = start
-    let tableAndHook = ''
-    let seen = new Set<string>()
+    let previousTableAndHook = ''
+    // The chains visited since the packet entered the current table and hook. A return to one is not a new transition.
+    const enteredIds = new Set<string>()
     for (const { table, hook, chain, position } of outcome.steps) {
       const id = chainId(table, hook, chain)
-      if (`${table} ${hook}` !== tableAndHook) seen = new Set()
-      tableAndHook = `${table} ${hook}`
-      // A return to a chain that was already visited in this table and hook is not a new transition.
-      if (!seen.has(id)) addTransition(previousId, id, outcome.probability)
-      seen.add(id)
+      const tableAndHook = `${table} ${hook}`
+      if (tableAndHook !== previousTableAndHook) enteredIds.clear()
+      if (!enteredIds.has(id)) addTransition(previousId, id, outcome.probability)
+      enteredIds.add(id)
+      previousTableAndHook = tableAndHook
       previousId = id
       const visit = visits.get(id) ?? { id, table, hook, chain, rules: new Set<number>() }
       visit.rules.add(position)

@@ -28,79 +28,75 @@ const tones: { readonly [verdict in Hop['verdict']]: Tone } = {
 }
 
 /** Returns the hops as a list of cards, with the verdict, cause and fix. A hop that does not pass is highlighted. */
-export function hopPath(
-  from: string,
-  to: string,
-  { verdict, summary, cause, fix, hops, notes, assumptions = [] }: Diagnosis,
-): PathAnswer {
-  // Flattens a hop's nested steps (DNS queries, rules or nginx directives) into detail lines. `isLit` means not dimmed.
-  const linesOf = (steps: readonly Explanation[] = []): Card['lines'] =>
-    steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...linesOf(step.steps)])
-  const cards = hops.map((hop, at): Card => {
-    const { kind, label } = stages[hop.stage]
-    const object = hop.objects.at(-1)
-    const isPassed = hop.verdict === 'reaches'
-    const isFinalSuccess = at === hops.length - 1 && verdict === 'reaches'
-    const result = hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()
-    return {
-      ...plainCard,
-      id: `hop-${at}`,
-      isHop: true,
-      kind: isPassed ? kind : 'outcome',
-      label: isPassed ? label : `${label}: ${result}`,
-      title: object === undefined ? '' : printRef(object),
-      note: hop.what,
-      // Of the hops that pass, only the last one of a successful connection is marked as a success.
-      tone: isPassed && !isFinalSuccess ? 'plain' : tones[hop.verdict],
-      // The card's position in the diagram. The question has position 0.
-      layer: 1 + at,
-      lines: [
-        ...(hop.cause && hop.cause.message !== hop.what
-          ? [{ text: hop.cause.field || 'cause', note: hop.cause.message, isLit: true }]
-          : []),
-        ...linesOf(hop.steps).slice(0, maxStepLines),
-      ],
-      objects: hop.objects,
-    }
-  })
-  const allCards = [
-    {
-      ...plainCard,
-      id: 'asked',
-      kind: 'question',
-      label: 'question',
-      title: `${from || 'a client outside'} → ${to}`,
-      layer: 0,
-    } as const,
-    ...cards,
-  ]
-  const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
-  // The summary has the form `VERDICT: DETAIL`. If it already ends with the cause's message, do not repeat that.
-  const detail = summary.slice(summary.indexOf(': ') + 2)
-  const causeMessage = summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
-  const causeText = [subject, causeMessage].filter(Boolean).join(': ')
+export function hopPath(from: string, to: string, diagnosis: Diagnosis): PathAnswer {
+  const { verdict, summary, hops, assumptions = [] } = diagnosis
+  const hopCards = hops.map((hop, at) => hopCard(hop, at, at === hops.length - 1 && verdict === 'reaches'))
+  // The summary has the form `VERDICT: DETAIL`.
+  const detail = summary.slice(summary.indexOf(': ') + ': '.length)
   return {
     headline: `${verdict === 'reaches' ? 'The configuration allows it' : verdictLabels[verdict]}: ${detail}`,
     tone: tones[verdict],
-    remarks: [
-      ...(causeText === '' ? [] : [`Cause: ${causeText}`]),
-      ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
-      // The failing hops other than the one that decided the verdict, such as a second policy that denies.
-      ...furtherFailures(hops).map(
-        (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
-      ),
-      ...notes,
-    ],
+    remarks: remarksOn(diagnosis),
     assumptions,
-    path: { cards: allCards, wires: [], isList: true },
+    path: { cards: [questionCard(from, to), ...hopCards], wires: [], isList: true },
     explanation: {
       where: 'verdict',
       what: verdict,
-      steps: hops.map(({ stage, what, objects }) => ({
-        where: stages[stage].label,
-        what,
-        origin: objects,
-      })),
+      steps: hops.map(({ stage, what, objects }) => ({ where: stages[stage].label, what, origin: objects })),
     },
   }
+}
+
+function questionCard(from: string, to: string): Card {
+  const title = `${from || 'a client outside'} → ${to}`
+  return { ...plainCard, id: 'asked', kind: 'question', label: 'question', title, layer: 0 }
+}
+
+/** Of the hops that pass, only the last one of a successful connection (`isFinalSuccess`) is marked as a success. */
+function hopCard(hop: Hop, at: number, isFinalSuccess: boolean): Card {
+  const { kind, label } = stages[hop.stage]
+  const object = hop.objects.at(-1)
+  const isPassed = hop.verdict === 'reaches'
+  const result = hop.needsLogin ? 'needs a login' : verdictLabels[hop.verdict].toLowerCase()
+  return {
+    ...plainCard,
+    id: `hop-${at}`,
+    isHop: true,
+    kind: isPassed ? kind : 'outcome',
+    label: isPassed ? label : `${label}: ${result}`,
+    title: object === undefined ? '' : printRef(object),
+    note: hop.what,
+    tone: isPassed && !isFinalSuccess ? 'plain' : tones[hop.verdict],
+    // The card's position in the diagram. The question has position 0.
+    layer: 1 + at,
+    lines: [...causeLines(hop), ...stepLines(hop.steps).slice(0, maxStepLines)],
+    objects: hop.objects,
+  }
+}
+
+/** Returns a detail line for the hop's cause, unless the card's note has the same text. `isLit` means not dimmed. */
+function causeLines({ cause, what }: Hop): Card['lines'] {
+  if (!cause || cause.message === what) return []
+  return [{ text: cause.field || 'cause', note: cause.message, isLit: true }]
+}
+
+/** Flattens a hop's nested steps (DNS queries, rules or nginx directives) into detail lines. */
+function stepLines(steps: readonly Explanation[] = []): Card['lines'] {
+  return steps.flatMap((step) => [{ text: step.where, note: step.what, isLit: true }, ...stepLines(step.steps)])
+}
+
+function remarksOn({ verdict, summary, cause, fix, hops, notes }: Diagnosis): readonly string[] {
+  const subject = cause?.object === undefined ? '' : `${printRef(cause.object)} ${cause.field}`.trim()
+  // If the summary, and so the headline, already ends with the cause's message, do not repeat that.
+  const causeMessage = summary.endsWith(`: ${cause?.message}`) ? '' : cause?.message
+  const causeText = [subject, causeMessage].filter(Boolean).join(': ')
+  return [
+    ...(causeText === '' ? [] : [`Cause: ${causeText}`]),
+    ...(fix ? [`${verdict === 'unknown' ? 'To decide it' : 'Fix'}: ${fix}`] : []),
+    // The failing hops other than the one that decided the verdict, such as a second policy that denies.
+    ...furtherFailures(hops).map(
+      (hop) => `Also: ${[...hop.objects.map(printRef), hop.cause?.message].join(': ')}. Fix: ${hop.fix}`,
+    ),
+    ...notes,
+  ]
 }

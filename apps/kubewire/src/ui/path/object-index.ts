@@ -24,6 +24,28 @@ export interface ObjectIndex {
  * simulates their Pods and makes up addresses for them. `pods` includes those Pods.
  */
 export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly AssumedPod[]): ObjectIndex {
+  const byAddress = objectsByAddress(snapshot)
+  const podsByAssumedAddress = new Map<string, AssumedPod>()
+  for (const pod of pods) {
+    if (!pod.isAddressAssumed) continue
+    if (pod.ipv4 !== undefined) podsByAssumedAddress.set(pod.ipv4, pod)
+    if (pod.ipv6 !== undefined) podsByAssumedAddress.set(pod.ipv6, pod)
+  }
+  return {
+    ofAddress: (address) => byAddress.get(address) ?? [],
+    endpoint: (address, port) => {
+      const pod = podsByAssumedAddress.get(address)
+      const name = port === undefined ? address : joinHostPort(address, port)
+      // Put the port in the label, because a long title is truncated.
+      if (pod === undefined) return { title: address, label: `endpoint :${port}`, name }
+      // `origin` is a text such as `Deployment shop/tea`.
+      const [kind, , workload = ''] = pod.origin.split(/[ /]/)
+      return { title: workload, label: `${kind} :${port}`, name: `${pod.origin} on port ${port}` }
+    },
+  }
+}
+
+function objectsByAddress(snapshot: ClusterSnapshot): ReadonlyMap<string, readonly ObjectRef[]> {
   const byAddress = new Map<string, ObjectRef[]>()
   const add = (address: string | undefined, ref: ObjectRef): void => {
     if (address === undefined || address === '' || address === 'None') return
@@ -40,36 +62,15 @@ export function createObjectIndex(snapshot: ClusterSnapshot, pods: readonly Assu
   for (const pod of snapshot.pods) add(pod.status?.podIP, refOf(pod, 'Pod'))
   for (const slice of snapshot.endpointSlices) {
     const { namespace, labels } = slice.metadata ?? {}
+    const inNamespace = namespace === undefined ? {} : { namespace }
+    const service = labels?.[serviceNameLabel]
     for (const { addresses = [], targetRef } of slice.endpoints ?? []) {
-      const service = labels?.[serviceNameLabel]
       const pod = targetRef?.kind === 'Pod' ? targetRef.name : undefined
       for (const address of addresses) {
-        if (pod !== undefined)
-          add(address, { kind: 'Pod', name: pod, ...(namespace === undefined ? {} : { namespace }) })
-        else if (service !== undefined) {
-          add(address, { kind: 'Service', name: service, ...(namespace === undefined ? {} : { namespace }) })
-        }
+        if (pod !== undefined) add(address, { kind: 'Pod', name: pod, ...inNamespace })
+        else if (service !== undefined) add(address, { kind: 'Service', name: service, ...inNamespace })
       }
     }
   }
-  const podsByAssumedAddress = new Map(
-    pods
-      .filter((pod) => pod.isAddressAssumed)
-      .flatMap((pod) => [
-        [pod.ipv4, pod],
-        [pod.ipv6, pod],
-      ]),
-  )
-  return {
-    ofAddress: (address) => byAddress.get(address) ?? [],
-    endpoint: (address, port) => {
-      const pod = podsByAssumedAddress.get(address)
-      const name = port === undefined ? address : joinHostPort(address, port)
-      // Put the port in the label, because a long title is truncated.
-      if (pod === undefined) return { title: address, label: `endpoint :${port}`, name }
-      // `origin` is a text such as `Deployment shop/tea`.
-      const [kind, , workload = ''] = pod.origin.split(/[ /]/)
-      return { title: workload, label: `${kind} :${port}`, name: `${pod.origin} on port ${port}` }
-    },
-  }
+  return byAddress
 }

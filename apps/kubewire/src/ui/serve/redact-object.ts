@@ -53,25 +53,30 @@ function withoutPrivateKeys(base64: string): string {
  */
 function publicOnlyKey(base64: string): string {
   try {
-    const pem = Buffer.from(base64, 'base64').toString('latin1')
-    const spki = createPublicKey(pem).export({ type: 'spki', format: 'der' })
-    const bits = bitStringOf(spki)
-    const isRsa = createPublicKey(pem).asymmetricKeyType === 'rsa'
-    // RSA: SEQUENCE { version 0, modulus }. EC: SEQUENCE { version 1, empty private key, [1] public key }.
-    // A BIT STRING starts with its number of unused bits, which is the 0 before `bits`.
-    const der = isRsa
-      ? derSequence(derInteger(0), rsaModulusOf(bits))
-      : derSequence(
-          derInteger(1),
-          tlv(tags.octetString, Buffer.alloc(0)),
-          tlv(tags.contextField1, tlv(tags.bitString, Buffer.concat([Buffer.of(0), bits]))),
-        )
-    const body = der.toString('base64').replaceAll(/(.{64})/g, '$1\n')
-    const label = isRsa ? 'RSA PRIVATE KEY' : 'EC PRIVATE KEY'
-    return Buffer.from(`-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`).toString('base64')
+    const publicKey = createPublicKey(Buffer.from(base64, 'base64').toString('latin1'))
+    const bits = bitStringOf(publicKey.export({ type: 'spki', format: 'der' }))
+    if (publicKey.asymmetricKeyType === 'rsa') return base64Pem('RSA PRIVATE KEY', rsaStub(bits))
+    return base64Pem('EC PRIVATE KEY', ecStub(bits))
   } catch {
     return hidden
   }
+}
+
+/** Encodes SEQUENCE { version 0, modulus }. */
+function rsaStub(publicKeyBits: Buffer): Buffer {
+  return derSequence(derInteger(0), rsaModulusOf(publicKeyBits))
+}
+
+/** Encodes SEQUENCE { version 1, empty private key, [1] public key }. */
+function ecStub(publicKeyBits: Buffer): Buffer {
+  // A BIT STRING starts with its number of unused bits, which is 0 here.
+  const publicKey = tlv(tags.bitString, Buffer.concat([Buffer.of(0), publicKeyBits]))
+  return derSequence(derInteger(1), tlv(tags.octetString, Buffer.alloc(0)), tlv(tags.contextField1, publicKey))
+}
+
+function base64Pem(label: string, der: Buffer): string {
+  const body = der.toString('base64').replaceAll(/(.{64})/g, '$1\n')
+  return Buffer.from(`-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`).toString('base64')
 }
 
 // Returns the key bits of a SubjectPublicKeyInfo, which is SEQUENCE { algorithm, BIT STRING }.

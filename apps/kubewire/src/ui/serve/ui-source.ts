@@ -24,8 +24,8 @@ export interface UiSourceOptions {
 }
 
 /** Reads the input once and returns the source. Rejects if that first read fails. */
-export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOptions): Promise<UiSource> {
-  let document: ClusterDocument = { ...(await read()), generation: 1 }
+export async function createUiSource({ read: readInput, changes, isAlwaysRead }: UiSourceOptions): Promise<UiSource> {
+  let document: ClusterDocument = { ...(await readInput()), generation: 1 }
   let reading: Promise<void> | undefined
   let isStale = false
   // The first `UiSource.read()` can use the document that was read above.
@@ -34,22 +34,23 @@ export async function createUiSource({ read, changes, isAlwaysRead }: UiSourceOp
   const readAgain = async (): Promise<void> => {
     const generation = document.generation + 1
     try {
-      document = { ...(await read()), generation }
+      document = { ...(await readInput()), generation }
     } catch (error) {
       document = { ...document, generation, failure: error instanceof Error ? error.message : String(error) }
     }
     newGenerations.next(generation)
   }
   // Any number of changes during a read cause exactly one more read.
+  const readWhileStale = async (): Promise<void> => {
+    while (isStale) {
+      isStale = false
+      await readAgain()
+    }
+    reading = undefined
+  }
   const requestReread = async (): Promise<void> => {
     isStale = true
-    reading ??= (async () => {
-      while (isStale) {
-        isStale = false
-        await readAgain()
-      }
-      reading = undefined
-    })()
+    reading ??= readWhileStale()
     await reading
   }
   const subscription: Subscription = changes.subscribe(() => void requestReread())

@@ -28,18 +28,24 @@ export interface MapLayout {
 
 /** Lays the graph out with dagre. */
 export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
-  const clients = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
+  const clientIds = new Set(boxes.filter(({ kind }) => kind === 'clients').map(({ id }) => id))
   // If no Service calls another, all Services form one column. If there are also external clients, they go on its left
   // and the client Pods on its right, so that their arrows do not cross.
-  const hasOneServiceColumn = arrows.every(({ from }) => from === 'outside' || clients.has(from))
-  const hasTwoSides = hasOneServiceColumn && arrows.some(({ from }) => from === 'outside')
-  // dagre's name for the gap between columns.
-  const ranksep = hasOneServiceColumn ? 220 : 64
-  const graph = new Graph().setGraph({ rankdir: 'LR', nodesep: 14, edgesep: 10, ranksep, marginx: 16, marginy: 16 })
+  const hasOneServiceColumn = arrows.every(({ from }) => from === 'outside' || clientIds.has(from))
+  const hasClientsOnRight = hasOneServiceColumn && arrows.some(({ from }) => from === 'outside')
+  const columnGap = hasOneServiceColumn ? 220 : 64
+  const graph = new Graph().setGraph({
+    rankdir: 'LR',
+    nodesep: 14,
+    edgesep: 10,
+    ranksep: columnGap,
+    marginx: 16,
+    marginy: 16,
+  })
   for (const box of boxes) graph.setNode(box.id, sizeOf(box))
   for (const { from, to } of arrows) {
     // dagre puts an edge's target to the right of its source, so a reversed edge moves the client to the right.
-    if (hasTwoSides && clients.has(from)) graph.setEdge(to, from, {})
+    if (hasClientsOnRight && clientIds.has(from)) graph.setEdge(to, from, {})
     else graph.setEdge(from, to, {})
   }
   layout(graph)
@@ -59,17 +65,17 @@ export function layoutMap({ boxes, arrows }: MapGraph): MapLayout {
     }),
   )
   const pathOf = ({ from, to }: MapArrow): string => {
-    const start = graph.node(from)
-    const end = graph.node(to)
+    const fromCentre = graph.node(from)
+    const toCentre = graph.node(to)
     // With one column of Services, no arrow crosses a column. Otherwise take dagre's points, without the two ends.
     const waypoints: readonly Point[] = hasOneServiceColumn ? [] : graph.edge(from, to).points.slice(1, -1)
-    const bends = columnCrossings(waypoints, Math.sign(end.x - start.x), columnWidths)
+    const bends = columnCrossings(waypoints, Math.sign(toCentre.x - fromCentre.x), columnWidths)
     const fromBox = placed.get(from)
     const toBox = placed.get(to)
     return curveThrough([
-      ...(fromBox ? [sideFacing(fromBox, bends[0] ?? end)] : []),
+      ...(fromBox ? [sideFacing(fromBox, bends[0] ?? toCentre)] : []),
       ...bends,
-      ...(toBox ? [sideFacing(toBox, bends.at(-1) ?? start)] : []),
+      ...(toBox ? [sideFacing(toBox, bends.at(-1) ?? fromCentre)] : []),
     ])
   }
   return {
@@ -124,8 +130,10 @@ function sideFacing(box: PlacedBox, bend: Point): Point {
 function curveThrough(points: readonly Point[]): string {
   return points
     .map(({ x, y }, at) => {
-      const last = points[at - 1]
-      return last === undefined ? `M${x},${y}` : `C${(last.x + x) / 2},${last.y} ${(last.x + x) / 2},${y} ${x},${y}`
+      const previous = points[at - 1]
+      if (previous === undefined) return `M${x},${y}`
+      const middleX = (previous.x + x) / 2
+      return `C${middleX},${previous.y} ${middleX},${y} ${x},${y}`
     })
     .join(' ')
 }

@@ -42,6 +42,7 @@ const preferredWidth = 190
 const maxWidth = 236
 const minGap = 28
 const maxGap = 64
+// The height of a card whose title fits on one line.
 const minHeight = 74
 // Titles are monospaced and wrap at any character, so their height can be computed from their length.
 const titleCharWidth = 8.3
@@ -49,25 +50,28 @@ const titleLineHeight = 18
 const titleInset = 26
 // In the stacked layout, a card that the request does not pass shows only its name.
 const unlitHeight = 36
+// The vertical gap between cards in the left-to-right layout.
 const rowGap = 18
+// In the stacked layout: the room for wires on the left, and the vertical gap between cards.
 const gutter = 30
 const stackGap = 14
+// The space around the diagram.
 const margin = 2
 
 /** Lays out a diagram for the available width. */
 export function layoutPath(path: Path, width: number): PathLayout {
-  const layers = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
-  const isWideEnough = layers * minWidth + (layers - 1) * minGap <= width - 2 * margin
-  return isWideEnough && !path.isList ? layoutAcross(path, width, layers) : layoutDown(path, width)
+  const columnCount = Math.max(0, ...path.cards.map(({ layer }) => layer)) + 1
+  const isWideEnough = columnCount * minWidth + (columnCount - 1) * minGap <= width - 2 * margin
+  return isWideEnough && !path.isList ? layoutAcross(path, width, columnCount) : layoutDown(path, width)
 }
 
-function layoutAcross(path: Path, width: number, layers: number): PathLayout {
+function layoutAcross(path: Path, width: number, columnCount: number): PathLayout {
   const room = width - 2 * margin
   // The gaps take the room that cards of the preferred width would leave, within limits. The cards share the rest.
-  const gap = Math.min(maxGap, Math.max(minGap, (room - layers * preferredWidth) / Math.max(1, layers - 1)))
-  const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (layers - 1)) / layers))
-  const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => wrappedHeight(card, cardWidth)))
-  const columns = columnsOf(path, layers)
+  const gap = Math.min(maxGap, Math.max(minGap, (room - columnCount * preferredWidth) / Math.max(1, columnCount - 1)))
+  const cardWidth = Math.min(maxWidth, Math.floor((room - gap * (columnCount - 1)) / columnCount))
+  const cardHeight = minHeight + Math.max(0, ...path.cards.map((card) => extraTitleHeight(card, cardWidth)))
+  const columns = columnsOf(path, columnCount)
   // Cards have a fixed `row` in the diagram of a DNS search list, one row per name. Otherwise each column is centred.
   const hasRows = path.cards.some(({ row }) => row !== undefined)
   const rows = hasRows
@@ -86,7 +90,7 @@ function layoutAcross(path: Path, width: number, layers: number): PathLayout {
       placedCards.set(card.id, { card, x, y: Math.round(top), width: cardWidth, height: cardHeight, share })
     }
   }
-  const usedWidth = margin * 2 + layers * cardWidth + (layers - 1) * gap
+  const usedWidth = margin * 2 + columnCount * cardWidth + (columnCount - 1) * gap
   return { flow: 'across', width: usedWidth, height, ...withWires(path, placedCards, lineAcross) }
 }
 
@@ -96,7 +100,7 @@ function layoutDown(path: Path, width: number): PathLayout {
   const ordered = path.cards.toSorted((a, b) => (a.row ?? 0) - (b.row ?? 0) || a.layer - b.layer)
   let y = margin
   for (const card of ordered) {
-    const height = (card.isLit ? minHeight : unlitHeight) + wrappedHeight(card, width - gutter - margin)
+    const height = (card.isLit ? minHeight : unlitHeight) + extraTitleHeight(card, width - gutter - margin)
     placedCards.set(card.id, {
       card,
       x: gutter,
@@ -111,7 +115,7 @@ function layoutDown(path: Path, width: number): PathLayout {
 }
 
 /** Returns the extra height that a title needs beyond its first line. */
-function wrappedHeight({ title }: Card, width: number): number {
+function extraTitleHeight({ title }: Card, width: number): number {
   const perLine = Math.max(1, Math.floor((width - titleInset) / titleCharWidth))
   return titleLineHeight * Math.max(0, Math.ceil(title.length / perLine) - 1)
 }
@@ -120,23 +124,27 @@ function wrappedHeight({ title }: Card, width: number): number {
  * Groups the cards by column. Each column is sorted by the mean vertical position of each card's predecessors, so that
  * few wires cross.
  */
-function columnsOf(path: Path, layers: number): readonly (readonly Card[])[] {
-  const columns: Card[][] = Array.from({ length: layers }, () => [])
+function columnsOf(path: Path, columnCount: number): readonly (readonly Card[])[] {
+  const columns: Card[][] = Array.from({ length: columnCount }, () => [])
   for (const card of path.cards) columns[card.layer]?.push(card)
   // Maps a card's ID to its distance from the middle of its column, in rows. Three cards have -1, 0 and 1, top first.
   const verticalPositions = new Map<string, number>()
   for (const column of columns) {
     const idsInColumn = new Set(column.map(({ id }) => id))
     // A column with wires between its own cards keeps its order, so that each card stays below its predecessor.
-    if (!path.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))) {
-      const wanted = new Map(
-        column.map((card, index) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? index]),
-      )
-      column.sort((a, b) => (wanted.get(a.id) ?? 0) - (wanted.get(b.id) ?? 0))
-    }
+    const keepsOrder = path.wires.some(({ from, to }) => idsInColumn.has(from) && idsInColumn.has(to))
+    if (!keepsOrder) sortByPredecessors(column, path, verticalPositions)
     for (const [index, card] of column.entries()) verticalPositions.set(card.id, index - (column.length - 1) / 2)
   }
   return columns
+}
+
+/** Sorts a column in place. For a card without a predecessor in `verticalPositions`, the sort key is its index. */
+function sortByPredecessors(column: Card[], path: Path, verticalPositions: ReadonlyMap<string, number>): void {
+  const sortKeys = new Map(
+    column.map((card, index) => [card.id, meanPredecessorPosition(path, card.id, verticalPositions) ?? index]),
+  )
+  column.sort((a, b) => (sortKeys.get(a.id) ?? 0) - (sortKeys.get(b.id) ?? 0))
 }
 
 function meanPredecessorPosition(

@@ -68,13 +68,14 @@ const mostOpenFirst: readonly EntryPointVerdict[] = ['reaches', 'partly', 'unkno
 
 /** Builds the graph: a box for each group of Services and for each other client, and the arrows between them. */
 export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespace: string) => boolean): MapGraph {
-  const callsTo = new Map(
+  const callsByService = new Map(
     services.map((service) => [service, [...callsFromOutside(service), ...callsFromPods(service)]]),
   )
+  // By ID: `outside`, `clients NAME`, `services NUMBER` or `folded NAMESPACE`.
   const boxes = new Map<string, Box>()
   // The box of each Service and workload, by `printRef`.
   const boxByRef = new Map<string | undefined, Box>()
-  for (const group of groupServices(services, callsTo, isFolded)) {
+  for (const group of groupServices(services, callsByService, isFolded)) {
     const namespace = group[0]?.ref.namespace ?? ''
     const box = isFolded(namespace)
       ? foldedBox(namespace, group)
@@ -84,7 +85,7 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
   }
   const arrows = new Map<string, MapArrow>()
   // Sort the most permissive calls first, because the first call between two boxes determines their arrow.
-  const sortedCalls = [...callsTo.values()]
+  const sortedCalls = [...callsByService.values()]
     .flat()
     .sort((a, b) => mostOpenFirst.indexOf(a.verdict) - mostOpenFirst.indexOf(b.verdict))
   for (const { service, client, workload, verdict, connection } of sortedCalls) {
@@ -105,22 +106,22 @@ export function buildMapGraph(services: readonly Surveyed[], isFolded: (namespac
  */
 function groupServices(
   services: readonly Surveyed[],
-  callsTo: ReadonlyMap<Surveyed, readonly Call[]>,
+  callsByService: ReadonlyMap<Surveyed, readonly Call[]>,
   isFolded: (namespace: string) => boolean,
 ): Iterable<readonly Surveyed[]> {
-  const callsFrom = groupBy([...callsTo.values()].flat(), ({ workload }) => workload)
+  const callsByWorkload = groupBy([...callsByService.values()].flat(), ({ workload }) => workload)
   const distinct = (texts: readonly string[]): readonly string[] => [...new Set(texts)].sort()
   // Services with the same workloads pool their callers, so that a workload with several Services gets one box.
   const workloadsKey = ({ ref, workloads }: Surveyed): string => workloads.map(printRef).join() || printRef(ref)
-  const siblings = groupBy(services, workloadsKey)
+  const servicesByWorkloads = groupBy(services, workloadsKey)
   const groupKey = (service: Surveyed): string => {
     const { namespace = '' } = service.ref
     if (isFolded(namespace)) return namespace
-    const callers = (siblings.get(workloadsKey(service)) ?? [])
-      .flatMap((sibling) => callsTo.get(sibling) ?? [])
+    const callers = (servicesByWorkloads.get(workloadsKey(service)) ?? [])
+      .flatMap((sibling) => callsByService.get(sibling) ?? [])
       .map(({ client, verdict }) => `${client.id} ${verdict}`)
     const callees = service.workloads
-      .flatMap((ref) => callsFrom.get(printRef(ref)) ?? [])
+      .flatMap((ref) => callsByWorkload.get(printRef(ref)) ?? [])
       .map((call) => printRef(call.service.ref))
     return JSON.stringify([namespace, distinct(callers), distinct(callees)])
   }
@@ -178,28 +179,26 @@ function foldedBox(namespace: string, services: readonly Surveyed[]): Box {
 }
 
 function servicesBox(id: string, namespace: string, services: readonly Surveyed[]): Box {
-  const lines = services.flatMap(({ ref, entryPoints, verdicts, called }): readonly BoxLine[] => {
-    // A click on the Service's name traces a call to its first port, from any caller that has an example workload.
-    const [firstPortGroup] = called
-    const client = firstPortGroup?.callers.find(({ example }) => example)?.example
-    return [
-      {
-        text: ref.name,
-        connection: client && { from: clientName(client), to: serviceAddress(ref, firstPortGroup?.ports[0]) },
-      },
-      ...entryPoints.map(
-        ({ host, path, url }): BoxLine => ({
-          text: `${host || 'any host'}${path}`,
-          verdict: verdicts[url]?.verdict ?? 'unknown',
-          connection: { from: '', to: url },
-        }),
-      ),
-    ]
-  })
+  const lines = services.flatMap((service) => [nameLine(service), ...entryPointLines(service)])
   // A single extra line is shown, because the summary would take up a line too.
   const shown =
     lines.length > maxLines + 1
       ? [...lines.slice(0, maxLines), { text: `… ${lines.length - maxLines} more in the table` }]
       : lines
   return { id, kind: 'services', namespace, lines: shown }
+}
+
+/** A click on the Service's name traces a call to its first port, from any caller that has an example workload. */
+function nameLine({ ref, called: [firstPortGroup] }: Surveyed): BoxLine {
+  const client = firstPortGroup?.callers.find(({ example }) => example)?.example
+  const connection = client && { from: clientName(client), to: serviceAddress(ref, firstPortGroup?.ports[0]) }
+  return { text: ref.name, connection }
+}
+
+function entryPointLines({ entryPoints, verdicts }: Surveyed): readonly BoxLine[] {
+  return entryPoints.map(({ host, path, url }) => ({
+    text: `${host || 'any host'}${path}`,
+    verdict: verdicts[url]?.verdict ?? 'unknown',
+    connection: { from: '', to: url },
+  }))
 }
